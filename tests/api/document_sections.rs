@@ -111,6 +111,8 @@ async fn only_the_document_changes_its_resources_and_only_force_undoes_a_revocat
     }
     assert_eq!(changes(apply(&node, "?allowDelete=true", &json!({ "source": "git" })).await), 5);
     assert_eq!(get(&node, PATH).await, json!({ "tenant": "default", "settings": {} }));
+    apply(&node, "", &document).await.expect_error(400, "validation_error");
+    document["apiKeys"]["ci"]["key"] = format!("{KEY}-third").into();
     assert_eq!(changes(apply(&node, "", &document).await), 5);
 }
 

@@ -5,11 +5,12 @@ use base64::engine::general_purpose::STANDARD;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{PreparedCommand, text};
-use janua_base::encryption::{Encrypted, Key};
+use janua_base::encryption::Key;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::url_source::UrlSource;
 use janua_hooks_state::{Delete, Hook, HookSettings, Point, RotateSecret, Set};
 use janua_state::frame::command::ApplyError;
+use janua_state::frame::ended_secret::EncryptedSecret;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
 
@@ -118,16 +119,19 @@ impl Hooks<'_> {
         Ok(())
     }
 
-    async fn new_secret(self, given: Option<Secret>) -> Result<(Secret, Encrypted), RequestError> {
+    async fn new_secret(
+        self,
+        given: Option<Secret>,
+    ) -> Result<(Secret, EncryptedSecret), RequestError> {
         let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
         let random: [u8; 32] = clock.random();
         let secret =
             given.unwrap_or_else(|| Secret::given(&format!("whsec_{}", STANDARD.encode(random))));
-        let encrypted = key.encrypt(clock.random(), SECRET_CONTEXT, secret.expose().as_bytes())?;
+        let encrypted = EncryptedSecret::new(&key, clock.random(), SECRET_CONTEXT, &secret)?;
         Ok((secret, encrypted))
     }
 }
 
-pub(crate) fn decrypt(key: &Key, secret: &Encrypted) -> Result<Secret, RequestError> {
-    text(key.decrypt(SECRET_CONTEXT, secret)?)
+pub(crate) fn decrypt(key: &Key, secret: &EncryptedSecret) -> Result<Secret, RequestError> {
+    text(key.decrypt(SECRET_CONTEXT, &secret.encrypted)?)
 }

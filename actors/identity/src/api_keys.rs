@@ -208,7 +208,7 @@ impl<'a> ApiKeys<'a> {
 
     /// Revokes an API key with all its secrets.
     pub async fn revoke(self, context: &Context, id: ApiKeyId) -> Result<(), RequestError> {
-        self.tenant.propose(context, Revoke { id, is_planned: false }).await
+        self.tenant.propose(context, Revoke { id }).await
     }
 
     /// Finds an API key by its id.

@@ -108,7 +108,9 @@ impl Webhooks {
 
     /// Returns the hash of a webhook's current secret.
     pub fn secret_hash(key: &Key, webhook: &Webhook) -> Result<SecretHash, RequestError> {
-        Ok(SecretHash::of_bytes(&key.decrypt(&signature::context(webhook.id), &webhook.secret)?))
+        Ok(SecretHash::of_bytes(
+            &key.decrypt(&signature::context(webhook.id), &webhook.secret.encrypted)?,
+        ))
     }
 
     /// Returns one hash of the names and values of a webhook's headers, if it has any.

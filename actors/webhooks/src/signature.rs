@@ -3,11 +3,12 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
-use janua_base::encryption::{Encrypted, Key};
+use janua_base::encryption::Key;
 use janua_base::ids::EventId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_services::outbound;
+use janua_state::frame::ended_secret::EncryptedSecret;
 use janua_webhooks_state::{Webhook, WebhookId};
 use subtle::ConstantTimeEq;
 
@@ -37,8 +38,8 @@ pub(crate) fn encrypt(
     nonce: [u8; 12],
     webhook: WebhookId,
     secret: &Secret,
-) -> Result<Encrypted, RequestError> {
-    Ok(key.encrypt(nonce, &context(webhook), secret.expose().as_bytes())?)
+) -> Result<EncryptedSecret, RequestError> {
+    Ok(EncryptedSecret::new(key, nonce, &context(webhook), secret)?)
 }
 
 pub(crate) fn context(webhook: WebhookId) -> Vec<u8> {
@@ -52,7 +53,7 @@ impl Secrets {
         let encrypted =
             [&webhook.secret].into_iter().chain(previous.map(|previous| &previous.secret));
         let context = context(webhook.id);
-        let secrets = encrypted.map(|encrypted| text(key.decrypt(&context, encrypted)?));
+        let secrets = encrypted.map(|secret| text(key.decrypt(&context, &secret.encrypted)?));
         secrets.collect::<Result<_, _>>().map(Self)
     }
 

@@ -318,7 +318,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             "A user has at most 200 groups, and a tenant 10,000; remove another one first"
         }
         Rejection::GroupNameReserved => "The name of a group must not begin with org_",
-        Rejection::KeyTaken => "A given API key is not available; generate another one",
+        Rejection::KeyTaken => "A given key or secret is not available; generate another one",
         Rejection::TooMany => "The maximum number is reached; remove another one first",
         Rejection::PredefinedPermission => "This permission is built in; it cannot be changed",
         Rejection::RoleNotFound => "The organization has no such role; see GET /roles",

@@ -3,7 +3,6 @@
 use std::str::FromStr;
 use std::time::Duration;
 
-use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
@@ -11,6 +10,7 @@ use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::decision::{Decider, Occasion};
 use janua_state::frame::definition::{Define, Definition};
+use janua_state::frame::ended_secret::EncryptedSecret;
 use janua_state::frame::event::{EventType, PendingEvent};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::snapshot::Snapshot;
@@ -80,9 +80,9 @@ pub struct Hook {
     pub point: Point,
     pub settings: HookSettings,
     /// The secret that signs calls, encrypted with the tenant's key.
-    pub secret: Encrypted,
+    pub secret: EncryptedSecret,
     /// The secret before the last rotation, with its expiry.
-    pub previous_secret: Option<(Encrypted, Timestamp)>,
+    pub previous_secret: Option<(EncryptedSecret, Timestamp)>,
     /// Sequence of the event of the last change. A hook therefore shares no revision with a deleted one.
     revision: u64,
     pub created: Timestamp,
@@ -153,7 +153,7 @@ pub struct Set {
     pub point: Point,
     pub settings: HookSettings,
     /// The secret of a new hook, encrypted with the tenant's key.
-    pub secret: Encrypted,
+    pub secret: EncryptedSecret,
     /// True if the secret also replaces those of an existing hook, at once.
     pub replaces_secret: bool,
 }
@@ -166,6 +166,7 @@ impl Command for Set {
         let Self { point, settings, secret, replaces_secret } = self;
         if let Some(mut hook) = context.get::<Hook>(point.name())? {
             if replaces_secret {
+                context.end_secret(hook.secret.hash)?;
                 (hook.secret, hook.previous_secret) = (secret, None);
             }
             return Hook { settings, ..hook }.save(context, UPDATED);
@@ -181,7 +182,7 @@ impl Command for Set {
 pub struct RotateSecret {
     pub point: Point,
     /// The new secret, encrypted with the tenant's key.
-    pub secret: Encrypted,
+    pub secret: EncryptedSecret,
 }
 
 impl Command for RotateSecret {
@@ -191,6 +192,7 @@ impl Command for RotateSecret {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Hook, ApplyError> {
         let hook = Hook::find(&context.view(), self.point)?;
+        context.end_secret(hook.secret.hash)?;
         let previous_secret = Some((hook.secret, context.now.after(GRACE)));
         Hook { secret: self.secret, previous_secret, ..hook }.save(context, UPDATED)
     }

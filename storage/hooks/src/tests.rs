@@ -5,7 +5,7 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::decision::{Decider, Decision, Occasion};
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::{NewUser, User};
-use janua_state::testing::{POLICY, World, encrypted, golden, new_user, replay, user};
+use janua_state::testing::{POLICY, World, encrypted_secret, golden, new_user, replay, user};
 
 use crate::{
     BeginAttempt, CAPABILITY, Delete, EndAttempt, HookSettings, MigratePassword, Point,
@@ -22,7 +22,12 @@ fn set(world: &mut World, point: Point) -> Decider {
     let url = "https://api.example.com/hook".into();
     let settings = HookSettings { url, timeout_ms: 2000, allows_failure: false, is_enabled: true };
     world
-        .propose(Set { point, settings, secret: encrypted(b"secret"), replaces_secret: false })
+        .propose(Set {
+            point,
+            settings,
+            secret: encrypted_secret(b"secret"),
+            replaces_secret: false,
+        })
         .expect("a hook")
         .decider()
 }
@@ -45,7 +50,7 @@ fn a_decision_is_bound_to_its_subject_and_to_the_revision_of_the_hook() {
     decide(&mut world, ALLOW, |world| world.register(1));
     decide(&mut world, Decision::Deny("No".into()), |world| world.register(2));
     assert_eq!(world.register(2).err(), Some(Rejection::DeniedByHook("No".into())));
-    world.propose(RotateSecret { point, secret: encrypted(b"new") }).expect("a hook");
+    world.propose(RotateSecret { point, secret: encrypted_secret(b"new") }).expect("a hook");
     decide(&mut world, ALLOW, |world| world.register(1));
     world.propose(Delete { point }).expect("a deletion");
     set(&mut world, point);

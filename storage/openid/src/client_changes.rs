@@ -122,7 +122,8 @@ impl Command for CreateClient {
         let source = if self.registration.is_some() { Source::Registration } else { Source::Api };
         require_organization(context, &self.settings)?;
         let mut client = Client::new(self.id, source, self.settings, context.now);
-        client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
+        let secret = client.settings.auth_method.has_secret().then_some(self.secret);
+        client.replace_secret(context, secret)?;
         if let Some(chosen) = &self.chosen_id {
             // The client's own tokens must not have the `sub` of a user, who may also move in later.
             if context.contains::<ChosenIdOwner>(chosen)?
@@ -172,10 +173,9 @@ impl Command for UpdateClient {
         if client.is_self_registered() {
             client.settings.restrict();
         }
-        if client.settings.auth_method.has_secret() {
-            client.secret.get_or_insert(self.secret);
-        } else {
-            (client.secret, client.previous_secret) = (None, None);
+        let needs_secret = client.settings.auth_method.has_secret();
+        if needs_secret != client.secret.is_some() {
+            client.replace_secret(context, needs_secret.then_some(self.secret))?;
         }
         let has_lost_right = client.history.record(&rights, &client.rights());
         client.save(context, CLIENT_UPDATED)?;
@@ -203,11 +203,8 @@ impl Command for RotateSecret {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
-        let previous = client.secret.replace(self.secret).ok_or(Rejection::InvalidInput)?;
-        // A later revision of a document may return to the key that it has replaced.
-        if client.settings.sdk.is_some() && self.has_grace {
-            ApplicationId::from(client.id).retire_key(context, previous)?;
-        }
+        let previous = client.secret.ok_or(Rejection::InvalidInput)?;
+        client.replace_secret(context, Some(self.secret))?;
         client.previous_secret =
             self.has_grace.then_some((previous, context.now.after(SECRET_GRACE)));
         client.save(context, CLIENT_UPDATED)
@@ -272,12 +269,27 @@ impl Client {
         self.set_unused(context, false)?;
         self.publish(context, false)?;
         self.update_lists(context, false)?;
+        self.replace_secret(context, None)?;
         context.delete::<Self>(self.id);
         if let Some(chosen) = &self.chosen_id {
             context.delete::<ChosenIdOwner>(chosen);
         }
         context.record(self.event(CLIENT_DELETED));
         self.review_access(context)
+    }
+
+    /// Ends the present secrets for ever, and sets the next one. The caller saves the client.
+    fn replace_secret(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        next: Option<SecretHash>,
+    ) -> Result<(), ApplyError> {
+        // No document contains a self-registered client, and a stranger must leave no lasting record.
+        if let Some(former) = self.secret.filter(|_| !self.is_self_registered()) {
+            context.end_secret(former)?;
+        }
+        (self.secret, self.previous_secret) = (next, None);
+        next.map_or(Ok(()), |hash| context.reject_ended_secret(hash))
     }
 
     /// Ends the tokens or sessions that the client no longer admits.

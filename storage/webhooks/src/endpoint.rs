@@ -1,6 +1,5 @@
 //! The endpoints themselves: create, change and delete them.
 
-use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
@@ -8,6 +7,7 @@ use janua_base::url_source::UrlSource;
 use janua_state::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
+use janua_state::frame::ended_secret::EncryptedSecret;
 use janua_state::frame::event::{Event, PendingEvent};
 use janua_state::frame::event_type::{EventType, matches};
 use janua_state::frame::feature_set::Feature;
@@ -37,7 +37,7 @@ pub struct Webhook {
     /// A note for people.
     pub description: Option<String>,
     /// The secret that signs deliveries, encrypted with the tenant's key.
-    pub secret: Encrypted,
+    pub secret: EncryptedSecret,
     /// The secret before the last rotation.
     pub previous_secret: Option<PreviousSecret>,
     /// Further headers of deliveries.
@@ -56,7 +56,7 @@ pub struct Webhook {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PreviousSecret {
     /// The secret, encrypted with the tenant's key.
-    pub secret: Encrypted,
+    pub secret: EncryptedSecret,
     /// Time until which deliveries are also signed with it.
     pub expires: Timestamp,
 }
@@ -123,7 +123,7 @@ pub struct Create {
     /// A note for people.
     pub description: Option<String>,
     /// The secret that signs deliveries, encrypted with the tenant's key.
-    pub secret: Encrypted,
+    pub secret: EncryptedSecret,
     /// Further headers of deliveries.
     pub headers: Vec<Header>,
     /// True if it receives events from now on.
@@ -144,7 +144,7 @@ pub struct Changes {
     /// A note for people; `Some(None)` removes it.
     pub description: Option<Option<String>>,
     /// A new secret, which replaces the others at once.
-    pub secret: Option<Encrypted>,
+    pub secret: Option<EncryptedSecret>,
     /// Headers that replace all others.
     pub headers: Option<Vec<Header>>,
     /// True if it receives events.
@@ -165,7 +165,7 @@ pub struct Update {
 pub struct RotateSecret {
     pub id: WebhookId,
     /// The new secret, encrypted with the tenant's key.
-    pub secret: Encrypted,
+    pub secret: EncryptedSecret,
     /// Time for which the old secret remains valid, in milliseconds.
     pub grace_ms: u64,
 }
@@ -177,6 +177,19 @@ pub struct Delete {
 }
 
 impl Webhook {
+    /// Sets the next secret, and returns the former one. No document can give that one again.
+    fn replace_secret(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        next: EncryptedSecret,
+    ) -> Result<EncryptedSecret, StorageError> {
+        // No document contains the webhook of an organization.
+        if self.organization.is_none() && self.secret.hash != next.hash {
+            context.end_secret(self.secret.hash)?;
+        }
+        Ok(std::mem::replace(&mut self.secret, next))
+    }
+
     /// Name of the section in a configuration document.
     pub const SECTION: &str = "webhooks";
 
@@ -337,7 +350,8 @@ impl Command for Update {
         webhook.description = description.unwrap_or(webhook.description);
         webhook.ordering = ordering.unwrap_or(webhook.ordering);
         if let Some(secret) = secret {
-            (webhook.secret, webhook.previous_secret) = (secret, None);
+            webhook.replace_secret(context, secret)?;
+            webhook.previous_secret = None;
         }
         let was_active = webhook.is_active;
         webhook.is_active = is_active.unwrap_or(was_active);
@@ -374,7 +388,7 @@ impl Command for RotateSecret {
         context.require_feature(Feature::EventDelivery)?;
         context.record_author::<Webhook>(self.id, Ending::listed("webhook", self.id))?;
         let expires = context.now.after_ms(self.grace_ms);
-        let secret = std::mem::replace(&mut webhook.secret, self.secret);
+        let secret = webhook.replace_secret(context, self.secret)?;
         webhook.previous_secret = Some(PreviousSecret { secret, expires });
         webhook.record(context, UPDATED);
         webhook.save(context)?;

@@ -9,8 +9,8 @@ use janua_state::frame::record::Record;
 use janua_state::identity::organizations::{self, Leave, Organization};
 use janua_state::identity::roles::{RoleId, SystemRole};
 use janua_state::testing::{
-    DAY, HOUR, START, TENANT, World, acting, decode_reply, encrypted, golden, new_organization,
-    org, replay,
+    DAY, HOUR, START, TENANT, World, acting, decode_reply, encrypted, encrypted_secret, golden,
+    new_organization, org, replay,
 };
 
 use crate::{
@@ -27,7 +27,7 @@ fn create(id: WebhookId) -> Create {
         url: "https://api.example.com/hooks".into(),
         events: vec!["*".into()],
         description: None,
-        secret: encrypted(b"secret"),
+        secret: encrypted_secret(b"secret"),
         headers: Vec::new(),
         is_active: true,
         ordering: Ordering::Window,
@@ -262,7 +262,7 @@ fn an_organization_manages_its_own_webhooks_only() {
 fn a_deleted_webhook_leaves_no_records() {
     let mut world = World::with_webhook();
     let before = world.webhook().secret;
-    let rotate = RotateSecret { id: HOOK, secret: encrypted(b"other"), grace_ms: 1000 };
+    let rotate = RotateSecret { id: HOOK, secret: encrypted_secret(b"other"), grace_ms: 1000 };
     let rotated = world.propose(rotate).expect("a webhook");
     assert_eq!(rotated.previous_secret.map(|previous| previous.secret), Some(before));
     world.report(at(1), vec![delivery(1, START, DeliveryState::Dead)]);

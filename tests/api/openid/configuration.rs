@@ -166,8 +166,10 @@ async fn a_configured_client_takes_a_generated_id_but_inherits_nothing() {
     let job = create_service(&node, json!({ "secret": SECRET })).await;
     let old = job.post("token", &[CLIENT_CREDENTIALS]).await;
     let mut document = json!({ "clients": { job.id.clone(): service() } });
-    document["clients"][&job.id]["secret"] = SECRET.into();
-    for (document, action) in [(&document, "update"), (&json!({}), "delete"), (&document, "create")]
+    let adoption = document.clone();
+    let job = client(&node, &job.id, &format!("{SECRET}-2"));
+    document["clients"][&job.id]["secret"] = job.secret.clone().into();
+    for (document, action) in [(&adoption, "update"), (&json!({}), "delete"), (&document, "create")]
     {
         let applied = apply(&node, "?allowDelete=true", document).await.expect_ok(200);
         assert_eq!(applied.data()["changes"][0]["action"], action);
@@ -237,5 +239,33 @@ async fn an_id_that_is_gone_refuses_no_document() {
             .expect_http(200);
         apply(&node, "", &document).await.expect_ok(200);
         assert_eq!(get(&node, "/clients/job").await["access"]["allow"]["userIds"], rest);
+    }
+}
+
+#[tokio::test]
+async fn a_client_secret_stays_ended_however_it_has_ended() {
+    let node = Node::start().await;
+    create_api(&node).await;
+    let with = |secret: &str| {
+        let mut job = service();
+        job["secret"] = secret.into();
+        job
+    };
+    let document = |job: Value| json!({ "clients": { "job": job } });
+    let public =
+        json!({ "name": "Job", "authMethod": "none", "redirectUris": ["https://app.example/"] });
+    for (name, end, status) in [
+        ("replaced", document(with(SECRET)), 200),
+        ("dropped", document(public), 400),
+        ("deleted", json!({}), 400),
+    ] {
+        let job = client(&node, "job", &format!("{SECRET}-{name}"));
+        let older = document(with(&job.secret));
+        apply(&node, "", &older).await.expect_ok(200);
+        job.post("token", &[CLIENT_CREDENTIALS]).await.expect_http(200);
+        apply(&node, "?allowDelete=true", &end).await.expect_ok(200);
+        apply(&node, "?force=true", &older).await.expect_http(status);
+        node.manage(Method::POST, "/clients", with(&job.secret)).await.expect_http(400);
+        assert_ne!(job.post("token", &[CLIENT_CREDENTIALS]).await.status, 200, "{name}");
     }
 }

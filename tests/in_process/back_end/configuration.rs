@@ -184,20 +184,12 @@ async fn a_higher_revision_is_stored_also_without_changes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_equal_revision_does_not_restore_a_replaced_secret() {
+async fn the_secret_of_another_server_may_return() {
     let product = Product::new().await;
-    for (revision, secret, is_skipped) in [
-        (2, "first", false),
-        (2, "second", false),
-        (2, "first", true),
-        (3, "first", false),
-        (3, "second", true),
-    ] {
-        let mut document = with_secret(secret);
-        document["revision"] = json!(revision);
-        let plan = product.must(PUT, document).await;
+    for secret in ["first", "second", "first"] {
+        let plan = product.must(PUT, with_secret(secret)).await;
         let change = &plan["changes"][0];
-        assert!(change.is_object() && (change["skipped"] == true) == is_skipped, "{plan}");
+        assert!(change.is_object() && change["skipped"] != true, "{plan}");
     }
 }
 

@@ -114,9 +114,7 @@ async fn tenant_read_exports_and_plans_but_compares_no_secret() {
 async fn force_restores_no_rotated_secret() {
     let product = Product::new().await;
     product.must(PUT, document("leaked")).await;
-    let (mut rotated, settings) = (document("leaked"), document("new")["settings"].take());
-    product.must("PATCH /tenant", json!({ "settings": settings })).await;
-    rotated["settings"] = settings;
+    let mut rotated = document("leaked");
     let webhook = product.managed_id("/webhooks", "webhooks").await;
     let key = product.managed_id("/api-keys", "apiKeys").await;
     for (path, place) in [
@@ -130,7 +128,7 @@ async fn force_restores_no_rotated_secret() {
     }
     let plan = product.must(FORCE, document("leaked")).await;
     let changes = plan["changes"].as_array().unwrap();
-    assert!(changes.len() == 5 && changes.iter().all(|one| one["skipped"] == true), "{plan}");
+    assert!(changes.len() == 4 && changes.iter().all(|one| one["skipped"] == true), "{plan}");
     assert_eq!(product.must(DRY_RUN, rotated).await["changes"], json!([]));
 }
 
@@ -147,4 +145,30 @@ async fn a_key_that_was_revoked_before_any_document_cannot_be_given_again() {
     assert!(refused.json().to_string().contains("was revoked"), "{refused:?}");
     let request = product.send(created["key"].as_str().unwrap(), "GET /users", Value::Null);
     request.await.expect_error(401, "invalid_token");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_older_document_restores_no_replaced_secret() {
+    let product = Product::new().await;
+    for section in ["apiKeys", "clients", "webhooks", "hooks"] {
+        let version = |word: &str, revision: u64| {
+            let mut all = document(&format!("{section}-{word}"));
+            // Headers belong to another server, and would return.
+            all["webhooks"]["crm"]["headers"] = json!({});
+            json!({ "source": section, "revision": revision, section: all[section] })
+        };
+        product.must(PUT, version("old", 1)).await;
+        product.must(PUT, version("new", 2)).await;
+        let plan = product.must(FORCE, version("old", 3)).await;
+        assert_eq!(plan["changes"][0]["skipped"], true, "{plan}");
+        assert_eq!(product.must(DRY_RUN, version("new", 3)).await["changes"], json!([]));
+
+        product.must(FORCE, json!({ "source": section })).await;
+        product.call(FORCE, version("old", 4)).await.expect_error(400, "validation_error");
+        product.must(PUT, version("next", 4)).await;
+    }
+    for (word, status) in [("old", 401), ("new", 401), ("next", 200)] {
+        let key = text(&document(&format!("apiKeys-{word}"))["apiKeys"]["ci"]["key"]);
+        assert_eq!(product.send(&key, DRY_RUN, json!({})).await.status, status, "{word}");
+    }
 }

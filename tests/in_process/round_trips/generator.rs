@@ -11,11 +11,12 @@ pub fn template() -> String {
     fs::read_to_string(workspace().join("tests/in_process/round_trips/template.yaml")).unwrap()
 }
 
-/// Returns the document of a seed.
+/// Returns the document of a seed. Each seed has its own secrets, because an ended one cannot return.
 pub fn document(seed: u64) -> Value {
     let mut random = SeededRandom::from_seed(seed);
     let density = 3 + random.below(8);
-    let template: Value = yaml_serde::from_str(&template()).unwrap();
+    let template: Value =
+        yaml_serde::from_str(&template().replace("S3CRET%", &format!("S3CRET{seed:05}"))).unwrap();
     Generator { random, density, labels: BTreeMap::new() }.expand(&template)
 }
 

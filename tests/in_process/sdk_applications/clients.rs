@@ -173,12 +173,9 @@ async fn a_document_describes_an_application_and_may_give_its_key() {
     manage(&server, "PUT /tenant/configuration?allowDelete=true", empty).await;
     expect_invalid(&apply(&server, client.clone()).await, "clients.shop.secretKey");
 
-    // Nor does the key return as the previous one of another client.
+    // Nor does the key return with a disabled client.
     client["enabled"] = false.into();
-    data(&apply(&server, client.clone()).await);
-    manage(&server, "POST /clients/shop/rotate-secret", Value::Null).await;
-    client["enabled"] = true.into();
-    apply(&server, client).await;
+    expect_invalid(&apply(&server, client).await, "clients.shop.secretKey");
     assert!(!accepts_key(&server, GIVEN_KEY).await);
 }
 

@@ -5,7 +5,7 @@ use janua_base::ids::ApiKeyId;
 use janua_http::configuration::{Outline, Plan, Resource, Section};
 use janua_http::error::Error;
 use janua_identity::api_keys::{ApiKeyInfo, ApiKeys};
-use janua_state::identity::api_keys::{ApiKey, CurrentSecret, Revoke, RevokedSecret, Usage};
+use janua_state::identity::api_keys::{ApiKey, CurrentSecret, Revoke, Usage};
 
 use super::{CreateApiKeyRequest, new_key};
 
@@ -44,10 +44,6 @@ impl Section for ApiKeySection {
                 )
                 .into());
             }
-            if plan.view().contains::<RevokedSecret>(given.hash())? {
-                let rule = "was revoked or rotated; generate another one";
-                return Err(RequestError::conflict("key", rule).into());
-            }
             if keys.check_given(new.kind, given)? {
                 plan.unrouted_keys.push(given.hash());
             }
@@ -77,7 +73,7 @@ impl Section for ApiKeySection {
     }
 
     fn delete(plan: &mut Plan<'_>, id: &str) -> Result<(), Error> {
-        Ok(plan.run(Revoke { id: parse(id)?, is_planned: true })?)
+        Ok(plan.run(Revoke { id: parse(id)? })?)
     }
 }
 

@@ -19,7 +19,7 @@ use janua_state::composition::state_machine;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::identity::configuration::{
-    ApplyDocument, DocumentCount, DocumentStep, GivenSecrets, SourceRevision,
+    ApplyDocument, DocumentCount, DocumentStep, SourceRevision,
 };
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
@@ -162,8 +162,6 @@ pub(super) struct Planner<'r> {
     pub keys: Keys,
     pub command: ApplyDocument,
     pub applied: Applied,
-    /// The revision that the source has applied.
-    stored_revision: Option<u64>,
     /// The values that the entity tag covers.
     digest: Sha256,
 }
@@ -186,15 +184,8 @@ impl<'r> Planner<'r> {
         let digest = Sha256::new_with_prefix(header.to_string());
         let stored_revision =
             plan.view().get::<SourceRevision>(command.source.as_str())?.map(|stored| stored.0);
-        let mut planner = Self {
-            plan,
-            options,
-            keys,
-            command,
-            applied: Applied::default(),
-            stored_revision,
-            digest,
-        };
+        let mut planner =
+            Self { plan, options, keys, command, applied: Applied::default(), digest };
         // Deletions come first: they release names and limits, and later references to them fail.
         for inventory in inventories.iter().rev() {
             planner.delete_omitted(inventory, document.section(&inventory.section.outline))?;
@@ -213,25 +204,6 @@ impl<'r> Planner<'r> {
             planner.command.steps.push(DocumentStep::default());
         }
         planner.finish()
-    }
-
-    /// Records a given secret. Returns false for one that has been replaced, and must not apply.
-    ///
-    /// Invariant: an unchanged document never restores a secret, which may have leaked. `force` makes no exception.
-    pub fn accept_secret(
-        &self,
-        given: &mut GivenSecrets,
-        hash: SecretHash,
-        is_change: bool,
-    ) -> bool {
-        let digest = self.plan.key.derive("given secret").mac(&hash.0);
-        let has_applied_revision =
-            self.stored_revision.is_some() && self.command.revision == self.stored_revision;
-        if is_change && given.is_repeated(&digest, has_applied_revision) {
-            return false;
-        }
-        given.add(digest);
-        true
     }
 
     fn finish(self) -> Result<(ApplyDocument, Applied, Vec<SecretHash>), Error> {

@@ -8,7 +8,7 @@ use janua_http::configuration::Resource;
 use janua_http::error::{Code, Error};
 use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::size::MAX_CHANGES;
-use janua_state::identity::configuration::{DocumentStep, GivenSecrets, Mark, require_source};
+use janua_state::identity::configuration::{DocumentStep, Mark, require_source};
 use janua_state::identity::groups::{Group, is_in_claims};
 use serde_json::{Value, json};
 
@@ -34,7 +34,6 @@ struct Draft {
     id: String,
     commands: Vec<EncodedCommand>,
     generated_secret: Option<Secret>,
-    given_secrets: GivenSecrets,
     directory_groups: BTreeMap<String, String>,
 }
 
@@ -182,11 +181,10 @@ impl Planner<'_> {
         }
         let directory_groups =
             self.keys.directory_groups(&fields, mark.filter(|_| !self.options.force))?;
-        let mut given_secrets = mark.map(|mark| mark.given_secrets.clone()).unwrap_or_default();
-        if id.is_none() || self.options.compares_secrets {
-            self.skip_rotated_secret(inventory, key, &mut fields, &mut given_secrets);
+        if self.options.compares_secrets {
+            self.skip_ended_secrets(inventory, key, &mut fields)?;
         } else if let Value::Object(fields) = &mut fields {
-            // Invariant: only a caller who may change the resource learns whether a given secret is the stored one.
+            // Invariant: only a caller who may change the resource learns whether a given secret is or was a stored one.
             fields.retain(|name, _| !ROTATING_SECRETS.contains(&name.as_str()));
         }
         let saving = (inventory.section.save)(&mut self.plan, key, id, &fields)?;
@@ -194,38 +192,37 @@ impl Planner<'_> {
         self.keys.insert(outline.name, key, &id);
         let (commands, generated_secret) =
             (self.plan.take_commands(), self.plan.generated_secret.take());
-        Ok(Some(Draft {
-            key: key.to_owned(),
-            id,
-            commands,
-            generated_secret,
-            given_secrets,
-            directory_groups,
-        }))
+        Ok(Some(Draft { key: key.to_owned(), id, commands, generated_secret, directory_groups }))
     }
 
-    /// Records a given secret, or removes it from the fields if a rotation has replaced it.
-    fn skip_rotated_secret(
+    /// Removes an ended secret from the fields, so that the stored one stays. Without a stored one, it is an error.
+    ///
+    /// Invariant: neither `force` nor a higher revision makes an exception.
+    fn skip_ended_secrets(
         &mut self,
         inventory: &Inventory,
         key: &str,
         fields: &mut Value,
-        given: &mut GivenSecrets,
-    ) {
-        let Value::Object(fields) = fields else { return };
-        let stored = inventory.resources.get(key).map_or(&[][..], |stored| &stored.secrets[..]);
+    ) -> Result<(), Error> {
+        let Value::Object(fields) = fields else { return Ok(()) };
+        let secrets = inventory.resources.get(key).map_or(&[][..], |stored| &stored.secrets[..]);
         for name in ROTATING_SECRETS {
             let Some(text) = fields.get(name).and_then(Value::as_str) else { continue };
             let hash = SecretHash::of(text);
-            let is_change = stored.iter().any(|one| one.0 == name && one.1 != hash);
-            if !self.accept_secret(given, hash, is_change) {
-                fields.remove(name);
-                let path = format!("{}.{key}.{name}", inventory.section.outline.name);
-                let change =
-                    Change { action: Action::Update, path, fields: Vec::new(), skipped: true };
-                self.report(change, &Value::Null, vec!["rotated".into()]);
+            let stored = secrets.iter().find(|one| one.0 == name).map(|one| one.1);
+            if stored == Some(hash) || !self.plan.view().is_ended_secret(&self.plan.key, hash)? {
+                continue;
             }
+            if stored.is_none() {
+                let rule = "was revoked or replaced; generate another one";
+                return Err(RequestError::conflict(name, rule).into());
+            }
+            fields.remove(name);
+            let path = format!("{}.{key}.{name}", inventory.section.outline.name);
+            let change = Change { action: Action::Update, path, fields: Vec::new(), skipped: true };
+            self.report(change, &Value::Null, vec!["rotated".into()]);
         }
+        Ok(())
     }
 
     /// Lists the change of a saved resource, and adds its step. `interim` has its fields after the earlier sections.
@@ -236,7 +233,7 @@ impl Planner<'_> {
         interim: &Value,
         after: &Resource,
     ) -> Result<(), Error> {
-        let Draft { key, id, commands, generated_secret, given_secrets, directory_groups } = draft;
+        let Draft { key, id, commands, generated_secret, directory_groups } = draft;
         let section = inventory.section.outline.name;
         let (before, old_mark) = (inventory.resources.get(&key), inventory.marks.get(&key));
         let old_fields = before.map_or(&Value::Null, |before| &before.fields);
@@ -268,7 +265,7 @@ impl Planner<'_> {
         let values = json!([before.map(|before| &before.definition.id), old_fields, after.fields]);
         self.report(Change { action, path: path.clone(), fields, skipped }, &values, secrets);
         let source = self.command.source.clone();
-        let mark = Mark { id, source, key, is_disabled, given_secrets, directory_groups };
+        let mark = Mark { id, source, key, is_disabled, directory_groups };
         if skipped || (!is_changed && old_mark == Some(&mark)) {
             return Ok(());
         }

@@ -60,7 +60,6 @@ impl Planner<'_> {
         let before = cached.tenant.own_settings();
         let (mut step, may_compare) = (DocumentStep::default(), self.options.compares_secrets);
         let (mut paths, mut skipped) = (BTreeSet::<String>::new(), Vec::new());
-        let mut rotated = Vec::new();
         let mut wanted = setting_values(&patch);
         wanted.retain(|path, value| {
             !(value.is_null() || is_secret_setting(path) && value.as_str() == Some(""))
@@ -81,29 +80,17 @@ impl Planner<'_> {
                 skipped.push(path);
                 continue;
             }
-            let mut given_secrets = old.map(|old| old.given_secrets.clone()).unwrap_or_default();
-            if let Some(text) = value.as_str().filter(|_| may_compare && is_secret_setting(&path)) {
-                let is_change = !is_same_secret(&cached, stored, &value)?;
-                // Another issuer receives only a secret that the patch contains.
-                let is_needed =
-                    is_change || issuer_of(&before, &path) != issuer_of(&planned, &path);
-                let is_accepted =
-                    self.accept_secret(&mut given_secrets, SecretHash::of(text), is_change);
-                rotated.extend((!is_accepted).then(|| path.clone()));
-                if !is_needed || !is_accepted {
-                    remove(&mut patch, &path);
-                }
+            // An unchanged secret is no change. Another issuer receives only a secret that the patch contains.
+            if may_compare
+                && is_secret_setting(&path)
+                && is_same_secret(&cached, stored, &value)?
+                && issuer_of(&before, &path) == issuer_of(&planned, &path)
+            {
+                remove(&mut patch, &path);
             }
             paths.extend(old.is_none().then(|| path.clone()));
             let is_disabled = is_switched_off(&path, &value);
-            let mark = Mark {
-                id: path.clone(),
-                source,
-                key: path,
-                is_disabled,
-                given_secrets,
-                directory_groups,
-            };
+            let mark = Mark { id: path.clone(), source, key: path, is_disabled, directory_groups };
             if old != Some(&mark) {
                 step.marks.push((Mark::path(OUTLINE.name, &mark.id), Some(mark)));
             }
@@ -131,7 +118,7 @@ impl Planner<'_> {
             skipped,
         };
         self.report(change(fields, false), &values, secrets);
-        self.report(change(skipped, true), &Value::Null, rotated);
+        self.report(change(skipped, true), &Value::Null, Vec::new());
         Ok(())
     }
 

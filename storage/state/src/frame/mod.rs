@@ -11,6 +11,7 @@ pub mod credential;
 pub mod decision;
 pub mod definition;
 pub mod effect;
+pub mod ended_secret;
 pub mod event;
 pub mod event_type;
 pub mod expiry;

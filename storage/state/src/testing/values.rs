@@ -5,6 +5,7 @@ use janua_base::ids::{DeviceId, MessageId, OrganizationId, SessionId, UserId};
 use janua_base::rate::Rate;
 
 use super::*;
+use crate::frame::ended_secret::EncryptedSecret;
 use crate::frame::outbox::{OutgoingMessage, TokenMail};
 use crate::identity::device_tokens::DeviceTokenHashes;
 use crate::identity::organizations::{Organization, Settings};
@@ -54,6 +55,10 @@ pub fn temporary(number: u8) -> SecretHash {
 
 pub fn encrypted(text: &[u8]) -> Encrypted {
     Key::new([1; 32]).encrypt([0; 12], b"", text).expect("encryption")
+}
+
+pub fn encrypted_secret(text: &[u8]) -> EncryptedSecret {
+    EncryptedSecret { encrypted: encrypted(text), hash: SecretHash::of_bytes(text) }
 }
 
 pub fn new_session(number: u8) -> NewSession {

@@ -90,7 +90,7 @@ fn a_setup_link_ends_with_its_key_and_its_scim_token_continues() {
     world.act_in(key, 1, create_link()).expect("a link");
     world.act_in(link, 1, IssueToken { token: token(9), grace_ms: 0 }).expect("a token");
     let Principal::ApiKey { key: id, .. } = key else { panic!("no key") };
-    world.must(request(Principal::Operator, &api_keys::Revoke { id, is_planned: false }));
+    world.must(request(Principal::Operator, &api_keys::Revoke { id }));
     assert_eq!(world.act_in(link, 1, domain(false)), Err(Rejection::InvalidToken));
     world.act_in(ScimToken::holder(token(9)), 1, creation(5, "alice")).expect("a user");
 }

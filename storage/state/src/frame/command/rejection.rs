@@ -113,7 +113,7 @@ pub enum Rejection {
     RecoveryKeyConflict,
     /// A rotation has replaced the secret of the API key, which therefore manages no keys.
     SecretReplaced,
-    /// A given API key is the secret of another key.
+    /// A given secret has ended, or is that of another key.
     KeyTaken,
     /// The organization does not exist, or the user is no member.
     OrganizationNotFound,

@@ -14,7 +14,7 @@ use janua_base::rate::Rate;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use records::ReplacedSecret;
-pub use records::{ApiKey, ApiKeyKind, CurrentSecret, KeyRoute, RevokedSecret, RoutedKeys, Usage};
+pub use records::{ApiKey, ApiKeyKind, CurrentSecret, KeyRoute, RoutedKeys, Usage};
 use serde::{Deserialize, Serialize};
 
 pub use self::revocation::Revoke;
@@ -24,6 +24,7 @@ use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::ended_secret::EndedSecret;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::permission::{Permission, Permissions};
@@ -48,7 +49,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<CurrentSecret>(),
         RecordType::of::<Generation>(),
         RecordType::of::<ReplacedSecret>(),
-        RecordType::of::<RevokedSecret>(),
+        RecordType::of::<EndedSecret>(),
         RecordType::of::<Usage>(),
         RecordType::of::<KeyRoute>(),
         RecordType::of::<RoutedKeys>(),
@@ -250,8 +251,8 @@ impl Command for Rotate {
             let replaced = ApiKey { expires: Some(end), is_configurable: false, ..key.clone() };
             context.put::<ApiKey>(key.hash, &replaced)?;
             context.put::<ReplacedSecret>(key.id, &ReplacedSecret(key.hash))?;
-            context.put::<RevokedSecret>(key.hash, &RevokedSecret(key.id))?;
         }
+        context.end_secret(key.hash)?;
         key.hash = self.hash;
         context.record_author::<ApiKey>(key.hash, Ending::listed("api_key", key.id))?;
         key.save(context)?;
@@ -264,10 +265,10 @@ impl Command for Rotate {
     }
 }
 
-/// Invariant: a given secret never overwrites that of another key, and a revoked one never returns.
+/// Invariant: a given secret never overwrites that of another key, and an ended one never returns.
 fn require_unused(context: &ApplyContext<'_, '_>, hash: SecretHash) -> Result<(), ApplyError> {
-    let is_used = context.contains::<ApiKey>(hash)? || context.contains::<RevokedSecret>(hash)?;
-    if is_used { Err(Rejection::KeyTaken.into()) } else { Ok(()) }
+    context.reject_ended_secret(hash)?;
+    if context.contains::<ApiKey>(hash)? { Err(Rejection::KeyTaken.into()) } else { Ok(()) }
 }
 
 fn record(context: &mut ApplyContext<'_, '_>, event_type: EventType, id: ApiKeyId) {

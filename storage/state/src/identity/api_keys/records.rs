@@ -128,17 +128,6 @@ impl ApiKey {
     }
 }
 
-/// A revoked or rotated secret. No document gives it again.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct RevokedSecret(pub ApiKeyId);
-
-impl Record for RevokedSecret {
-    const KIND: u16 = 237;
-    const BOUND: Bound = Bound::Servers;
-    const RESTORATION: Restoration = Restoration::ApiKey;
-    type Key<'a> = SecretHash;
-}
-
 /// Prefix and last use of a key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Usage {

@@ -4,7 +4,7 @@ use janua_base::ids::ApiKeyId;
 use serde::{Deserialize, Serialize};
 
 use super::records::ReplacedSecret;
-use super::{ApiKey, CurrentSecret, Generation, REVOKED, RevokedSecret, Usage, record};
+use super::{ApiKey, CurrentSecret, Generation, REVOKED, Usage, record};
 use crate::frame::command::{ApplyError, Class, Command};
 use crate::frame::context::ApplyContext;
 use crate::identity::sessions::Impersonation;
@@ -13,8 +13,6 @@ use crate::identity::sessions::Impersonation;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Revoke {
     pub id: ApiKeyId,
-    /// True if its document deletes the key. A later revision may then give the same secret.
-    pub is_planned: bool,
 }
 
 impl Command for Revoke {
@@ -27,10 +25,8 @@ impl Command for Revoke {
         let replaced = key.replaced(context)?.map(|replaced| replaced.hash);
         for hash in replaced.into_iter().chain([key.hash]) {
             context.delete::<ApiKey>(hash);
-            if !self.is_planned {
-                context.put::<RevokedSecret>(hash, &RevokedSecret(self.id))?;
-            }
         }
+        context.end_secret(key.hash)?;
         context.delete::<CurrentSecret>(self.id);
         context.delete::<ReplacedSecret>(self.id);
         context.delete::<Usage>(self.id);

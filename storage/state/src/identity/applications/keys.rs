@@ -3,7 +3,6 @@
 //! Decision: such a key is an [`ApiKey`] without a `CurrentSecret`. It authenticates as any other key, but no list,
 //! document or command of API keys reaches it.
 
-use janua_base::error::StorageError;
 use janua_base::ids::ApiKeyId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -12,7 +11,7 @@ use super::ApplicationId;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::permission::Permission;
-use crate::identity::api_keys::{ApiKey, ApiKeyKind, RevokedSecret};
+use crate::identity::api_keys::{ApiKey, ApiKeyKind};
 
 /// The only scope of such a key.
 const SCOPE: Permission = Permission::new("access_keys:read");
@@ -21,22 +20,6 @@ const SCOPE: Permission = Permission::new("access_keys:read");
 pub type ApplicationSecret = (SecretHash, Option<Timestamp>);
 
 impl ApplicationId {
-    /// Records that a rotation has replaced a secret, which can then never become a key again.
-    pub fn retire_key(
-        self,
-        context: &mut ApplyContext<'_, '_>,
-        hash: SecretHash,
-    ) -> Result<(), StorageError> {
-        if context.contains::<RevokedSecret>(hash)? {
-            return Ok(());
-        }
-        context.put::<RevokedSecret>(hash, &RevokedSecret(self.key_id()))
-    }
-
-    fn key_id(self) -> ApiKeyId {
-        ApiKeyId::from_bytes(*self.as_bytes())
-    }
-
     /// Replaces the secrets that work as keys of the application.
     ///
     /// # Errors
@@ -55,15 +38,14 @@ impl ApplicationId {
             context.delete::<ApiKey>(hash);
         }
         for &(hash, expires) in present {
-            // Only the application whose rotation has retired a secret keeps it, until its expiry.
-            let is_revoked = context
-                .get::<RevokedSecret>(hash)?
-                .is_some_and(|RevokedSecret(id)| id != self.key_id() || expires.is_none());
-            if is_revoked || context.contains::<ApiKey>(hash)? {
+            if expires.is_none() {
+                context.reject_ended_secret(hash)?;
+            }
+            if context.contains::<ApiKey>(hash)? {
                 return Err(Rejection::KeyTaken.into());
             }
             let key = ApiKey {
-                id: self.key_id(),
+                id: ApiKeyId::from_bytes(*self.as_bytes()),
                 kind: ApiKeyKind::Secret,
                 name: String::new(),
                 scopes: [SCOPE].into_iter().collect(),

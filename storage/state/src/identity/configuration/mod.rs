@@ -5,7 +5,7 @@ pub(super) mod records;
 use std::collections::BTreeMap;
 
 use janua_base::error::StorageError;
-pub use records::{DocumentCount, GivenSecrets, Mark, SourceRevision};
+pub use records::{DocumentCount, Mark, SourceRevision};
 use serde::{Deserialize, Serialize};
 
 use crate::frame::authorization::{Authorization, Principal};

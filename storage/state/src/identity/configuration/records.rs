@@ -19,29 +19,8 @@ pub struct Mark {
     pub key: String,
     /// True if the document itself has disabled the resource.
     pub is_disabled: bool,
-    pub given_secrets: GivenSecrets,
     /// The ids of the directories' groups that it refers to, by their names in the document.
     pub directory_groups: BTreeMap<String, String>,
-}
-
-/// Keyed digests of the last secrets that documents have given to a resource, newest first.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GivenSecrets(Vec<[u8; 32]>);
-
-impl GivenSecrets {
-    const MAX: usize = 8;
-
-    /// Records a secret as the newest one.
-    pub fn add(&mut self, digest: [u8; 32]) {
-        self.0.retain(|former| *former != digest);
-        self.0.insert(0, digest);
-        self.0.truncate(Self::MAX);
-    }
-
-    /// True if a document only repeats a secret. With the applied revision, any earlier one is an outdated variable.
-    pub fn is_repeated(&self, digest: &[u8; 32], has_applied_revision: bool) -> bool {
-        self.0.first() == Some(digest) || (has_applied_revision && self.0.contains(digest))
-    }
 }
 
 impl Record for Mark {

@@ -27,7 +27,6 @@ fn a_document_applies_completely_and_only_to_the_planned_records() {
         key,
         source: "git".into(),
         is_disabled: false,
-        given_secrets: Default::default(),
         directory_groups: Default::default(),
     };
     let command = EncodedCommand::new(&configure(1, r#"{"registration":"invite"}"#));

@@ -110,7 +110,7 @@ fn one_entry_ends_the_largest_number_of_impersonations() {
         world.open_application(number, NewSession { session, max: 600, ..new_session(number) });
     }
     assert_eq!(world.propose_as(key, link(255)), Err(Rejection::TooMany));
-    world.must(request(Principal::Operator, &api_keys::Revoke { id: id(201), is_planned: false }));
+    world.must(request(Principal::Operator, &api_keys::Revoke { id: id(201) }));
     let mut left = world.list::<Session>(());
     left.retain(Session::is_impersonated);
     assert!(!left.is_empty(), "the removal continues in steps");

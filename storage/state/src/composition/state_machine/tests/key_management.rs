@@ -39,7 +39,7 @@ pub(super) fn rotate(number: u8, secret: u8, grace: Duration) -> EncodedCommand 
 }
 
 pub(super) fn revoke(number: u8) -> EncodedCommand {
-    encode(&Revoke { id: id(number), is_planned: false })
+    encode(&Revoke { id: id(number) })
 }
 
 impl World {

@@ -1,0 +1,71 @@
+//! The set of a tenant's secrets that were replaced or revoked.
+//!
+//! Invariant: an ended secret may have leaked, so no API key, client or configuration document brings it back.
+//!
+//! Decision: the set omits the secrets of other servers, such as a provider's. Only that server can end one.
+
+use janua_base::encryption::{Encrypted, Key};
+use janua_base::error::StorageError;
+use janua_base::secret::{Secret, SecretHash};
+use serde::{Deserialize, Serialize};
+
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{Bound, Record, Restoration};
+use crate::frame::view::View;
+
+/// An entry of the set. After a rotation, the secret still works until the end of its grace period.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct EndedSecret;
+
+impl Record for EndedSecret {
+    const KIND: u16 = 237;
+    const BOUND: Bound = Bound::Servers;
+    const RESTORATION: Restoration = Restoration::Status;
+    type Key<'a> = SecretHash;
+}
+
+/// The secret with which a webhook or hook signs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EncryptedSecret {
+    pub encrypted: Encrypted,
+    /// Its hash in the set. It depends on the tenant's key, because a short secret could otherwise be guessed.
+    pub hash: SecretHash,
+}
+
+impl EncryptedSecret {
+    /// Encrypts a secret with the tenant's key. Decryption requires the same `context`.
+    pub fn new(
+        key: &Key,
+        nonce: [u8; 12],
+        context: &[u8],
+        secret: &Secret,
+    ) -> Result<Self, StorageError> {
+        let encrypted = key.encrypt(nonce, context, secret.expose().as_bytes())?;
+        Ok(Self { encrypted, hash: keyed_hash(key, secret.hash()) })
+    }
+}
+
+fn keyed_hash(key: &Key, hash: SecretHash) -> SecretHash {
+    SecretHash(key.derive("ended secret").mac(&hash.0))
+}
+
+impl ApplyContext<'_, '_> {
+    /// Adds a secret to the set.
+    pub fn end_secret(&mut self, hash: SecretHash) -> Result<(), StorageError> {
+        self.put::<EndedSecret>(hash, &EndedSecret)
+    }
+
+    /// Rejects an ended secret of an API key or client with `KeyTaken`.
+    pub fn reject_ended_secret(&self, hash: SecretHash) -> Result<(), ApplyError> {
+        if self.contains::<EndedSecret>(hash)? { Err(Rejection::KeyTaken.into()) } else { Ok(()) }
+    }
+}
+
+impl View<'_> {
+    /// True if a secret of any kind is in the set. `key` is the tenant's key.
+    pub fn is_ended_secret(&self, key: &Key, hash: SecretHash) -> Result<bool, StorageError> {
+        Ok(self.contains::<EndedSecret>(hash)?
+            || self.contains::<EndedSecret>(keyed_hash(key, hash))?)
+    }
+}
