@@ -186,15 +186,23 @@ impl Client {
         Some(names.filter(|name| listed.scopes.contains(name)).collect())
     }
 
+    /// True if `deniedScopes` contains a scope.
+    pub fn is_denied_scope(&self, scope: &str) -> bool {
+        self.settings.denied_scopes.iter().any(|name| name == scope)
+    }
+
+    /// The standard scopes that the client may obtain.
+    pub(crate) fn standard_scopes(&self) -> impl Iterator<Item = &'static str> {
+        scopes::STANDARD.into_iter().filter(move |&scope| {
+            !self.is_denied_scope(scope)
+                && (scope != scopes::OFFLINE_ACCESS || self.allows(GrantType::RefreshToken))
+        })
+    }
+
     /// All scopes that the client may obtain from a user, with or without a resource server.
     pub(crate) fn allowed_scopes(&self, server: Option<&ResourceServer>) -> Vec<String> {
-        let standard = scopes::STANDARD.into_iter().filter(|scope| {
-            *scope != scopes::OFFLINE_ACCESS || self.allows(GrantType::RefreshToken)
-        });
-        let is_denied = |scope: &str| self.settings.denied_scopes.iter().any(|name| name == scope);
-        let standard = standard.filter(|scope| !is_denied(scope));
         let of_server = server.and_then(|server| self.scopes_at(server)).unwrap_or_default();
-        standard.map(String::from).chain(of_server).collect()
+        self.standard_scopes().map(String::from).chain(of_server).collect()
     }
 
     /// Resolves the parameters `scope` and `resource` of a request to a user.

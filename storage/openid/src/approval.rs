@@ -135,6 +135,8 @@ impl Approval {
             ClientRef::Stored(id) => Client::enabled(&view, id, now)?.ok_or(Rejection::NotFound)?,
             ClientRef::Document(client) => *client,
         };
+        // The client may have lost a scope since its request.
+        self.access.scopes.retain(|name| !client.is_denied_scope(name));
         let settings = &client.settings;
         let organization = self.organization.or(settings.organization);
         let request = SessionRequest { session: &session, address: self.address, now };

@@ -130,11 +130,10 @@ impl LiveFamily {
 
     /// The scopes that the client has been allowed since the authorization.
     pub(crate) fn kept_scopes(&self) -> Vec<String> {
-        let mut kept = self.client.allowed_scopes(None);
+        let since = self.authorization.epochs;
+        let mut kept: Vec<_> = self.client.kept_standard_scopes(since).map(String::from).collect();
         if let Some(server) = &self.resource {
-            kept.extend(
-                self.client.kept_scopes(server, self.authorization.epochs).unwrap_or_default(),
-            );
+            kept.extend(self.client.kept_scopes(server, since).unwrap_or_default());
         }
         kept
     }

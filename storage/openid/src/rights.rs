@@ -30,6 +30,7 @@ pub(crate) enum Right {
     /// A rule of `exchanges` from one resource server to another, or a scope of that rule.
     Exchange(ResourceServerId, ResourceServerId, Option<String>),
     Workload(Workload),
+    StandardScope(String),
 }
 
 /// The changes of the rights of one client or resource server.
@@ -103,6 +104,7 @@ impl Client {
         rights.extend(settings.is_enabled.then_some(Right::Enabled));
         rights.extend(self.origin_right());
         rights.extend(settings.grant_types.iter().copied().map(Right::GrantType));
+        rights.extend(self.standard_scopes().map(|name| Right::StandardScope(name.into())));
         for resource in &settings.resources {
             rights.insert(Right::Resource(resource.server));
             let names = resource.scopes.iter().cloned();
@@ -143,6 +145,14 @@ impl Client {
             && self.history.has_kept(&Right::GrantType(grant_type), since.client)
     }
 
+    /// The standard scopes that the client has had since an authorization.
+    pub(crate) fn kept_standard_scopes(&self, since: Epochs) -> impl Iterator<Item = &'static str> {
+        self.standard_scopes().filter(move |&name| {
+            since.client == self.epoch()
+                || self.history.has_kept(&Right::StandardScope(name.into()), since.client)
+        })
+    }
+
     /// The scopes of a resource server that the client has had since an authorization; `None` if it has lost the server.
     pub(crate) fn kept_scopes(
         &self,
@@ -179,15 +189,15 @@ impl Client {
             .settings
             .organization
             .is_none_or(|own| membership.is_some_and(|(id, _)| id == own));
-        let has_refresh = !access.has(scopes::OFFLINE_ACCESS)
-            || self.has_kept_grant_type(GrantType::RefreshToken, *epochs);
+        let has_offline_access = !access.has(scopes::OFFLINE_ACCESS)
+            || self.kept_standard_scopes(*epochs).any(|name| name == scopes::OFFLINE_ACCESS);
         let has_resource = access.resource.is_none()
             || server.is_some_and(|server| self.kept_scopes(server, *epochs).is_some());
         let has_origin = !authorization.is_for_cookie || self.has_kept_origin(epochs.client);
         self.has_stayed_enabled(epochs.client)
             && has_origin
             && has_organization
-            && has_refresh
+            && has_offline_access
             && has_resource
     }
 

@@ -313,3 +313,22 @@ async fn a_script_passes_with_a_personal_access_key_if_the_client_accepts_one() 
     node.manage(Method::DELETE, &path, Value::Null).await.expect_ok(200);
     call(&key).await.expect_http(401);
 }
+
+#[tokio::test]
+async fn the_header_of_a_denied_scope_is_empty() {
+    let node = Node::start().await;
+    let (ada, site) = (node.register("ada").await, ProxiedSite::create(&node, json!({})).await);
+    let profile = json!({ "emailVerified": true, "firstName": "Ada" });
+    node.manage(Method::PATCH, &format!("/users/{}", ada.id), profile).await.expect_ok(200);
+    group_of(&node, "staff", &ada).await;
+    let cookie = site.log_in(&mut node.signed_in(&ada).await).await;
+    let headers =
+        [("email", "remote-email"), ("profile", "remote-name"), ("groups", "remote-groups")];
+    for (denied, _) in headers {
+        change(&node, &site, json!({ "deniedScopes": [denied] })).await.expect_ok(200);
+        let passed = site.check("/", &cookie, &[]).await.expect_http(200);
+        for (scope, name) in headers {
+            assert_eq!(passed.header(name).is_empty(), scope == denied, "{denied}: {name}");
+        }
+    }
+}

@@ -34,3 +34,31 @@ async fn tokens_stay_ended_after_a_right_returns() {
         assert!(!client.is_active(of_user.member("access_token")).await, "{loss}");
     }
 }
+
+#[tokio::test]
+async fn a_denied_standard_scope_ends_and_returns_only_with_a_new_login() {
+    let node = Node::start().await;
+    let mut browser = node.signed_in(&node.register("alice").await).await;
+    let client = OAuthClient::create(&node, json!({})).await;
+    let deny = async |scopes: Value| {
+        let (path, body) = (format!("/clients/{}", client.id), json!({ "deniedScopes": scopes }));
+        node.manage(Method::PATCH, &path, body).await.expect_ok(200);
+    };
+    let all = "openid email offline_access";
+    let offline = client.tokens(&mut browser, all).await;
+    let mut online = client.tokens(&mut browser, "openid email").await;
+    deny(json!(["phone"])).await;
+    assert!(client.is_active(offline.member("refresh_token")).await);
+    for denied in [json!(["email", "offline_access"]), json!([])] {
+        deny(denied).await;
+        assert!(!client.is_active(offline.member("access_token")).await);
+        client
+            .refresh(offline.member("refresh_token"))
+            .await
+            .expect_oauth_error(400, "invalid_grant");
+        online = client.refresh(online.member("refresh_token")).await.expect_http(200);
+        assert_eq!(online.member("scope"), "openid");
+    }
+    let again = client.tokens(&mut browser, all).await;
+    assert_eq!(client.refresh(again.member("refresh_token")).await.member("scope"), all);
+}

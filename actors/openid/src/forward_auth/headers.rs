@@ -5,7 +5,7 @@
 use http::HeaderName;
 use janua_actors::custom_claims::CustomClaims;
 use janua_actors::error::RequestError;
-use janua_openid_state::UserClaims;
+use janua_openid_state::{UserClaims, scopes};
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use serde_json::{Map, Value};
@@ -98,12 +98,14 @@ impl ProxiedSite {
         groups: &[String],
     ) -> Result<IdentityHeaders, RequestError> {
         let (profile, client) = (&user.profile, &self.client.settings);
+        let allows = |scope: &str| !self.client.is_denied_scope(scope);
         let replaces = |name: &str| client.claims.iter().any(|claim| claim.name == name);
         let has_claims = replaces("groups") || replaces("preferred_username");
         // Anybody can register with the address of another person.
         let email = profile.email().unwrap_or_default();
         let is_proven = |text: &String| profile.email_verified || text != email;
-        let mut username = Some(client.username.of(profile)).filter(is_proven);
+        let mut username =
+            allows(scopes::PROFILE).then(|| client.username.of(profile)).filter(is_proven);
         let mut values = Map::new();
         if has_claims || !self.settings.headers.is_empty() {
             let claims = if has_claims { client.claims.as_slice() } else { &[] };
@@ -114,7 +116,11 @@ impl ProxiedSite {
             encode_result(values.remove("groups"))
         } else {
             // The values of the claim are encoded, except for the characters outside ASCII.
-            groups.iter().map(|name| encode(name, CONTROLS)).collect()
+            groups
+                .iter()
+                .filter(|_| allows(scopes::GROUPS))
+                .map(|name| encode(name, CONTROLS))
+                .collect()
         };
         if replaces("preferred_username") {
             username = values.remove("preferred_username").map(to_text).filter(is_proven);
@@ -127,7 +133,7 @@ impl ProxiedSite {
             Some(id.as_str()),
             actor.map(|(actor, _)| actor.as_str()),
             username.as_deref(),
-            profile.email_verified.then_some(email),
+            (profile.email_verified && allows(scopes::EMAIL)).then_some(email),
         ]
         .map(|text| fit(room, MAX_BYTES, text.map(|text| encode(text, IN_TEXT)), ""));
         let mut headers = Vec::with_capacity(STANDARD.len() + self.settings.headers.len());
@@ -138,6 +144,7 @@ impl ProxiedSite {
             headers.push((name, fit(room, MAX_BYTES, items, ",")));
         }
         let parts = [&profile.first_name, &profile.last_name].into_iter().flatten();
+        let parts = parts.filter(|_| allows(scopes::PROFILE));
         let parts = parts.map(|part| part.trim()).filter(|part| !part.is_empty());
         let name = fit(room, MAX_NAME_BYTES, parts.map(|part| encode(part, IN_TEXT)), " ");
         let groups = fit(room, MAX_BYTES, groups, ",");
@@ -157,6 +164,7 @@ impl ProxiedSite {
         // The user can change the scopes of the authorization request, so those do not count.
         let mut scopes = self.client.settings.default_scopes.clone();
         scopes.extend(SCOPES.map(String::from));
+        scopes.retain(|name| !self.client.is_denied_scope(name));
         let parties = TokenParties {
             client: &self.client,
             resource: None,

@@ -74,7 +74,9 @@ impl ProxiedSite {
         // The user can add this scope to the authorization request, so only the client's settings count.
         let has_organization = client.organization.is_some()
             || client.default_scopes.iter().any(|name| name == scopes::ORGANIZATION);
-        let granted = has_organization.then(|| scopes::ORGANIZATION.to_owned());
+        let granted = has_organization
+            .then(|| scopes::ORGANIZATION.to_owned())
+            .filter(|name| !self.client.is_denied_scope(name));
         let mut known = Some(&self.client);
         loop {
             let checked = provider.check(|view| {
