@@ -29,8 +29,9 @@ pub(crate) fn personal_key(
     if !KeySettings::read(view)?.is_enabled || key.verify(view, address, now)?.is_none() {
         return Ok(None);
     }
+    let holder = key.holder();
     let (methods, created) = (key.author.map(|author| author.methods), key.created);
-    Ok(key.authority.user().map(|user| PersonalKey { user, methods, created }))
+    Ok(key.authority.user().map(|user| PersonalKey { user, holder, methods, created }))
 }
 
 impl AccessKey {
@@ -47,22 +48,26 @@ impl AccessKey {
         }
     }
 
-    /// True if the access rule of an application admits a request with this key from this IP address.
+    /// True if an application admits a request with this key from this IP address.
     pub fn is_admitted_by(
         &self,
         view: &View<'_>,
         application: ApplicationId,
         address: Option<IpAddr>,
     ) -> Result<bool, StorageError> {
-        let holder = match self.authority {
-            Authority::User { user, .. } => KeyHolder::User(user),
-            Authority::Role { organization, .. } => KeyHolder::Organization(organization),
-        };
         let methods = self.author.as_ref().map(|author| author.methods.as_slice());
         let rules = application_rules();
         rules.map_or(Ok(false), |rules| {
-            rules.admits_key(view, application, holder, methods, address)
+            rules.admits_key(view, application, self.holder(), methods, address)
         })
+    }
+
+    fn holder(&self) -> KeyHolder {
+        match self.authority {
+            Authority::User { user, organization: None, .. } => KeyHolder::User(user),
+            Authority::User { user, .. } => KeyHolder::Member(user),
+            Authority::Role { organization, .. } => KeyHolder::Organization(organization),
+        }
     }
 
     /// Returns the permissions, or the rule that rejects the key. `is_within` judges `allowedIpRanges`.

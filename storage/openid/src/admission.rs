@@ -196,22 +196,6 @@ impl AccessRule {
         self.allow.as_ref().is_none_or(|allow| allow.organizations.contains(&id))
     }
 
-    /// True if the rule admits an access key. `methods` is `None` for a key that a server has issued.
-    pub(crate) fn admits_key(
-        &self,
-        view: &View<'_>,
-        holder: KeyHolder,
-        methods: Option<&[Method]>,
-        address: Option<IpAddr>,
-    ) -> Result<bool, StorageError> {
-        let is_allowed = match holder {
-            KeyHolder::User(user) => self.find_user(view, user, None, false)?.is_granted(),
-            KeyHolder::Organization(id) => self.admits_organization(id),
-        };
-        let has_factor = methods.is_none_or(|methods| self.mfa.is_met(methods));
-        Ok(is_allowed && has_factor && allows_address(&self.ip_ranges, address))
-    }
-
     /// The part of the rule that concerns the account: the entry of `allow` that admits it, or `NotAllowed`.
     pub(crate) fn find_user(
         &self,
@@ -313,6 +297,34 @@ fn allows_impersonation(
 }
 
 impl Client {
+    /// True if an application of any kind admits an access key. `methods` is `None` for a key that a server has issued.
+    ///
+    /// Invariant: only an SDK receives the organization and permissions of a key. Behind a proxy, every key would act
+    /// as the whole user.
+    pub(crate) fn admits_key(
+        &self,
+        view: &View<'_>,
+        holder: KeyHolder,
+        methods: Option<&[Method]>,
+        address: Option<IpAddr>,
+    ) -> Result<bool, StorageError> {
+        let (settings, rule) = (&self.settings, &self.settings.access);
+        let is_allowed = match holder {
+            KeyHolder::Member(_) | KeyHolder::Organization(_) if settings.sdk.is_none() => false,
+            KeyHolder::Organization(id) => rule.admits_organization(id),
+            KeyHolder::User(id) | KeyHolder::Member(id) => {
+                let has_proof = !settings.requires_verified_email
+                    || view.get::<User>(id)?.is_some_and(|user| user.is_verified());
+                has_proof && rule.find_user(view, id, None, false)?.is_granted()
+            }
+        };
+        let has_factor = methods.is_none_or(|methods| rule.mfa.is_met(methods));
+        Ok(settings.is_enabled
+            && is_allowed
+            && has_factor
+            && allows_address(&rule.ip_ranges, address))
+    }
+
     /// Checks that the client admits a login, in the organization of a request. Returns the membership there.
     ///
     /// Invariant: a client receives the tokens of a user only after this check, by an approval or by an exchange.

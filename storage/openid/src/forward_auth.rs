@@ -11,7 +11,6 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Class, Command};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
-use janua_state::identity::applications::KeyHolder;
 use janua_state::identity::groups::claim_value;
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::User;
@@ -55,7 +54,7 @@ impl Client {
     /// # Errors
     ///
     /// `Unknown` for an invalid key, and `Refused` if the client does not admit it.
-    pub fn admit_key(
+    pub fn user_of_key(
         &self,
         view: &View<'_>,
         hash: SecretHash,
@@ -64,10 +63,7 @@ impl Client {
     ) -> Result<(UserClaims, Vec<String>), Failure> {
         let key = view.personal_key(hash, address, now)?.ok_or(Denial::Unknown)?;
         let user = view.get::<User>(key.user)?.ok_or(Denial::Unknown)?;
-        let (holder, methods) = (KeyHolder::User(key.user), key.methods.as_deref());
-        if !self.settings.access.admits_key(view, holder, methods, address)?
-            || (self.settings.requires_verified_email && !user.is_verified())
-        {
+        if !self.admits_key(view, key.holder, key.methods.as_deref(), address)? {
             return Err(Denial::Refused.into());
         }
         let groups = view.tenant_groups_of(&user)?;

@@ -179,7 +179,7 @@ impl ApplicationRules for ClientRules {
         address: Option<IpAddr>,
     ) -> Result<bool, StorageError> {
         let Some(client) = read(view, id)? else { return Ok(false) };
-        client.settings.access.admits_key(view, holder, methods, address)
+        client.admits_key(view, holder, methods, address)
     }
 
     fn claims(

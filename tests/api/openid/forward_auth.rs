@@ -297,6 +297,11 @@ async fn a_script_passes_with_a_personal_access_key_if_the_client_accepts_one() 
         (passed.header("remote-user"), passed.header("remote-groups")),
         (&*ada.id, "team:dev")
     );
+    // The application would not see that this key is limited to an organization.
+    let acme = ada.session.post("/organizations", json!({ "name": "Acme", "slug": "acme" })).await;
+    let limited = json!({ "name": "Report", "organizationId": acme.text_of("id"), "permissions": ["members:read"] });
+    let limited = ada.session.post("/users/me/access-keys", limited).await.expect_ok(201);
+    call(&limited.text_of("key")).await.expect_http(403);
     call(&format!("{key}0")).await.expect_http(401);
     site.check("/", "", &[("X-Janua-Access-Key", &key)]).await.expect_http(401);
     for (access, status) in [

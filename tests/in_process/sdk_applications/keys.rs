@@ -123,3 +123,22 @@ async fn another_origin_ends_the_sessions_and_codes_of_the_former_one() {
     check(&server, &login).await.expect_error(401, "session_revoked");
     shop.exchange(&code).await.expect_error(403, "access_denied");
 }
+
+#[tokio::test]
+async fn an_application_that_requires_a_verified_address_admits_no_key_without_one() {
+    let (server, alice) = start().await;
+    configure(&server, json!({ "accessKeys": { "enabled": true } })).await;
+    let shop = Shop::create(&server, json!({ "requireVerifiedEmail": true })).await;
+    let acme = json!({ "name": "Acme", "slug": "acme", "ownerId": alice });
+    let acme = manage(&server, "POST /organizations", acme).await;
+    for is_verified in [false, true] {
+        manage(&server, &format!("PATCH /users/{alice}"), json!({ "emailVerified": is_verified }))
+            .await;
+        for organization in [&Value::Null, &acme["id"]] {
+            let fields = json!({ "name": "Script", "organizationId": organization });
+            let key = manage(&server, &format!("POST /users/{alice}/access-keys"), fields).await;
+            let verified = verify(&server, &shop.key, json!({ "key": key["key"] })).await;
+            assert_eq!(data(&verified)["valid"], is_verified, "{organization}");
+        }
+    }
+}

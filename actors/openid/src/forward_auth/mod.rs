@@ -115,7 +115,7 @@ impl ProxiedSite {
         address: Option<IpAddr>,
     ) -> Result<VisitorCheck, RequestError> {
         let now = self.provider.now();
-        match self.provider.check(|view| self.client.admit_key(view, key, address, now)).await? {
+        match self.provider.check(|view| self.client.user_of_key(view, key, address, now)).await? {
             Verdict::Accepted((user, groups)) => {
                 self.headers(&user, &groups).await.map(VisitorCheck::Accepted)
             }

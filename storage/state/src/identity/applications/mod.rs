@@ -100,6 +100,8 @@ pub enum ApplicationBlocker {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeyHolder {
     User(UserId),
+    /// A user within one organization, with the permissions of the key.
+    Member(UserId),
     Organization(OrganizationId),
 }
 
@@ -107,6 +109,7 @@ pub enum KeyHolder {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PersonalKey {
     pub user: UserId,
+    pub holder: KeyHolder,
     /// The methods of the login that has created it; `None` if a server has issued it.
     pub methods: Option<Vec<Method>>,
     pub created: Timestamp,
