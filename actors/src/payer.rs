@@ -7,6 +7,7 @@ use std::cell::Cell;
 
 use janua_base::ids::{OrganizationId, SessionId, TenantNumber, UserId};
 use janua_base::payer::{Party, Payer};
+use janua_base::space::SpaceState;
 use janua_services::trace::{self, TraceContext};
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::view::View;
@@ -14,6 +15,7 @@ use janua_state::identity::organizations::access;
 use janua_state::identity::sessions::Session;
 use ractor::concurrency::JoinHandle;
 
+use crate::context::Context;
 use crate::runtime::LocalNode;
 use crate::tenant::TenantRef;
 
@@ -100,6 +102,22 @@ impl LocalNode {
 }
 
 impl TenantRef {
+    /// The payer of a request's command. In the state `full` the backend pays for its visitors, whom it could invent.
+    pub(crate) fn payer_of_request(
+        &self,
+        context: &Context,
+        authorization: &Authorization,
+    ) -> Payer {
+        let (node, tenant) = (&self.0.node, self.number());
+        if context.is_from_server
+            && authorization.principal == Principal::Anonymous
+            && node.space_of(tenant) == SpaceState::Full
+        {
+            return Payer::of_backend(tenant);
+        }
+        node.payer_of_command(tenant, authorization)
+    }
+
     /// The current payer. For work of the backend in an organization, it is that organization.
     pub fn payer(&self, organization: Option<OrganizationId>) -> Payer {
         self.0.node.payer(self.number(), organization)

@@ -167,6 +167,28 @@ async fn the_backend_has_no_budget_unless_it_names_a_visitor() {
 }
 
 #[tokio::test]
+async fn in_a_full_tenant_the_logins_of_the_backend_have_one_budget_for_all_visitors() {
+    let node = start("1/day").await;
+    let alice = node.register("alice").await;
+    alice
+        .session
+        .put("/users/me", json!({ "metadata": { "a": "x".repeat(16_000) } }))
+        .await
+        .expect_ok(200);
+    node.set_quota(1).await;
+    let log_in = async |number: usize| {
+        let device = json!({ "ipAddress": format!("203.0.{}.{}", number / 256, number % 256) });
+        let body = json!({ "email": alice.email, "password": PASSWORD, "deviceInfo": device });
+        let request = node.server(Method::POST, "/auth/login").json(&body);
+        answer(request.header("Idempotency-Key", format!("login-{number}"))).await
+    };
+    assert!(exhaust("account_changes", &log_in).await > 20);
+    alice.log_in().await;
+    node.set_quota(1 << 30).await;
+    log_in(2000).await.expect_ok(200);
+}
+
+#[tokio::test]
 async fn a_setting_of_0_switches_all_budgets_off() {
     let node = start("0").await;
     for number in 0..60 {
@@ -195,27 +217,13 @@ async fn an_office_meets_no_budget_in_a_working_day() {
 }
 
 #[tokio::test]
-async fn a_used_budget_blocks_no_demotion_and_no_stricter_rule() {
-    let node = start("2/day").await;
+async fn a_used_budget_blocks_a_demotion_and_no_removal() {
+    let node = start("1/day").await;
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);
     let (owner, acme) = (&alice.session, alice.session.creates_organization("Acme").await);
     node.adds_member(&acme, &bob, "admin").await;
-    let ranges =
-        async |range: &str| owner.sets_rules(&acme, json!({ "allowedIpRanges": [range] })).await;
-    ranges("127.0.0.0/8").await.expect_ok(200);
-
     let path = format!("/organizations/{acme}/members/{}", bob.id);
-    for (role, status) in [("member", 200), ("admin", 429), ("viewer", 200)] {
-        assert_eq!(
-            owner.post(&format!("{path}/role"), json!({ "role": role })).await.status,
-            status,
-            "{role}"
-        );
-    }
-    ranges("127.0.0.0/7").await.expect_http(429);
-    ranges("127.0.0.0/9").await.expect_ok(200);
-    // No budget refuses such changes, so they have a limit of their own.
-    assert_eq!(exhaust("account_changes", async |_| ranges("127.0.0.0/9").await).await, 97);
+    owner.post(&format!("{path}/role"), json!({ "role": "viewer" })).await.expect_http(429);
     owner.delete(&path).await.expect_ok(200);
 }
 

@@ -215,7 +215,7 @@ async fn the_last_space_of_a_disk_remains_for_logouts_and_for_removals_by_the_ba
     let client = format!("/clients/{}", client.id);
     answer(node.server(Method::PATCH, &client).json(&json!({ "enabled": false })))
         .await
-        .expect_ok(200);
+        .expect_error(507, "insufficient_storage");
     answer(node.server(Method::DELETE, &client)).await.expect_ok(200);
     for (action, status) in [("suspend", 200), ("reactivate", 507)] {
         let path = format!("/users/{}/{action}", stranger.id);

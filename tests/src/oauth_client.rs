@@ -64,6 +64,18 @@ impl Node {
         answer(if body.is_null() { request } else { request.json(&body) }).await
     }
 
+    /// Returns the bytes that count in the quota of the default tenant.
+    pub async fn storage_used(&self) -> u64 {
+        let tenant = self.manage(Method::GET, "/tenant", Value::Null).await;
+        tenant.data()["storageUsed"].as_u64().expect("a size")
+    }
+
+    /// Sets the storage quota of the default tenant.
+    pub async fn set_quota(&self, bytes: u64) {
+        let quota = Some(json!({ "storageQuota": bytes }));
+        self.operator(Method::PATCH, "/admin/tenants/default", quota).await.expect_ok(200);
+    }
+
     /// Signs a user in on the hosted page.
     pub async fn signed_in(&self, user: &User) -> Visitor {
         let mut visitor = Visitor::open(self, "/ui/sign-in").await;

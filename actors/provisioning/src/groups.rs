@@ -9,7 +9,8 @@ use janua_actors::proposal::PreparedCommand;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::UserId;
 use janua_provisioning_state::scim::{
-    DeleteGroup, GroupUpdate, MemberChanges, SaveGroup, SetGroupMember, TenantGroup,
+    AddGroupMember, DeleteGroup, GroupUpdate, MemberChanges, RemoveGroupMember, SaveGroup,
+    TenantGroup,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -99,13 +100,22 @@ impl<'a> Groups<'a> {
         complete(self.tenant, Scope::Tenant, id).await
     }
 
-    /// Adds or removes a member.
-    pub async fn set_member(
+    /// Adds a member.
+    pub async fn add_member(
         self,
         context: &Context,
-        set: SetGroupMember,
+        add: AddGroupMember,
     ) -> Result<(), RequestError> {
-        self.retry(set.group, || self.tenant.propose(context, set.clone())).await
+        self.retry(add.group, || self.tenant.propose(context, add.clone())).await
+    }
+
+    /// Removes a member.
+    pub async fn remove_member(
+        self,
+        context: &Context,
+        remove: RemoveGroupMember,
+    ) -> Result<(), RequestError> {
+        self.retry(remove.group, || self.tenant.propose(context, remove.clone())).await
     }
 
     /// Finds a group by its id.

@@ -1,7 +1,8 @@
 //! Daily budgets of written bytes. Events outlive their records, so a quota does not limit repeated changes.
 //!
 //! A budget refuses changes when it is used up, and logins when it is used twice. It never refuses a logout or a removal.
-//! The backend has none.
+//! The backend has budgets only while space is short: for changes that of a user, and in the state `full` for logins that of
+//! a network.
 //!
 //! Decision: the counters are in the memory of the leader. A change of the leader may refill them.
 
@@ -11,12 +12,15 @@ use std::time::Duration;
 use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_base::payer::{Party, Payer};
 use janua_base::rate::{Counter, Rate};
+use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::SharedClock;
+use janua_state::frame::administrator::Role;
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::{Class, Rejection};
 use janua_state::frame::level::{Bucket, Level};
 use janua_state::frame::view::View;
+use janua_state::space::TenantStorage;
 
 use crate::counters::Counters;
 use crate::runtime::LocalNode;
@@ -40,8 +44,8 @@ const QUOTAS_PER_DAY: u64 = 4;
 const WARNINGS: Rate = Rate::new(1, Duration::from_secs(600));
 
 /// A tenant, a party and its parent. Without a party, the counter is that of all parties with the parent. Without both, it
-/// counts warnings.
-type Key = (TenantNumber, Option<Party>, Option<Party>);
+/// counts warnings. The flag is true for a separate budget of logins.
+type Key = (TenantNumber, Option<Party>, Option<Party>, bool);
 
 /// The budgets of all payers of a node.
 pub(crate) struct Budgets {
@@ -85,13 +89,13 @@ impl Budget {
         let (counter, size) = (budgets.counters.get(&self.key), self.twice.count() / 2);
         let kept = if class == Class::Login { 0 } else { size };
         counter.require(self.twice, now, kept + CHANGE_KIB / 2).map_err(|retry_after| {
-            let bucket = match self.key {
-                (_, Some(Party::Organization(_)), _) | (_, None, Some(Party::User(_))) => Bucket::OrganizationChanges,
-                (_, Some(Party::Network(_)), _) | (_, None, Some(Party::Network(_))) => Bucket::NetworkChanges,
+            let bucket = match (self.key.1, self.key.2) {
+                (Some(Party::Organization(_)), _) | (None, Some(Party::User(_))) => Bucket::OrganizationChanges,
+                (Some(Party::Network(_)), _) | (None, Some(Party::Network(_))) => Bucket::NetworkChanges,
                 _ => Bucket::AccountChanges,
             };
             let warn = |counter: &mut Counter| counter.take(WARNINGS, now);
-            if budgets.counters.update((self.key.0, None, None), warn).is_ok() {
+            if budgets.counters.update((self.key.0, None, None, false), warn).is_ok() {
                 tracing::warn!(tenant = %self.key.0, ?bucket, "a budget is used up; see limits.account_changes and the storageQuota of organizations");
             }
             let level = Level {
@@ -113,29 +117,44 @@ impl Budget {
 }
 
 impl LocalNode {
-    /// The budgets in which a payer's commands count.
-    fn budgets_of(&self, payer: Payer) -> Vec<Budget> {
+    /// The worse of the states of a tenant's disks and quota, by this node's replica.
+    pub(crate) fn space_of(&self, tenant: TenantNumber) -> SpaceState {
+        let shard = self.shards.of(tenant);
+        let records = shard.follow().ok();
+        let storage = records
+            .and_then(|records| View::new(&records, tenant).get::<TenantStorage>(()).ok()?);
+        storage.unwrap_or_default().state().max(shard.disk_state(self.clock.now()))
+    }
+
+    /// The budgets in which a payer's commands of a class count.
+    fn budgets_of(&self, payer: Payer, class: Class) -> Vec<Budget> {
         let (Payer { tenant, party, parent, .. }, changes) = (payer, self.budgets.changes);
         // The users of the cluster itself are the administrators.
         if changes.count() == 0 || tenant == TenantNumber::CLUSTER {
             return Vec::new();
         }
-        let (own, of_user) = ((tenant, Some(party), None), changes.times(CHANGE_KIB));
+        let (own, of_user) = ((tenant, Some(party), None, false), changes.times(CHANGE_KIB));
+        let of_network =
+            Rate::new(changes.times(NETWORK_KIB).count().max(MIN_NETWORK_KIB), changes.per());
         match party {
-            Party::Backend => Vec::new(),
+            Party::Backend => match (class, self.space_of(tenant)) {
+                (Class::Change, SpaceState::Low) => vec![Budget::new(own, of_user, true)],
+                (Class::Login, SpaceState::Full) => {
+                    vec![Budget::new((tenant, Some(party), None, true), of_network, false)]
+                }
+                _ => Vec::new(),
+            },
             Party::Network(_) => {
-                let kib = changes.times(NETWORK_KIB).count().max(MIN_NETWORK_KIB);
-                vec![Budget::new(
-                    (tenant, Some(party), parent),
-                    Rate::new(kib, changes.per()),
-                    false,
-                )]
+                vec![Budget::new((tenant, Some(party), parent, false), of_network, false)]
             }
             Party::User(_) => {
                 let restriction = parent.filter(|parent| matches!(parent, Party::Organization(_)));
-                let of_parent =
-                    Budget::new((tenant, None, parent), of_user.times(USERS_PER_PARENT), true);
-                let own = Budget::new((tenant, Some(party), restriction), of_user, true);
+                let of_parent = Budget::new(
+                    (tenant, None, parent, false),
+                    of_user.times(USERS_PER_PARENT),
+                    true,
+                );
+                let own = Budget::new((tenant, Some(party), restriction, false), of_user, true);
                 [own].into_iter().chain(parent.map(|_| of_parent)).collect()
             }
             Party::Organization(id) => {
@@ -144,21 +163,27 @@ impl LocalNode {
                     records.and_then(|records| View::new(&records, tenant).storage_of(id).ok()?);
                 let kib = storage.unwrap_or_default().quota.saturating_mul(QUOTAS_PER_DAY) / 1024;
                 let kib = u32::try_from(kib).unwrap_or(u32::MAX).max(of_user.count());
-                let key = parent.map_or(own, |_| (tenant, None, parent));
+                let key = parent.map_or(own, |_| (tenant, None, parent, false));
                 vec![Budget::new(key, Rate::new(kib, Duration::from_secs(24 * 3600)), false)]
             }
         }
     }
 
-    /// Prepares the charge for a command of a payer. A server pays nothing, also in an organization.
+    /// Prepares the charge for a command of a payer. A server pays as the backend, also in an organization.
     pub(crate) fn charge(
         &self,
         payer: Payer,
         principal: Principal,
         class: Class,
     ) -> Option<Charge> {
-        let is_free = principal.is_server() && principal != Principal::System;
-        let budgets = if is_free { Vec::new() } else { self.budgets_of(payer) };
+        let budgets = match principal {
+            Principal::System if payer.party != Party::Backend => self.budgets_of(payer, class),
+            Principal::System
+            | Principal::Operator
+            | Principal::Administrator { role: Role::Operator, .. } => Vec::new(),
+            server if server.is_server() => self.budgets_of(Payer::of_backend(payer.tenant), class),
+            _ => self.budgets_of(payer, class),
+        };
         (!budgets.is_empty()).then(|| Charge {
             all: self.budgets.clone(),
             budgets,
@@ -183,7 +208,7 @@ impl Charge {
         if let (Principal::User { .. }, Some(id), Class::Change | Class::Bulk) =
             (authorization.principal, authorization.organization, self.class)
         {
-            for budget in node.budgets_of(node.payer_of(self.budgets[0].key.0, id)) {
+            for budget in node.budgets_of(node.payer_of(self.budgets[0].key.0, id), self.class) {
                 budget.require(&node.budgets, Class::Login, now)?;
             }
         }

@@ -1,7 +1,6 @@
-//! The write of a proposal: with the decisions that `apply` demands for it, and as a removal if a limit refuses it.
+//! The write of a proposal, with the decisions that `apply` demands for it.
 
 use janua_base::ids::TenantNumber;
-use janua_state::frame::capability::registry;
 use janua_state::frame::command::{Outcome, Proposal, Rejection};
 use janua_state::frame::decision::Decisions;
 
@@ -16,26 +15,8 @@ use crate::tenant::TenantRef;
 const MAX_DECISIONS: usize = 6;
 
 impl TenantRef {
-    /// Writes a proposal. If it lacks space and may only narrow access, proposes it again as a removal.
-    pub(super) async fn write_or_narrow(
-        &self,
-        context: &Context,
-        proposal: &mut Proposal,
-        ticket: Ticket,
-    ) -> Result<Outcome, RequestError> {
-        let first = self.write_with_decisions(context, proposal, ticket).await?;
-        let is_refused = first.result.as_ref().is_err_and(Rejection::is_lack_of_space);
-        let narrow =
-            if is_refused { registry().narrow_command(&proposal.command.name) } else { None };
-        let Some(narrow) = narrow else { return Ok(first) };
-        proposal.command.name = narrow.name.into();
-        let ticket = Ticket { needs_effect: true, ..ticket };
-        let second = Box::pin(self.write_with_decisions(context, proposal, ticket)).await?;
-        Ok(if second.result == Err(Rejection::WidensAccess) { first } else { second })
-    }
-
     /// Writes a proposal. While it lacks a decision, obtains that and writes the proposal again.
-    async fn write_with_decisions(
+    pub(super) async fn write_with_decisions(
         &self,
         context: &Context,
         proposal: &mut Proposal,

@@ -115,7 +115,7 @@ impl TenantRef {
         }
     }
 
-    /// Rejects a request whose login a disk, a quota or a budget would refuse, before it tests a credential.
+    /// Rejects a request whose login a disk or a budget would refuse, before it tests a credential.
     pub async fn require_room_for_login(&self, context: &Context) -> Result<(), RequestError> {
         let (node, authorization) = (&self.0.node, &context.authorization);
         let (records, now) = (self.read().await?, node.clock.now());
@@ -127,7 +127,7 @@ impl TenantRef {
                 Ok(context.require_space(Class::Login)?)
             },
         )?;
-        let payer = node.payer_of_command(self.0.number, authorization);
+        let payer = self.payer_of_request(context, authorization);
         let charge = node.charge(payer, authorization.principal, Class::Login);
         Ok(charge.map_or(Ok(()), |charge| charge.require_room(node, authorization))?)
     }
@@ -226,12 +226,12 @@ impl TenantRef {
             let (billing, authorization) = (prepared.billing, &proposal.authorization);
             let payer = match prepared.sender {
                 Some(user) => Payer::of_user(self.0.number, user),
-                None => node.payer_of_command(self.0.number, authorization),
+                None => self.payer_of_request(context, authorization),
             };
             let waits_if_full = billing == Billing::Charged || may_forward;
             let ticket =
                 Ticket { payer, billing, needs_effect: context.exceeds_rate_limit, waits_if_full };
-            let outcome = match self.write_or_narrow(context, &mut proposal, ticket).await {
+            let outcome = match self.write_with_decisions(context, &mut proposal, ticket).await {
                 Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. })
                     if may_forward =>
                 {

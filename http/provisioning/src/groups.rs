@@ -14,7 +14,7 @@ use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_provisioning_actors::groups::{GroupChanges, Groups};
-use janua_provisioning_state::scim::{DeleteGroup, SetGroupMember, TenantGroup};
+use janua_provisioning_state::scim::{AddGroupMember, DeleteGroup, RemoveGroupMember, TenantGroup};
 use janua_state::frame::pagination::Page;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::groups::{Group, GroupId, Scope};
@@ -293,10 +293,13 @@ async fn members(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Group
 
 async fn set_member(call: Call, is_member: bool) -> Result<Done, Error> {
     let (group, user) = (call.parameter("groupId")?, call.parameter("userId")?);
-    Groups::of(call.tenant()?)
-        .set_member(&call.context(), SetGroupMember { group, user, is_member })
-        .await?;
-    Ok(Done(if is_member { "Member added successfully" } else { "Member removed successfully" }))
+    let (groups, context) = (Groups::of(call.tenant()?), call.context());
+    if is_member {
+        groups.add_member(&context, AddGroupMember { group, user }).await?;
+        return Ok(Done("Member added successfully"));
+    }
+    groups.remove_member(&context, RemoveGroupMember { group, user }).await?;
+    Ok(Done("Member removed successfully"))
 }
 
 async fn list_of_user(

@@ -312,7 +312,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             return Some(format!("{limit}; send smaller requests").into());
         }
         Rejection::TenantQuotaExceeded => {
-            "The tenant has used its storage quota; its backend can delete users or lower auditRetentionDays, and the operator can raise storageQuota"
+            "The tenant has used its storage quota; its backend can delete users, and the operator can raise storageQuota"
         }
         Rejection::TooManyGroups => {
             "A user has at most 200 groups, and a tenant 10,000; remove another one first"

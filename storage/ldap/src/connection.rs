@@ -4,7 +4,7 @@ use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
 use janua_state::frame::event::{EventType, PendingEvent};
@@ -158,16 +158,6 @@ impl Command for Update {
         let (revision, updated) = (revision + 1, context.now);
         LdapConnection { settings, bind_password, revision, updated, ..before }
             .save(context, UPDATED)
-    }
-}
-
-impl Narrowing for Update {
-    const NARROW_NAME: &'static str = "ldap.disable";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let before = LdapConnection::find(&context.view(), self.id)?;
-        Ok(self.bind_password.is_none()
-            && self.settings == Settings { enabled: false, ..before.settings })
     }
 }
 

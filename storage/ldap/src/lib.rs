@@ -28,7 +28,6 @@ pub static CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Create>(),
         CommandType::of::<Update>(),
-        CommandType::narrow::<Update>(),
         CommandType::of::<Delete>(),
         CommandType::of::<runs::StartRun>(),
         CommandType::of::<runs::ApplyChanges>(),

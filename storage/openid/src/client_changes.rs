@@ -5,14 +5,14 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
+use janua_state::frame::command::{ApplyError, Class, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::{EventType, PendingEvent};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::identity::applications::ApplicationId;
 use janua_state::identity::authorship::Ending;
-use janua_state::identity::organizations::{Organization, access};
+use janua_state::identity::organizations::Organization;
 use serde::{Deserialize, Serialize};
 
 use crate::client_index::ChosenIdOwner;
@@ -186,15 +186,6 @@ impl Command for UpdateClient {
     }
 }
 
-impl Narrowing for UpdateClient {
-    const NARROW_NAME: &'static str = "openid.restrict_client";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
-        Ok(self.settings.is_within(&client.settings))
-    }
-}
-
 impl Command for RotateSecret {
     const NAME: &'static str = "openid.rotate_secret";
     const CLASS: Class = Class::Login;
@@ -364,54 +355,5 @@ impl Client {
         PendingEvent::new(event_type, None)
             .with("clientId", self.event_id().as_str())
             .with_snapshot(snapshot)
-    }
-}
-
-impl ClientSettings {
-    /// True if these settings differ from the others only by stricter rules, or by fewer grant types, redirect URIs and scopes.
-    fn is_within(&self, other: &Self) -> bool {
-        fn is_part<T: PartialEq>(part: &[T], whole: &[T]) -> bool {
-            part.iter().all(|item| whole.contains(item))
-        }
-        let (own, outer) = (&self.access, &other.access);
-        let allows_fewer = outer.allow.as_ref().is_none_or(|outer| {
-            own.allow.as_ref().is_some_and(|own| {
-                is_part(&own.groups, &outer.groups)
-                    && is_part(&own.users, &outer.users)
-                    && is_part(&own.organizations, &outer.organizations)
-            })
-        });
-        let has_fewer_resources = self.resources.iter().all(|own| {
-            let mut outer = other.resources.iter();
-            outer.any(|outer| own.server == outer.server && is_part(&own.scopes, &outer.scopes))
-        });
-        let has_shorter_tokens = match (self.access_ttl, other.access_ttl) {
-            (Some(own), Some(outer)) => own <= outer,
-            (own, outer) => own == outer,
-        };
-        // All other settings must be equal.
-        let widened = Self {
-            access: outer.clone(),
-            grant_types: other.grant_types.clone(),
-            redirect_uris: other.redirect_uris.clone(),
-            allowed_redirect_uris: other.allowed_redirect_uris.clone(),
-            resources: other.resources.clone(),
-            access_ttl: other.access_ttl,
-            is_enabled: self.is_enabled || other.is_enabled,
-            requires_pkce: self.requires_pkce && other.requires_pkce,
-            requires_par: self.requires_par && other.requires_par,
-            requires_dpop: self.requires_dpop && other.requires_dpop,
-            ..self.clone()
-        };
-        allows_fewer
-            && has_fewer_resources
-            && has_shorter_tokens
-            && access::are_ranges_within(&own.ip_ranges, &outer.ip_ranges)
-            && own.mfa >= outer.mfa
-            && own.allows_impersonation <= outer.allows_impersonation
-            && is_part(&self.grant_types, &other.grant_types)
-            && is_part(&self.redirect_uris, &other.redirect_uris)
-            && is_part(&self.allowed_redirect_uris, &other.allowed_redirect_uris)
-            && widened == *other
     }
 }

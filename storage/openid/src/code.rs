@@ -6,7 +6,7 @@ use janua_base::ids::SessionId;
 use janua_base::pkce::{Challenge, Proof};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
+use janua_state::frame::command::{ApplyError, Class, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::identity::sessions::EndReason;
@@ -106,19 +106,15 @@ pub struct RedeemCode {
 impl Command for RedeemCode {
     const NAME: &'static str = "openid.redeem_code";
     const CLASS: Class = Class::Login;
+    const DETECTS_REUSE: bool = true;
     type Reply = Verdict<Box<Issuance>>;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
-        Ok(Verdict::of(self.redeem(context))?)
-    }
-}
-
-impl Narrowing for RedeemCode {
-    const NARROW_NAME: &'static str = "openid.revoke_reused_code";
-    const NARROW_CLASS: Class = Class::Logout;
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        Ok(context.get::<Code>(self.code)?.is_some_and(|code| code.family.is_some()))
+        let verdict = Verdict::of(self.redeem(context))?;
+        if !matches!(verdict, Verdict::Denied(Denial::Reused)) {
+            context.require_space(Self::CLASS)?;
+        }
+        Ok(verdict)
     }
 }
 

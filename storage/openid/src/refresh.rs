@@ -3,7 +3,7 @@
 use janua_base::refresh_token::PresentedToken;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Narrowing};
+use janua_state::frame::command::{ApplyError, Class, Command};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
 use janua_state::identity::sessions::{EndReason, Rotation, Successor, TokenUse};
@@ -36,22 +36,15 @@ pub struct Refresh {
 impl Command for Refresh {
     const NAME: &'static str = "openid.refresh";
     const CLASS: Class = Class::Login;
+    const DETECTS_REUSE: bool = true;
     type Reply = Verdict<Box<Issuance>>;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
-        Ok(Verdict::of(self.rotate(context))?)
-    }
-}
-
-impl Narrowing for Refresh {
-    const NARROW_NAME: &'static str = "openid.revoke_reused";
-    const NARROW_CLASS: Class = Class::Logout;
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let family = Verdict::of(Family::of_token(&context.view(), self.client, &self.presented))?;
-        Ok(family
-            .into_result()
-            .is_ok_and(|family| self.token_use(&family, context.now) == TokenUse::Reused))
+        let verdict = Verdict::of(self.rotate(context))?;
+        if !matches!(verdict, Verdict::Denied(Denial::Reused)) {
+            context.require_space(Self::CLASS)?;
+        }
+        Ok(verdict)
     }
 }
 

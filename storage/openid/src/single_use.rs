@@ -52,7 +52,7 @@ impl Command for Spend {
     }
 }
 
-/// [`Spend`] for the DPoP proof of a request for tokens. Anybody can sign one, so a full disk or tenant refuses it.
+/// [`Spend`] for the DPoP proof of a request for tokens. Anybody can sign one, so a full disk refuses it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct SpendInLogin(pub Spend);

@@ -3,7 +3,7 @@
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
 use janua_state::frame::event::{EventType, PendingEvent};
@@ -207,14 +207,6 @@ impl Command for UpdateTrustedIssuer {
             }
         }
         issuer.save(context, ISSUER_UPDATED)
-    }
-}
-
-impl Narrowing for UpdateTrustedIssuer {
-    const NARROW_NAME: &'static str = "openid.disable_trusted_issuer";
-
-    fn narrows(&mut self, _: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        Ok(self.is_enabled == Some(false) && self.keys.is_none() && self.max_ttl.is_none())
     }
 }
 

@@ -12,11 +12,11 @@ use janua_state::identity::hooks::Hooks;
 pub static CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<scim::Write>(),
-        CommandType::narrow::<scim::Write>(),
+        CommandType::of::<scim::Remove>(),
         CommandType::of::<scim::SaveGroup>(),
         CommandType::of::<scim::DeleteGroup>(),
-        CommandType::of::<scim::SetGroupMember>(),
-        CommandType::narrow::<scim::SetGroupMember>(),
+        CommandType::of::<scim::AddGroupMember>(),
+        CommandType::of::<scim::RemoveGroupMember>(),
         CommandType::of::<scim::IssueToken>(),
         CommandType::of::<scim::RevokeToken>(),
         CommandType::of::<scim::RecordRequest>(),

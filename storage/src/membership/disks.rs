@@ -135,7 +135,11 @@ impl Inner {
             let Some(records) = shard.follow().ok().filter(|_| shard.is_leader()) else { continue };
             let view = View::new(&records, number);
             let storage = view.get::<TenantStorage>(()).ok()?.unwrap_or_default();
-            if let Some(accepted) = accepted_requests(storage.state())
+            let accepted = match storage.state() {
+                SpaceState::Full => Some("reads, logins and removals"),
+                state => accepted_requests(state),
+            };
+            if let Some(accepted) = accepted
                 && let Some(tenant) = view.tenant().ok()?
             {
                 problems.push(format!(
@@ -155,7 +159,7 @@ impl Inner {
 fn accepted_requests(state: SpaceState) -> Option<&'static str> {
     match state {
         SpaceState::Normal => None,
-        SpaceState::Low => Some("reads, logins and removals"),
+        SpaceState::Low => Some("reads, logins, removals and most changes by the backend"),
         SpaceState::Full => Some("reads, logouts and removals by the backend"),
     }
 }

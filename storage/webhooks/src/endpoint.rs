@@ -4,7 +4,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
-use janua_state::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
 use janua_state::frame::ended_secret::EncryptedSecret;
@@ -367,14 +367,6 @@ impl Command for Update {
         }
         webhook.save(context)?;
         Ok(webhook)
-    }
-}
-
-impl Narrowing for Update {
-    const NARROW_NAME: &'static str = "webhooks.disable";
-
-    fn narrows(&mut self, _: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        Ok(self.changes == Changes { is_active: Some(false), ..Changes::default() })
     }
 }
 

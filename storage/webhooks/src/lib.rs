@@ -36,7 +36,6 @@ pub static CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Create>(),
         CommandType::of::<Update>(),
-        CommandType::narrow::<Update>(),
         CommandType::of::<RotateSecret>(),
         CommandType::of::<Delete>(),
         CommandType::of::<Redeliver>(),

@@ -3,7 +3,7 @@
 use janua_base::ids::{EventId, OrganizationId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::authorization::{Authorization, Principal};
-use janua_state::frame::command::{EncodedCommand, Narrow, Rejection};
+use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::notice::Item;
 use janua_state::frame::record::Record;
 use janua_state::identity::organizations::{self, Leave, Organization};
@@ -190,7 +190,7 @@ fn a_webhook_is_switched_off_after_five_days_without_success() {
 fn a_delivery_that_fails_while_its_webhook_is_switched_off_is_not_retried() {
     let mut world = World::with_webhook();
     let changes = Changes { is_active: Some(false), ..Changes::default() };
-    world.propose(Narrow(Update { id: HOOK, changes })).expect("a webhook");
+    world.propose(Update { id: HOOK, changes }).expect("a webhook");
     let retrying = delivery(1, START, DeliveryState::Retrying { next: START.after(HOUR) });
     world.report(at(1), vec![retrying]);
     let failed = Delivery::failed(&world.view(), HOOK).expect("deliveries");

@@ -130,18 +130,3 @@ async fn a_configured_connection_keeps_its_password_to_itself() {
         .expect_ok(200);
     node.manage(Method::GET, &path, Value::Null).await.expect_http(404);
 }
-
-#[tokio::test]
-async fn a_tenant_at_its_quota_can_disable_a_connection_and_cannot_enlarge_it() {
-    let (node, directory) = tokio::join!(ldap::start_node(), ScriptedDirectory::start());
-    let path = format!("/ldap-connections/{}", ldap::connect(&node, directory.connection()).await);
-    let quota = Some(json!({ "storageQuota": 1 }));
-    node.operator(Method::PATCH, "/admin/tenants/default", quota).await.expect_ok(200);
-    let patch = |change: serde_json::Value| {
-        janua_tests::node::answer(node.server(Method::PATCH, &path).json(&change))
-    };
-    patch(json!({ "enabled": false })).await.expect_ok(200);
-    patch(json!({ "enabled": false, "name": "A much longer name" }))
-        .await
-        .expect_error(409, "quota_exceeded");
-}

@@ -6,7 +6,7 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
 use janua_services::texts::{Catalogue, Entries, placeholders};
-use janua_state::identity::tenants::{OwnLanguages, OwnTexts, SetTexts};
+use janua_state::identity::tenants::{OwnLanguages, OwnTexts, RemoveTexts, SetTexts};
 
 /// Maximum length of a text, in characters.
 const MAX_TEXT_LENGTH: usize = 2000;
@@ -60,8 +60,11 @@ impl<'a> TenantTexts<'a> {
         texts: Option<Entries>,
     ) -> Result<(), RequestError> {
         texts.iter().try_for_each(Self::check)?;
-        let set = SetTexts { language: language.into(), texts: texts.map(OwnTexts) };
-        self.tenant.propose(context, set).await
+        let language = language.to_owned();
+        match texts.map(OwnTexts) {
+            Some(texts) => self.tenant.propose(context, SetTexts { language, texts }).await,
+            None => self.tenant.propose(context, RemoveTexts { language }).await,
+        }
     }
 
     /// Rejects unknown keys, unknown placeholders, and texts beyond the limits.

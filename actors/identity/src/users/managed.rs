@@ -8,8 +8,10 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::username::Username;
 use janua_services::hashing::Plaintext;
-use janua_state::features::accounts::{Action, Create, Delete, EndSessions, Manage, UpdateAccount};
-use janua_state::frame::command::{Narrow, Rejection};
+use janua_state::features::accounts::{
+    Action, Create, Delete, EndSessions, Manage, Reactivate, Unlock, UpdateAccount,
+};
+use janua_state::frame::command::Rejection;
 use janua_state::identity::users as storage;
 use janua_state::identity::users::{Changes, ManagedUser, User};
 
@@ -214,11 +216,25 @@ impl Users<'_> {
         user: UserId,
         action: Action,
     ) -> Result<ManagedUser, RequestError> {
-        let manage = Manage { user, action };
-        if action.ends_access() {
-            return self.tenant.propose(context, Narrow(manage)).await;
-        }
-        self.tenant.propose(context, manage).await
+        self.tenant.propose(context, Manage { user, action }).await
+    }
+
+    /// Approves an account, or ends its suspensions.
+    pub async fn reactivate(
+        self,
+        context: &Context,
+        user: UserId,
+    ) -> Result<ManagedUser, RequestError> {
+        self.tenant.propose(context, Reactivate { user }).await
+    }
+
+    /// Removes the failed attempts of a user.
+    pub async fn unlock(
+        self,
+        context: &Context,
+        user: UserId,
+    ) -> Result<ManagedUser, RequestError> {
+        self.tenant.propose(context, Unlock { user }).await
     }
 
     /// Ends every session of a user, and returns their number.

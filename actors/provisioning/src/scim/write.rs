@@ -18,14 +18,14 @@ use janua_actors::tenant::LimitKey;
 use janua_base::ids::UserId;
 use janua_base::records::Records;
 use janua_identity::organizations::Organizations;
-use janua_provisioning_state::scim::{Change, DryRun, ResourceIds, Write};
+use janua_provisioning_state::scim::{Change, DryRun, Remove, ResourceIds, Write};
 use janua_scim::budget::{self, Budget, Size};
 use janua_scim::normalize;
 use janua_scim::patch::{self, Operator, PatchOperation};
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
-use janua_state::frame::authorization::{Authorization, Principal};
-use janua_state::frame::command::{Narrow, Rejection};
+use janua_state::frame::authorization::Authorization;
+use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::groups::GroupId;
 use serde_json::Value;
@@ -201,9 +201,7 @@ impl ScimService {
         let ends_access = |one: &Operation| {
             matches!(one.action, Action::Delete) || (one.id.is_some() && one.action.deactivates())
         };
-        // The removals of a user have a daily limit, so an owner sends one only if the change is refused.
-        let is_of_user = matches!(context.authorization.principal, Principal::User { .. });
-        let mut is_removal = !is_of_user && matches!(&*operations, [one] if ends_access(one));
+        let mut is_removal = matches!(&*operations, [one] if ends_access(one));
         if !operations.iter().all(ends_access) {
             Organizations::of(&self.tenant).features(context).await?.require(Feature::Scim)?;
         }
@@ -225,6 +223,7 @@ impl ScimService {
         let may_register = self.tenant.settings().await?.registration != Registration::Closed;
         let authorization = context.authorization.clone();
         let batch = Arc::new(Batch { operations, hashes, authorization, may_register });
+        let mut refusal: Option<Rejection> = None;
         for _ in 0..MAX_ATTEMPTS {
             let mut failed = None;
             let written = self.tenant.propose_with(context, async {
@@ -241,11 +240,10 @@ impl ScimService {
                     .await?
                 {
                     Computed::Changes(changes) => {
-                        let write = Write { changes };
                         let prepared = if is_removal {
-                            PreparedCommand::new(&Narrow(write))
+                            PreparedCommand::new(&Remove { changes })
                         } else {
-                            PreparedCommand::new(&write)
+                            PreparedCommand::new(&Write { changes })
                         };
                         Ok(prepared?.with_permit(permit))
                     }
@@ -267,7 +265,17 @@ impl ScimService {
                     self.complete_groups(&ids).await?;
                     return Ok(BulkOutcome::Stored(ids));
                 }
-                (Err(RequestError::Rejected(Rejection::WidensAccess, _)), _) => is_removal = false,
+                (Err(RequestError::Rejected(Rejection::WidensAccess, _)), _) => {
+                    match refusal.take() {
+                        Some(refusal) => return Err(refusal.into()),
+                        None => is_removal = false,
+                    }
+                }
+                (Err(RequestError::Rejected(rejection, _)), None)
+                    if rejection.is_lack_of_space() && !is_removal =>
+                {
+                    (refusal, is_removal) = (Some(rejection), true);
+                }
                 (Err(RequestError::Rejected(Rejection::Stale, _)), _) => {
                     let named = batch.operations.iter().filter_map(|operation| {
                         ResourceId::parse(operation.resource_type, operation.id.as_ref()?).ok()

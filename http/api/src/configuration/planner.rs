@@ -144,8 +144,7 @@ async fn rehearse(
         match state_machine::outcome_without_effect(&records, &proposal)?
             .map(|outcome| outcome.result)
         {
-            // The document may still pass as a removal.
-            Some(Err(rejection)) if !rejection.is_lack_of_space() => Err(rejection.into()),
+            Some(Err(rejection)) => Err(rejection.into()),
             _ => Ok(()),
         }
     };

@@ -13,7 +13,7 @@ use janua_http::response::output::{Data, Done};
 use janua_http::types::fields::{FieldValue, Locale};
 use janua_identity::tenants::{LanguageTexts, TenantTexts};
 use janua_services::texts::BUILT_IN;
-use janua_state::identity::tenants::{OwnLanguages, OwnTexts, SetTexts};
+use janua_state::identity::tenants::{OwnLanguages, OwnTexts, RemoveTexts, SetTexts};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -171,11 +171,11 @@ impl Section for TextSection {
             );
         }
         TenantTexts::check(&fields.texts)?;
-        plan.run(SetTexts { language, texts: Some(OwnTexts(fields.texts)) })?;
+        plan.run(SetTexts { language, texts: OwnTexts(fields.texts) })?;
         Ok(key.into())
     }
 
     fn delete(plan: &mut Plan<'_>, id: &str) -> Result<(), Error> {
-        Ok(plan.run(SetTexts { language: id.into(), texts: None })?)
+        Ok(plan.run(RemoveTexts { language: id.into() })?)
     }
 }

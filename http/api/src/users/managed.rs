@@ -140,11 +140,13 @@ async fn suspend(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
 }
 
 async fn reactivate(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
-    manage(&call, Action::Reactivate).await
+    let user = call.parameter("userId")?;
+    Ok(Data(ManagedUser(Users::of(call.tenant()?).reactivate(&call.context(), user).await?)))
 }
 
 async fn unlock(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
-    manage(&call, Action::Unlock).await
+    let user = call.parameter("userId")?;
+    Ok(Data(ManagedUser(Users::of(call.tenant()?).unlock(&call.context(), user).await?)))
 }
 
 async fn reset(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {

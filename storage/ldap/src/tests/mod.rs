@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use janua_state::features::{accounts, password_login};
 use janua_state::frame::authorization::Principal;
-use janua_state::frame::command::{Narrow, Rejection};
+use janua_state::frame::command::Rejection;
 use janua_state::identity::passwords::Lockout;
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::{Status, User};
@@ -106,8 +106,7 @@ fn a_change_in_the_directory_or_of_the_connection_ends_earlier_proofs() {
         Update { id: connection.id, revision, settings, bind_password: None }
     };
     assert_eq!(world.propose(update(0, true, "cn=other")), Err(Rejection::InvalidInput));
-    assert_eq!(world.propose(Narrow(update(0, false, "cn=other"))), Err(Rejection::WidensAccess));
-    world.propose(Narrow(update(0, false, ""))).expect("a change");
+    world.propose(update(0, false, "")).expect("a change");
     assert_eq!(world.count::<Session>(), 0);
     world.pass(HOUR);
     world.sweep();

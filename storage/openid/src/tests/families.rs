@@ -1,7 +1,7 @@
 //! Codes, refresh tokens, and the end of families.
 
+use janua_base::space::SpaceState;
 use janua_state::frame::authorization::Principal;
-use janua_state::frame::command::Narrow;
 use janua_state::identity::organizations::{
     Changes, Member, RemoveMember, SettingsChanges, Update,
 };
@@ -24,14 +24,18 @@ fn a_code_is_bound_to_its_request_and_a_second_use_ends_its_tokens() {
     for (command, denial) in wrong {
         assert_eq!(scene.issue(command), Err(denial));
     }
-    assert!(scene.propose(Narrow(redeem(2))).is_err(), "a first use is no removal");
+    scene.disk = SpaceState::Full;
+    assert_eq!(scene.propose(redeem(2)).err(), Some(Rejection::InsufficientStorage));
+    scene.disk = SpaceState::Normal;
     scene.issue(redeem(2)).unwrap();
     let of_other_client = RedeemCode { client: ClientId::new(1, 1), ..redeem(2) };
     assert_eq!(scene.issue(of_other_client), Err(Denial::Unknown));
     scene.pass(Duration::from_secs(90));
     assert!(scene.is_alive(2));
     let unbound = RedeemCode { redirect_uri: None, proof: Proof::None, ..redeem(2) };
-    assert_eq!(scene.issue(Narrow(unbound)), Err(Denial::Reused));
+    scene.disk = SpaceState::Full;
+    assert_eq!(scene.issue(unbound), Err(Denial::Reused));
+    scene.disk = SpaceState::Normal;
     assert!(!scene.is_alive(2));
     assert_eq!(scene.issue(redeem(2)), Err(Denial::Reused));
     scene.propose_as(acting(1), issue_code(3, approval(1, "openid"))).unwrap();
@@ -47,8 +51,10 @@ fn a_reused_refresh_token_ends_its_family_and_not_the_browser() {
         assert_eq!(scene.issue(refresh(2, 2, successor)).unwrap().salt, Some([3; 32]));
     }
     scene.pass(PREDECESSOR_GRACE * 2);
-    assert!(scene.propose(Narrow(refresh(2, 3, 4))).is_err(), "a refresh is no removal");
-    assert_eq!(scene.issue(Narrow(refresh(2, 2, 4))), Err(Denial::Reused));
+    scene.disk = SpaceState::Full;
+    assert_eq!(scene.propose(refresh(2, 3, 4)).err(), Some(Rejection::InsufficientStorage));
+    assert_eq!(scene.issue(refresh(2, 2, 4)), Err(Denial::Reused));
+    scene.disk = SpaceState::Normal;
     assert_eq!(scene.issue(refresh(2, 3, 4)), Err(Denial::Unknown));
     assert!(scene.has_event("session.reuse_detected"));
     assert_eq!((scene.count::<Session>(), scene.count::<Logout>()), (1, 0));

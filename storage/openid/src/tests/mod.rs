@@ -12,7 +12,7 @@ use std::time::Duration;
 use janua_base::pkce::{Challenge, Proof};
 use janua_base::refresh_token::{PresentedToken, TokenHashes};
 use janua_base::secret::SecretHash;
-use janua_state::frame::command::{Narrow, Rejection};
+use janua_state::frame::command::Rejection;
 use janua_state::frame::record::Record;
 use janua_state::identity::sessions::{Browser, Holder, Session};
 use janua_state::identity::tenants::{Algorithm, SigningKey, Tenant};
@@ -177,12 +177,9 @@ impl Scene {
 
     fn change_client(&mut self, change: impl FnOnce(&mut ClientSettings)) -> Client {
         let Client { mut settings, revision, .. } = self.get::<Client>(APP).expect("a client");
-        let disabled = settings.disabled();
         change(&mut settings);
-        let only_disables = settings == disabled;
         let update = UpdateClient { id: APP, revision, settings, secret: token(7) };
-        if only_disables { self.propose(Narrow(update)) } else { self.propose(update) }
-            .expect("a client")
+        self.propose(update).expect("a client")
     }
 
     fn revoke_family(&mut self, number: u8) {

@@ -1,7 +1,6 @@
 //! Trusted issuers, and the tokens of their clients.
 
 use super::*;
-use janua_state::frame::command::Narrow;
 
 #[test]
 fn the_tokens_of_a_client_survive_a_new_workload_and_end_with_a_lost_one() {
@@ -29,10 +28,9 @@ fn the_tokens_of_a_client_survive_a_new_workload_and_end_with_a_lost_one() {
     let update = UpdateTrustedIssuer { id: id(1), keys: None, max_ttl: Some(60), is_enabled: None };
     assert_eq!(scene.propose(update).unwrap().max_ttl, 60);
     assert_eq!(tokens.map(|since| is_valid(&scene, since)), [true, false, true, true]);
-    let disable = |max_ttl| {
-        Narrow(UpdateTrustedIssuer { id: id(2), keys: None, max_ttl, is_enabled: Some(false) })
-    };
-    assert!(scene.propose(disable(Some(9000))).is_err() && scene.propose(disable(None)).is_ok());
+    let disable =
+        UpdateTrustedIssuer { id: id(2), keys: None, max_ttl: None, is_enabled: Some(false) };
+    scene.propose(disable).unwrap();
     scene.propose(DeleteTrustedIssuer { id: id(1) }).unwrap();
     assert_eq!(tokens.map(|since| is_valid(&scene, since)), [false; 4]);
 }

@@ -1,25 +1,47 @@
-//! Requests of a directory that only take access away. No quota, budget or full disk rejects them.
+//! Requests of a directory that only take access away. No quota, budget or low disk rejects them.
 
 use std::collections::BTreeSet;
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
-use janua_state::frame::command::ApplyError;
+use janua_state::frame::command::{ApplyError, Class, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::json;
 use janua_state::identity::groups::{Group, GroupMember, IndexedAttribute, IndexedValues, Scope};
 use janua_state::identity::users::Changes;
+use serde::{Deserialize, Serialize};
 
 use super::users::{ScimAccount, ScimUser};
-use super::{Change, UserData};
+use super::{Change, ResourceIds, UserData, Write};
 
 /// Estimated ratio of the stored size of a resource, with its indexes, to the size of its attributes.
 const STORED_FACTOR: usize = 3;
 
+/// A [`Write`] as a removal. It is rejected with [`Rejection::WidensAccess`] if it contains another change.
+///
+/// Decision: SCIM has no endpoint for a deactivation or for the removal of members, so the content decides the class.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Remove {
+    pub changes: Vec<Change>,
+}
+
+impl Command for Remove {
+    const NAME: &'static str = "scim.remove";
+    const CLASS: Class = Class::Removal;
+    type Reply = ResourceIds;
+
+    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceIds, ApplyError> {
+        if !reduce_to_removals(context, &mut self.changes)? {
+            return Err(Rejection::WidensAccess.into());
+        }
+        Write { changes: self.changes }.apply(context)
+    }
+}
+
 /// True if all changes are deactivations, deletions or removals from groups.
 ///
 /// Invariant: a deactivation stores nothing beyond a quota or in the reserve of a disk. Its other values are dropped then.
-pub(super) fn narrow(
+fn reduce_to_removals(
     context: &mut ApplyContext<'_, '_>,
     changes: &mut [Change],
 ) -> Result<bool, ApplyError> {

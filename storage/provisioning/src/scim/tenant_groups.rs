@@ -2,7 +2,7 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
-use janua_state::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{Counter, Group, GroupId, GroupSource, Scope, set_member};
@@ -88,35 +88,52 @@ impl Command for DeleteGroup {
     }
 }
 
-/// Adds a user to a group, or removes one. A repetition changes nothing.
+/// Adds a user to a group. A repetition changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SetGroupMember {
+pub struct AddGroupMember {
     pub group: GroupId,
     pub user: UserId,
-    pub is_member: bool,
 }
 
-impl Command for SetGroupMember {
-    const NAME: &'static str = "groups.set_member";
+impl Command for AddGroupMember {
+    const NAME: &'static str = "groups.add_member";
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let Self { group, user, is_member } = self;
-        find(context, group)?.require_unmanaged()?;
-        context.get::<User>(user)?.ok_or(Rejection::NotFound)?;
-        // A later step of an earlier request would undo the change.
-        groups::require_complete(context, Scope::Tenant, group)?;
-        if is_member && !context.view().can_join_group(Scope::Tenant, group, user)? {
+        let Self { group, user } = self;
+        require_changeable(context, group, user)?;
+        if !context.view().can_join_group(Scope::Tenant, group, user)? {
             return Err(Rejection::TooManyGroups.into());
         }
-        Ok(set_member(context, group, user, is_member)?)
+        Ok(set_member(context, group, user, true)?)
     }
 }
 
-impl Narrowing for SetGroupMember {
-    const NARROW_NAME: &'static str = "groups.remove_member";
+/// Removes a user from a group. A repetition changes nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemoveGroupMember {
+    pub group: GroupId,
+    pub user: UserId,
+}
 
-    fn narrows(&mut self, _: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        Ok(!self.is_member)
+impl Command for RemoveGroupMember {
+    const NAME: &'static str = "groups.remove_member";
+    const CLASS: Class = Class::Removal;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        require_changeable(context, self.group, self.user)?;
+        Ok(set_member(context, self.group, self.user, false)?)
     }
+}
+
+fn require_changeable(
+    context: &ApplyContext<'_, '_>,
+    group: GroupId,
+    user: UserId,
+) -> Result<(), ApplyError> {
+    find(context, group)?.require_unmanaged()?;
+    context.get::<User>(user)?.ok_or(Rejection::NotFound)?;
+    // A later step of an earlier request would undo the change.
+    groups::require_complete(context, Scope::Tenant, group)
 }

@@ -1,7 +1,7 @@
 //! The command with which a directory changes users and groups.
 
 use janua_base::ids::UserId;
-use janua_state::frame::command::{ApplyError, Class, Command, Narrowing, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::groups::{GroupId, GroupMember, Scope};
@@ -86,14 +86,6 @@ impl Command for Write {
             change.apply(context, pace)
         });
         ids.collect::<Result<_, _>>().map(ResourceIds)
-    }
-}
-
-impl Narrowing for Write {
-    const NARROW_NAME: &'static str = "scim.remove";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        removals::narrow(context, &mut self.changes)
     }
 }
 

@@ -32,8 +32,6 @@ pub struct ApplyContext<'c, 't> {
     pub principal: Principal,
     /// The acting party, if an impersonated session has sent the command.
     pub(crate) impersonator: Option<String>,
-    /// True if the request changes the cluster or the settings of a tenant, and not the tenant's other records.
-    pub(crate) is_administrative: bool,
     /// State of the disks of the shard.
     pub(crate) disk: SpaceState,
     /// State of the quota of the tenant, before the command.
@@ -83,10 +81,6 @@ impl<'c, 't> ApplyContext<'c, 't> {
             now,
             principal,
             impersonator: None,
-            is_administrative: authorization
-                .permission
-                .as_ref()
-                .is_none_or(|needed| needed.as_str() == "tenant:write"),
             disk: SpaceState::Normal,
             quota: SpaceState::Normal,
             decisions: Decisions::default(),

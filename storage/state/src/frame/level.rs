@@ -29,8 +29,6 @@ pub enum Bucket {
     OrganizationChanges,
     /// Notices to the owners of an organization.
     Notice,
-    /// Changes by which one user narrows access while a limit refuses other changes.
-    Narrowing,
     /// The budgets of a network: that of its anonymous clients, and that of its users.
     NetworkChanges,
 }
@@ -47,7 +45,7 @@ impl Bucket {
             | Self::UserMessages
             | Self::Invitation => "email_verification",
             Self::MagicLink => "magic_link",
-            Self::AccountChanges | Self::NetworkChanges | Self::Narrowing => "account_changes",
+            Self::AccountChanges | Self::NetworkChanges => "account_changes",
             Self::OrganizationChanges => "organization_changes",
             Self::Notice => "notice",
             Self::SentInvitations => "invitations",

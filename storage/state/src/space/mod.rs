@@ -86,11 +86,13 @@ impl ApplyContext<'_, '_> {
     }
 
     /// Rejects work of a class if the disk or the quota of the tenant does not accept it.
+    ///
+    /// Invariant: a quota refuses no login and no removal, so no stranger can lock the users out by filling it.
     pub fn require_space(&self, class: Class) -> Result<(), Rejection> {
         if !self.is_accepted(self.disk, class) {
             return Err(Rejection::InsufficientStorage);
         }
-        if self.is_accepted(self.quota, class) {
+        if matches!(class, Class::Login | Class::Removal) || self.is_accepted(self.quota, class) {
             Ok(())
         } else {
             Err(Rejection::TenantQuotaExceeded)
@@ -102,11 +104,15 @@ impl ApplyContext<'_, '_> {
             (SpaceState::Normal, ..)
             | (SpaceState::Low, Class::Login | Class::Removal, _)
             | (_, Class::Logout, _) => true,
-            (_, Class::Removal, backend) if backend.is_server() => true,
+            (_, Class::Removal, backend) | (SpaceState::Low, Class::Change, backend)
+                if backend.is_server() =>
+            {
+                true
+            }
             // Background jobs complete the work of accepted commands. They record no activity in the last space.
             (_, _, Principal::System) => class != Class::Login,
             (_, _, Principal::Operator | Principal::Administrator { role: Role::Operator, .. }) => {
-                class != Class::Bulk && self.is_administrative
+                class != Class::Bulk
             }
             // The users of the cluster itself are the administrators.
             (SpaceState::Full, _, Principal::Anonymous) => false,

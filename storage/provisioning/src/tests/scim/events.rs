@@ -1,6 +1,6 @@
 //! The events of suspended members, and of users who join and leave groups.
 
-use janua_state::features::accounts::{Action, Manage};
+use janua_state::features::accounts::{Action, Manage, Reactivate};
 use serde_json::{Value, json};
 
 use super::*;
@@ -42,12 +42,10 @@ fn each_start_and_end_of_a_suspension_has_one_event() {
         for is_active in [true, false, false, true, true, false] {
             world.set_active(2, is_active);
         }
-        for action in [Action::Reactivate, Action::Reactivate, Action::Suspend, Action::Reactivate]
-        {
-            world
-                .propose_as(Principal::Operator, Manage { user: user(2), action })
-                .expect("a user");
-        }
+        let suspend =
+            request(Principal::Operator, &Manage { user: user(2), action: Action::Suspend });
+        let reactivate = || request(Principal::Operator, &Reactivate { user: user(2) });
+        world.must_all([reactivate(), reactivate(), suspend, reactivate()]);
         assert_eq!(world.suspensions(), [true, false, true, false], "guest: {is_guest}");
     }
 }

@@ -3,7 +3,6 @@
 use janua_base::space::SpaceState;
 use janua_state::features::accounts;
 use janua_state::frame::capability::registry;
-use janua_state::frame::command::Narrow;
 use janua_state::frame::record::Bound;
 use janua_state::identity::organizations::{Changes, Update};
 use janua_state::identity::users;
@@ -24,7 +23,7 @@ pub(super) trait QuotaSteps {
 
 /// Proposes changes as a removal.
 fn remove(world: &mut World, changes: Vec<Change>) -> Result<(), Rejection> {
-    world.act(ScimToken::holder(TOKEN), Narrow(Write { changes })).map(drop)
+    world.act(ScimToken::holder(TOKEN), crate::scim::Remove { changes }).map(drop)
 }
 
 impl QuotaSteps for World {

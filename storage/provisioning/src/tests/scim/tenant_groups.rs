@@ -1,12 +1,11 @@
 //! Groups of the tenant.
 
 use janua_state::features::upstream::{CompleteProviderLogin, NextStep};
-use janua_state::frame::command::Narrow;
 use janua_state::identity::groups::{Counter, MAX_GROUPS, Scope};
 use janua_state::testing::fixtures::accounts::provider_login;
 
 use super::*;
-use crate::scim::{DeleteGroup, SaveGroup, SetGroupMember};
+use crate::scim::{AddGroupMember, DeleteGroup, RemoveGroupMember, SaveGroup};
 
 fn new_group(number: u8) -> SaveGroup {
     let name = number.to_string();
@@ -31,8 +30,12 @@ fn the_limits_of_groups_hold_for_rest_and_scim() {
     let (mut world, server) = (new_world(), Principal::Operator);
     world.register(1).expect("a user");
     let set = |number, is_member| {
-        let set = SetGroupMember { group: group(number), user: user(1), is_member };
-        if is_member { request(server, &set) } else { request(server, &Narrow(set)) }
+        let (group, user) = (group(number), user(1));
+        if is_member {
+            request(server, &AddGroupMember { group, user })
+        } else {
+            request(server, &RemoveGroupMember { group, user })
+        }
     };
     world.must_all((0..=200).map(|number| request(server, &new_group(number))));
     world.must_all((0..200).chain([0]).map(|number| set(number, true)));

@@ -169,7 +169,9 @@ fn run(
         authorization.require_within_restriction(context)?;
     }
     let class = command_type.class;
-    context.require_space(class)?;
+    if !command_type.detects_reuse {
+        context.require_space(class)?;
+    }
     context.transaction.reset_read_bytes();
     if !class.ends_access() && context.principal != Principal::System {
         context.limit_reads();

@@ -4,7 +4,7 @@ use janua_base::ids::{CredentialId, SessionId, UserId};
 use serde::{Deserialize, Serialize};
 
 use crate::features::{email_codes, mfa, passkeys, phones, upstream};
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::notice::{Notice, NoticeKind};
@@ -63,15 +63,11 @@ pub struct Manage {
     pub action: Action,
 }
 
-/// An action of an administrator. Append-only.
+/// An action of an administrator that ends sessions or login methods. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Action {
     /// Ends all sessions and prevents logins.
     Suspend,
-    /// Approves the account, or ends its suspension. For an active one, it ends those of the memberships.
-    Reactivate,
-    /// Removes failed attempts.
-    Unlock,
     /// Removes the authenticator app, the backup codes and the lock of codes, and ends all sessions.
     ResetMfa,
     /// Ends all login methods and factors, all sessions and grants, and the things that the account has issued.
@@ -176,42 +172,20 @@ fn set(name: &'static str, field: &mut bool, value: Option<bool>, changed: &mut 
     }
 }
 
-impl Action {
-    /// True if the action only ends sessions or login methods.
-    pub const fn ends_access(self) -> bool {
-        matches!(self, Self::Suspend | Self::ResetMfa | Self::Reset)
-    }
-}
-
 impl Command for Manage {
     const NAME: &'static str = "users.manage";
+    const CLASS: Class = Class::Removal;
     type Reply = ManagedUser;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         match self.action {
             Action::Suspend => suspend(context, &mut user, SuspendedBy::Server)?,
-            Action::Reactivate if user.status == Status::Pending => {
-                users::approve(context, &mut user)?
-            }
-            Action::Reactivate if user.status == Status::Suspended => {
-                reactivate(context, &mut user, SuspendedBy::Server)?;
-            }
-            Action::Reactivate => suspensions::lift_all(context, self.user)?,
-            Action::Unlock => unlock(context, &user)?,
             Action::ResetMfa => mfa::reset(context, &mut user)?,
             Action::Reset => reset_account(context, &mut user)?,
         }
         user.save(context)?;
         Ok(ManagedUser::new(&context.view(), user, context.now)?)
-    }
-}
-
-impl Narrowing for Manage {
-    const NARROW_NAME: &'static str = "users.end_access";
-
-    fn narrows(&mut self, _: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        Ok(self.action.ends_access())
     }
 }
 
@@ -223,6 +197,45 @@ fn reset_account(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<
     email_verification::end_undo_links(context, user.profile.id)?;
     unlock(context, user)?;
     Ok(Notice::new(NoticeKind::AccountReset, user).map_or(Ok(()), |notice| notice.send(context))?)
+}
+
+/// Approves an account, or ends its suspension. For an active one, it ends those of the memberships.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reactivate {
+    pub user: UserId,
+}
+
+impl Command for Reactivate {
+    const NAME: &'static str = "users.reactivate";
+    type Reply = ManagedUser;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
+        let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
+        match user.status {
+            Status::Pending => users::approve(context, &mut user)?,
+            Status::Suspended => reactivate(context, &mut user, SuspendedBy::Server)?,
+            Status::Active => suspensions::lift_all(context, self.user)?,
+        }
+        user.save(context)?;
+        Ok(ManagedUser::new(&context.view(), user, context.now)?)
+    }
+}
+
+/// Removes the failed attempts of a user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unlock {
+    pub user: UserId,
+}
+
+impl Command for Unlock {
+    const NAME: &'static str = "users.unlock";
+    type Reply = ManagedUser;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
+        let user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
+        unlock(context, &user)?;
+        Ok(ManagedUser::new(&context.view(), user, context.now)?)
+    }
 }
 
 /// Removes wrong passwords and wrong codes.

@@ -4,7 +4,8 @@ mod administration;
 mod import;
 
 pub use administration::{
-    Action, Create, Credential, Delete, EndSessions, Manage, RemoveCredential, UpdateAccount,
+    Action, Create, Credential, Delete, EndSessions, Manage, Reactivate, RemoveCredential, Unlock,
+    UpdateAccount,
 };
 pub use import::{Import, ImportOutcome, ImportResult, ImportedUser};
 use serde::{Deserialize, Serialize};
@@ -24,7 +25,8 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Import>(),
         CommandType::of::<UpdateAccount>(),
         CommandType::of::<Manage>(),
-        CommandType::narrow::<Manage>(),
+        CommandType::of::<Reactivate>(),
+        CommandType::of::<Unlock>(),
         CommandType::of::<EndSessions>(),
         CommandType::of::<Delete>(),
         CommandType::of::<RemoveCredential>(),

@@ -84,11 +84,6 @@ impl Registry {
         })
     }
 
-    /// The second command of one that may only narrow access.
-    pub fn narrow_command(&self, name: &str) -> Option<&'static CommandType> {
-        self.capabilities().flat_map(|one| one.commands).find(|one| one.narrows == Some(name))
-    }
-
     /// The type of job with this number.
     pub(crate) fn job(&self, kind: u8) -> Result<&'static JobType, StorageError> {
         let known = self.capabilities().flat_map(|one| one.jobs).find(|one| one.kind == kind);

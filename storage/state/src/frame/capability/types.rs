@@ -7,7 +7,7 @@ use janua_base::golden::Format;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 
-use crate::frame::command::{ApplyError, Class, Command, Narrow, Narrowing, Reply};
+use crate::frame::command::{ApplyError, Class, Command, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::{Define, Definition};
 use crate::frame::job::{Job, JobId};
@@ -24,8 +24,7 @@ pub struct CommandType {
     /// The data version that introduced it.
     pub since: u16,
     pub class: Class,
-    /// For a [`Narrow`], the name of the command that it wraps.
-    pub(crate) narrows: Option<&'static str>,
+    pub(crate) detects_reuse: bool,
     /// True if a restricted session may propose it outside its organization.
     pub(crate) allows_restricted_session: bool,
     pub(crate) allows_impersonation: bool,
@@ -48,18 +47,13 @@ impl CommandType {
             name: C::NAME,
             since: C::SINCE,
             class: C::CLASS,
-            narrows: None,
+            detects_reuse: C::DETECTS_REUSE,
             allows_restricted_session: C::ALLOWS_RESTRICTED_SESSION,
             allows_impersonation: C::ALLOWS_IMPERSONATION,
             apply: apply::<C>,
             #[cfg(any(test, debug_assertions))]
             format: golden::CommandFormat::of::<C>(),
         }
-    }
-
-    /// Registers the second command of one that may only narrow access.
-    pub const fn narrow<C: Narrowing>() -> Self {
-        Self { narrows: Some(C::NAME), ..Self::of::<Narrow<C>>() }
     }
 
     /// Decodes and applies the command.

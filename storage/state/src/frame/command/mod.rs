@@ -13,7 +13,7 @@ use janua_base::version::{self, OLDEST};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize, Serializer};
 
-pub use self::class::{Class, Narrow, Narrowing};
+pub use self::class::Class;
 pub use self::rejection::Rejection;
 use crate::frame::authorization::Authorization;
 use crate::frame::context::ApplyContext;
@@ -34,6 +34,10 @@ pub trait Command: Serialize + DeserializeOwned {
 
     /// The class, from which the priority and all exemptions from limits follow.
     const CLASS: Class = Class::Change;
+
+    /// True if the command ends the session of a reused token, which no state of space prevents. For any other token, its
+    /// `apply` calls [`ApplyContext::require_space`].
+    const DETECTS_REUSE: bool = false;
 
     /// True if a restricted session may propose the command outside its organization.
     const ALLOWS_RESTRICTED_SESSION: bool = false;

@@ -205,7 +205,7 @@ pub enum Rejection {
     EmailNotVerified,
     /// `login.mfaGroupIds` names an LDAP group that would be deleted, or whose connection would.
     MfaGroupInUse,
-    /// A command that was proposed as a removal does more than narrow access.
+    /// A directory's request was proposed as a removal, and contains another change.
     WidensAccess,
     /// The operator has suspended the tenant.
     TenantSuspended,

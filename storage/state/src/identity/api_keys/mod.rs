@@ -22,7 +22,7 @@ pub use self::routes::AddRoutes;
 pub use self::usage::RecordUse;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::ended_secret::EndedSecret;
 use crate::frame::event::{EventType, PendingEvent};
@@ -38,7 +38,6 @@ pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Create>(),
         CommandType::of::<Update>(),
-        CommandType::narrow::<Update>(),
         CommandType::of::<Rotate>(),
         CommandType::of::<Revoke>(),
         CommandType::of::<RecordUse>(),
@@ -212,19 +211,6 @@ impl Command for Update {
         context.tenant_changed();
         Impersonation::review(context)?;
         Ok(key)
-    }
-}
-
-impl Narrowing for Update {
-    const NARROW_NAME: &'static str = "api_keys.narrow";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let key = ApiKey::managed(context, self.id)?;
-        let end = |expires: Option<Timestamp>| expires.unwrap_or(Timestamp::MAX);
-        Ok(self.name.as_ref().is_none_or(|name| *name == key.name)
-            && self.rate_limit.is_none_or(|rate| rate == key.rate_limit)
-            && self.scopes.as_ref().is_none_or(|scopes| key.scopes.cover_all(scopes))
-            && self.expires.is_none_or(|expires| end(expires) <= end(key.expires)))
     }
 }
 

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::capability::{Capability, CommandType, RecordType, registry};
-use crate::frame::command::{ApplyError, Command, EncodedCommand, Narrowing, Rejection};
+use crate::frame::command::{ApplyError, Command, EncodedCommand, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::{Define, Definition};
 use crate::frame::event::{Detail, EventType, PendingEvent};
@@ -21,7 +21,7 @@ use crate::identity::tenants::Erase;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
-    commands: &[CommandType::of::<ApplyDocument>(), CommandType::narrow::<ApplyDocument>()],
+    commands: &[CommandType::of::<ApplyDocument>()],
     records: &[
         RecordType::of::<Mark>(),
         RecordType::of::<SourceRevision>(),
@@ -115,31 +115,12 @@ impl Command for ApplyDocument {
     }
 }
 
-impl Narrowing for ApplyDocument {
-    const NARROW_NAME: &'static str = "configuration.apply_removals";
-
-    /// Each command is a removal, or is replaced by its own second command.
-    fn narrows(&mut self, _: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        for step in &mut self.steps {
-            for command in &mut step.commands {
-                match registry().narrow_command(&command.name) {
-                    Some(narrow) => command.name = narrow.name.into(),
-                    None if registry().command(&command.name)?.class.ends_access() => {}
-                    None => return Ok(false),
-                }
-            }
-        }
-        Ok(self.steps.iter().all(|step| !step.commands.is_empty()))
-    }
-}
-
 /// Rejects a completed command that has changed a managed resource or setting.
 ///
 /// Invariant: one rule decides for all commands and routes, from the records that they have written.
 pub(crate) fn reject_drift(context: &ApplyContext<'_, '_>, name: &str) -> Result<(), ApplyError> {
     // Background jobs complete the work of accepted commands.
-    if context.principal == Principal::System
-        || [ApplyDocument::NAME, ApplyDocument::NARROW_NAME, Erase::NAME].contains(&name)
+    if context.principal == Principal::System || [ApplyDocument::NAME, Erase::NAME].contains(&name)
     {
         return Ok(());
     }

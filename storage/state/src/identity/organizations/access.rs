@@ -15,7 +15,7 @@ use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 
 use super::timeouts::Timeout;
-use super::{Member, Memberships, Organization, Settings};
+use super::{Member, Memberships, Organization};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::permission::Permission;
 use crate::frame::view::View;
@@ -232,30 +232,6 @@ pub fn accept_login(view: &View<'_>, login: Authentication<'_>) -> Result<(), Ap
         return require_single_sign_on(view, &organization, &member, login);
     }
     Ok(())
-}
-
-impl Settings {
-    /// True if these rules accept nothing that the others reject.
-    pub(super) fn are_within(&self, others: &Self) -> bool {
-        let (own, outer) = (&self.allowed_domains, &others.allowed_domains);
-        are_ranges_within(&self.allowed_ip_ranges, &others.allowed_ip_ranges)
-            && (outer.is_empty()
-                || (!own.is_empty() && own.iter().all(|domain| outer.contains(domain))))
-            && self.sso_required >= others.sso_required
-            && self.mfa_required >= others.mfa_required
-            && self.forbids_impersonation >= others.forbids_impersonation
-            && self.session_timeout.unwrap_or(u32::MAX)
-                <= others.session_timeout.unwrap_or(u32::MAX)
-    }
-}
-
-/// True if a list `allowedIpRanges` accepts no address that the outer one rejects. An empty list accepts all.
-pub fn are_ranges_within(ranges: &[String], outer: &[String]) -> bool {
-    let parse = |range: &String| range.parse::<IpNet>().ok();
-    let outer: Vec<_> = outer.iter().filter_map(parse).collect();
-    let is_inside = |range: IpNet| outer.iter().any(|outer| outer.contains(&range));
-    outer.is_empty()
-        || (!ranges.is_empty() && ranges.iter().all(|range| parse(range).is_some_and(is_inside)))
 }
 
 /// True if a list `allowedIpRanges` is empty, or contains an IP address.

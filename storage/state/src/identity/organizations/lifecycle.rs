@@ -8,7 +8,7 @@ use super::{
     CREATED, DELETED, ExternalIdOwner, Member, MemberCounts, Organization, Removal, Settings,
     SlugOwner, UPDATED, event,
 };
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::feature_set::Features;
 use crate::identity::roles::{RoleId, SystemRole};
@@ -184,17 +184,6 @@ impl Command for Update {
             context.run_job(SummaryUpdate::new(organization.id))?;
         }
         Ok(organization)
-    }
-}
-
-impl Narrowing for Update {
-    const NARROW_NAME: &'static str = "organizations.restrict";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let before = context.organization()?;
-        let after = self.changes.clone().merge_into(before.clone());
-        Ok(after.settings.are_within(&before.settings)
-            && Organization { settings: before.settings.clone(), ..after } == before)
     }
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::members::member;
 use super::records::RoleHolder;
 use super::{Member, Organization, access, find};
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::permission::Permissions;
 use crate::identity::roles::{self, RoleId, SystemRole};
@@ -98,18 +98,6 @@ impl Command for SetRole {
         after.require_owner_besides(context, &before)?;
         after.replace(context, &before)?;
         Ok(after)
-    }
-}
-
-impl Narrowing for SetRole {
-    const NARROW_NAME: &'static str = "organizations.demote";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let before = member(context, context.organization()?.id, self.user)?;
-        let mut after =
-            self.role.map_or_else(|| before.clone(), |role| before.with_main_role(role));
-        after.permissions = self.permissions.clone().unwrap_or(after.permissions);
-        Ok(context.view().is_within(&after, before)?)
     }
 }
 

@@ -61,11 +61,9 @@ pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Create>(),
         CommandType::of::<Update>(),
-        CommandType::narrow::<Update>(),
         CommandType::of::<Delete>(),
         CommandType::of::<AddMember>(),
         CommandType::of::<SetRole>(),
-        CommandType::narrow::<SetRole>(),
         CommandType::of::<RemoveMember>(),
         CommandType::of::<Leave>(),
         CommandType::of::<Transfer>(),

@@ -7,7 +7,7 @@ use super::{
     CREATED, CustomRoleId, DELETED, Role, RoleId, SystemRole, UPDATED, require_grantable,
     require_known,
 };
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::job::Job;
@@ -185,17 +185,6 @@ impl Command for UpdateRole {
     }
 }
 
-impl Narrowing for UpdateRole {
-    const NARROW_NAME: &'static str = "roles.narrow";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let before = find(context, context.organization()?.id, self.id)?;
-        Ok(self.name.as_ref().is_none_or(|name| *name == before.name)
-            && self.description.as_ref().is_none_or(|text| *text == before.description)
-            && self.permissions.as_ref().is_some_and(|after| before.permissions.cover_all(after)))
-    }
-}
-
 impl Command for DeleteRole {
     const NAME: &'static str = "roles.delete";
     const CLASS: Class = Class::Removal;
@@ -238,17 +227,9 @@ impl Command for AssignRole {
     }
 }
 
-impl Narrowing for AssignRole {
-    const NARROW_NAME: &'static str = "roles.assign_lower";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let mut set = SetRole { user: self.user, role: Some(self.role), permissions: None };
-        Ok(matches!(self.role, RoleId::System(_)) && set.narrows(context)?)
-    }
-}
-
 impl Command for UnassignRole {
     const NAME: &'static str = "roles.unassign";
+    const CLASS: Class = Class::Removal;
     type Reply = Member;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
@@ -262,15 +243,5 @@ impl Command for UnassignRole {
         changed.require_owner_besides(context, &member)?;
         changed.replace(context, &member)?;
         Ok(changed)
-    }
-}
-
-impl Narrowing for UnassignRole {
-    const NARROW_NAME: &'static str = "roles.unassign_to_lower";
-
-    /// A viewer may have more permissions than the main role that ends.
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let before = organizations::member(context, context.organization()?.id, self.user)?;
-        Ok(context.view().is_within(&before.without(self.role), before)?)
     }
 }

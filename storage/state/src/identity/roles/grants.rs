@@ -121,14 +121,6 @@ impl View<'_> {
         Ok(Grants(grants))
     }
 
-    /// True if a member has no permission after a change that they did not have before it.
-    pub(crate) fn is_within(&self, after: &Member, before: Member) -> Result<bool, StorageError> {
-        let held = self.grants(&Member { is_suspended: false, ..before })?;
-        Ok(self
-            .refusal_to_grant(&held, after.organization, after.roles(), &after.permissions)?
-            .is_none())
-    }
-
     /// The reason for which the holder of `held` may not give or remove these roles and permissions, if there is one.
     ///
     /// Invariant: a member grants no more than they hold, and only an owner gives or removes the role `owner`.

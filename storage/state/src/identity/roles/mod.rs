@@ -32,17 +32,13 @@ pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<CreateRole>(),
         CommandType::of::<UpdateRole>(),
-        CommandType::narrow::<UpdateRole>(),
         CommandType::of::<DeleteRole>(),
         CommandType::of::<AssignRole>(),
-        CommandType::narrow::<AssignRole>(),
         CommandType::of::<UnassignRole>(),
-        CommandType::narrow::<UnassignRole>(),
         CommandType::of::<DefinePermission>(),
         CommandType::of::<UpdatePermission>(),
         CommandType::of::<DeletePermission>(),
         CommandType::of::<GrantResource>(),
-        CommandType::narrow::<GrantResource>(),
         CommandType::of::<RevokeResource>(),
     ],
     records: &[

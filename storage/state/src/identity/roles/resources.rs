@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::records::ResourceList;
 use super::{RESOURCE_GRANTED, RESOURCE_REVOKED, ResourceGrant, require_grantable, require_known};
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::Detail;
 use crate::frame::job::Job;
@@ -88,15 +88,6 @@ impl Command for GrantResource {
         context.put::<ResourceList>((organization, user), &list)?;
         context.put::<ResourceGrant>(((organization, list.number), &grant.resource), &grant)?;
         Ok(grant)
-    }
-}
-
-impl Narrowing for GrantResource {
-    const NARROW_NAME: &'static str = "roles.narrow_resource";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let (_, before) = replaceable(context, self.user, &self.grant.resource)?;
-        Ok(before.is_some_and(|before| before.permissions.cover_all(&self.grant.permissions)))
     }
 }
 

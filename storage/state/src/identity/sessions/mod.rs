@@ -60,7 +60,6 @@ pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<AcceptTerms>(),
         CommandType::of::<Refresh>(),
-        CommandType::narrow::<Refresh>(),
         CommandType::of::<LogOut>(),
         CommandType::of::<Revoke>(),
         CommandType::of::<RevokeOthers>(),

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::end::{self, Expire};
 use super::rotation::{Successor, TokenUse};
 use super::{AccessGrant, Claims, EndReason, EndedSession, Rotation, Session};
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
+use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::organizations::Timeouts;
@@ -52,6 +52,7 @@ impl Reply for RefreshedSession {
 impl Command for Refresh {
     const NAME: &'static str = "sessions.refresh";
     const CLASS: Class = Class::Login;
+    const DETECTS_REUSE: bool = true;
     type Reply = RefreshedSession;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<RefreshedSession, ApplyError> {
@@ -64,6 +65,7 @@ impl Command for Refresh {
         if self.token_use(&session, now) == TokenUse::Reused {
             return revoke_reused(context, &session);
         }
+        context.require_space(Self::CLASS)?;
         session.require_mfa_rule(&view)?;
         session.require_recent_entry(&view, now)?;
         if session.rotation.as_ref().is_some_and(|rotation| rotation.has_key(self.idempotency_key))
@@ -75,16 +77,6 @@ impl Command for Refresh {
         session.rotation = Some(Rotation::rotate(&mut session.token, successor, now));
         session.renew(context, self.sliding_ttl_ms)?;
         Ok(RefreshedSession { claims: session.claims(context, &self.access)?, salt })
-    }
-}
-
-impl Narrowing for Refresh {
-    const NARROW_NAME: &'static str = "sessions.revoke_reused";
-    const NARROW_CLASS: Class = Class::Logout;
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let session = context.view().session_of_token(&self.presented)?;
-        Ok(self.token_use(&session, context.now) == TokenUse::Reused)
     }
 }
 

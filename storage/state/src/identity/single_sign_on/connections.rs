@@ -14,7 +14,7 @@ use super::{
     ConnectionOwner, OidcSettings, Protocol, TestLogin, saml,
 };
 use crate::frame::authorization::Principal;
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::feature_set::Feature;
@@ -249,16 +249,6 @@ impl Command for UpdateConnection {
         }
         context.record(connection.event(CONNECTION_UPDATED));
         Ok(connection)
-    }
-}
-
-impl Narrowing for UpdateConnection {
-    const NARROW_NAME: &'static str = "single_sign_on.disable_connection";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let before = find(context, self.id)?;
-        Ok(self.changes.clone().merge_into(before.clone())
-            == Connection { is_enabled: false, ..before })
     }
 }
 

@@ -28,7 +28,6 @@ pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<CreateConnection>(),
         CommandType::of::<UpdateConnection>(),
-        CommandType::narrow::<UpdateConnection>(),
         CommandType::of::<DeleteConnection>(),
         CommandType::of::<AddDomain>(),
         CommandType::of::<VerifyDomain>(),

@@ -10,10 +10,9 @@ use super::Tenant;
 use crate::frame::added_settings;
 use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
-use crate::frame::command::{ApplyError, Command, Narrowing, Rejection};
+use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::Definition;
-use crate::identity::audit::DEFAULT_RETENTION_DAYS;
 use crate::identity::authorship::Ending;
 use crate::identity::sessions::{Impersonation, ProviderEnd};
 use crate::space;
@@ -77,22 +76,6 @@ impl Command for Configure {
     }
 }
 
-impl Narrowing for Configure {
-    const NARROW_NAME: &'static str = "tenants.restrict";
-
-    fn narrows(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
-        let before = setting_values(&tenant.own_settings());
-        let after = setting_values(&serde_json::from_str(&self.settings).unwrap_or_default());
-        let mut changed =
-            before.keys().chain(after.keys()).filter(|path| before.get(*path) != after.get(*path));
-        Ok(self.paths.iter().all(|path| path.starts_with("settings."))
-            && changed.all(|path| {
-                after.get(path).is_some_and(|new| is_stricter(path, before.get(path), new))
-            }))
-    }
-}
-
 impl Tenant {
     /// Name of the settings in the configuration document.
     pub const SECTION: &str = "settings";
@@ -142,31 +125,4 @@ pub fn is_secret_setting(path: &str) -> bool {
 /// True if this value of a setting disables a feature or a provider.
 pub fn is_switched_off(path: &str, value: &Value) -> bool {
     path.ends_with(".enabled") && value.as_bool() == Some(false)
-}
-
-/// True if the new value of a setting only ends or narrows access, or keeps less data. `old` is `None` for the default.
-fn is_stricter(path: &str, old: Option<&Value>, new: &Value) -> bool {
-    let is_part_of_old = |new: &Vec<Value>| {
-        old.and_then(Value::as_array).map(|old| new.iter().all(|item| old.contains(item)))
-    };
-    match (path, new) {
-        ("auditRetentionDays", _) => {
-            // With 0, events remain for ever.
-            let days = |value: &Value| value.as_u64().filter(|days| *days > 0).unwrap_or(u64::MAX);
-            days(new) < old.map_or(DEFAULT_RETENTION_DAYS.into(), days)
-        }
-        ("login.methods", Value::Array(new)) => is_part_of_old(new).unwrap_or(true),
-        ("redirectUrls" | "allowedOrigins", Value::Array(new)) => {
-            is_part_of_old(new).unwrap_or(false)
-        }
-        ("login.mfa", _) => new == "required",
-        ("registration", _) => {
-            let rank = |value: &Value| {
-                ["open", "approval", "invite", "closed"].iter().position(|mode| value == mode)
-            };
-            rank(new) > old.map_or(Some(0), rank)
-        }
-        ("requireVerifiedEmail", _) => new == true,
-        _ => is_switched_off(path, new),
-    }
 }

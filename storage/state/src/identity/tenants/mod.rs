@@ -19,7 +19,7 @@ pub use records::{
 };
 use serde::{Deserialize, Serialize};
 pub use suspension::{Reactivate, Resume, Suspend};
-pub use texts::SetTexts;
+pub use texts::{RemoveTexts, SetTexts};
 
 use super::audit;
 use crate::frame::capability::{Capability, CommandType, RecordType};
@@ -40,9 +40,9 @@ pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Create>(),
         CommandType::of::<Configure>(),
-        CommandType::narrow::<Configure>(),
         CommandType::of::<claims::RecordClaimFailures>(),
         CommandType::of::<SetTexts>(),
+        CommandType::of::<RemoveTexts>(),
         CommandType::of::<SetLogo>(),
         CommandType::of::<RemoveLogo>(),
         CommandType::of::<RotateSigningKey>(),

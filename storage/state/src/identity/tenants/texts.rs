@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{OwnLanguages, OwnTexts, Tenant};
-use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 
 /// Maximum number of languages in which a tenant has its own texts.
@@ -16,8 +16,7 @@ const MAX_LANGUAGES: usize = 30;
 pub struct SetTexts {
     /// BCP 47 tag.
     pub language: String,
-    /// The texts; `None` removes the language.
-    pub texts: Option<OwnTexts>,
+    pub texts: OwnTexts,
 }
 
 impl Command for SetTexts {
@@ -25,24 +24,48 @@ impl Command for SetTexts {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
-        let tag = self.language.as_str();
-        if context.get::<OwnTexts>(tag)? == self.texts {
-            return Ok(());
-        }
-        let mut languages = context.get::<OwnLanguages>(())?.unwrap_or_default();
-        if let Some(texts) = &self.texts {
-            languages.tags.insert(tag.into());
-            context.put::<OwnTexts>(tag, texts)?;
-        } else {
-            languages.tags.remove(tag);
-            context.delete::<OwnTexts>(tag);
-        }
-        if languages.tags.len() > MAX_LANGUAGES {
-            return Err(Rejection::QuotaExceeded.into());
-        }
-        languages.revision += 1;
-        context.put::<OwnLanguages>((), &languages)?;
-        Ok(tenant.updated(context, &format!("texts.{tag}"))?)
+        replace(context, &self.language, Some(&self.texts))
     }
+}
+
+/// Removes the tenant's own texts in one language.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemoveTexts {
+    /// BCP 47 tag.
+    pub language: String,
+}
+
+impl Command for RemoveTexts {
+    const NAME: &'static str = "tenants.remove_texts";
+    const CLASS: Class = Class::Removal;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        replace(context, &self.language, None)
+    }
+}
+
+fn replace(
+    context: &mut ApplyContext<'_, '_>,
+    tag: &str,
+    texts: Option<&OwnTexts>,
+) -> Result<(), ApplyError> {
+    let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
+    if context.get::<OwnTexts>(tag)?.as_ref() == texts {
+        return Ok(());
+    }
+    let mut languages = context.get::<OwnLanguages>(())?.unwrap_or_default();
+    if let Some(texts) = texts {
+        languages.tags.insert(tag.into());
+        context.put::<OwnTexts>(tag, texts)?;
+    } else {
+        languages.tags.remove(tag);
+        context.delete::<OwnTexts>(tag);
+    }
+    if languages.tags.len() > MAX_LANGUAGES {
+        return Err(Rejection::QuotaExceeded.into());
+    }
+    languages.revision += 1;
+    context.put::<OwnLanguages>((), &languages)?;
+    Ok(tenant.updated(context, &format!("texts.{tag}"))?)
 }

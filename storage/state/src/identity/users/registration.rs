@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use janua_base::ids::UserId;
+use janua_base::ids::{TenantNumber, UserId};
 use janua_base::password::Password;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -107,8 +107,10 @@ impl NewUser {
         if context.contains::<User>(self.id)? {
             return Err(Rejection::AlreadyExists.into());
         }
-        // A login may create an account.
-        context.require_space(Class::Change)?;
+        // A new account needs the space of an import, also in a login. The users of the cluster are its administrators.
+        if context.tenant != TenantNumber::CLUSTER {
+            context.require_space(Class::Bulk)?;
+        }
         decisions::admit_registration(context, &mut self, source)?;
         usernames::hold(context, self.username.as_deref(), self.id)?;
         let mut created = PendingEvent::new(CREATED, self.id).with("method", source.name());

@@ -5,6 +5,8 @@ use janua_state::features::accounts;
 use janua_state::identity::organizations::credential_withdrawal::Withdrawal;
 use janua_state::testing::fixtures::organizations::set_suspended;
 
+use janua_state::features::accounts::Reactivate;
+
 use super::*;
 use crate::scim::RevokeToken;
 use crate::setup_links::CompleteSetup;
@@ -45,7 +47,7 @@ fn credentials_end_with_their_author_and_stay_invalid_when_the_author_returns() 
         }),
         ("suspension of the account", |world| {
             manage(world, Action::Suspend);
-            manage(world, Action::Reactivate);
+            world.propose_as(Principal::Operator, Reactivate { user: user(2) }).expect("a user");
         }),
         ("suspension of the member", |world| {
             set_suspended(world, true);

@@ -1,5 +1,7 @@
 //! A suspension belongs to its author.
 
+use janua_state::features::accounts::Reactivate;
+
 use super::*;
 
 #[test]
@@ -16,7 +18,7 @@ fn a_directory_lifts_only_its_own_suspension() {
         world.set_active(2, true);
         assert!(world.is_suspended(2));
         world.set_active(2, false);
-        world.propose(Manage { action: Action::Reactivate, ..suspend }).expect("a user");
+        world.propose(Reactivate { user: user(2) }).expect("a user");
         assert!(!world.is_suspended(2), "a server lifts all");
     }
 }
@@ -57,6 +59,6 @@ fn a_guest_who_leaves_and_joins_again_is_still_suspended() {
     world.add_to(1, 2, MEMBER);
     assert!(!world.membership(2).expect("a member").is_suspended, "a server has added the user");
     world.set_active(2, false);
-    world.propose(Manage { user: user(2), action: Action::Reactivate }).expect("a user");
+    world.propose(Reactivate { user: user(2) }).expect("a user");
     assert!(!world.membership(2).expect("a member").is_suspended, "a server has reactivated");
 }

@@ -1,7 +1,6 @@
 //! The command that applies a configuration document.
 
 use super::*;
-use crate::frame::command::Narrow;
 use crate::identity::configuration::{ApplyDocument, DocumentCount, DocumentStep, Mark};
 use crate::identity::tenants::{Configure, Tenant};
 
@@ -56,26 +55,4 @@ fn a_document_applies_completely_and_only_to_the_planned_records() {
     let expected = Some((record::key::<Tenant>(TENANT, ()), None));
     let overtaken = document(1, vec![DocumentStep { expected, commands: Vec::new(), ..step }]);
     assert_eq!(world.propose_as(Principal::Operator, overtaken), Err(Rejection::Stale));
-}
-
-#[test]
-fn a_document_is_a_removal_if_each_of_its_commands_is() {
-    let mut world = World::new();
-    world.must(request(Principal::System, &super::remaining_commands::create_tenant()));
-    for (registration, expected) in [("open", Err(Rejection::WidensAccess)), ("closed", Ok(()))] {
-        let command =
-            EncodedCommand::new(&configure(1, &format!(r#"{{"registration":"{registration}"}}"#)));
-        let step = DocumentStep {
-            commands: vec![command.expect("a command")],
-            marks: Vec::new(),
-            expected: None,
-        };
-        let document = ApplyDocument {
-            source: "git".into(),
-            revision: None,
-            count: DocumentCount(0),
-            steps: vec![step],
-        };
-        assert_eq!(world.propose_as(Principal::Operator, Narrow(document)), expected);
-    }
 }

@@ -2,7 +2,7 @@
 
 use super::mails::{redeem_link, send_link};
 use super::*;
-use crate::features::accounts::{Action, Manage};
+use crate::features::accounts::Unlock;
 use crate::features::email_codes::{Send, Verify};
 use crate::testing::fixtures::email_changes::secret;
 
@@ -54,10 +54,7 @@ fn a_challenge_has_five_guesses_and_an_address_twenty_a_day() {
         assert_eq!(world.enter_email_code(14, RIGHT), INVALID);
         assert!(world.propose(redeem_link(14, 14, false)).is_ok());
         if is_unlocked {
-            world.must(request(
-                Principal::Operator,
-                &Manage { user: user(1), action: Action::Unlock },
-            ));
+            world.must(request(Principal::Operator, &Unlock { user: user(1) }));
         } else {
             world.pass(HOUR);
         }

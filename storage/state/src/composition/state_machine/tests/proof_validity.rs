@@ -7,7 +7,7 @@ use super::fixtures::{
     set_password,
 };
 use super::*;
-use crate::features::accounts::{Action, EndSessions, Manage, Update};
+use crate::features::accounts::{Action, EndSessions, Manage, Reactivate, Unlock, Update};
 use crate::features::passkeys::Remove;
 use crate::features::phones::{PhoneCode, SentCodes};
 use crate::features::upstream::{FlowOutcome, RedeemCode, Unlink};
@@ -62,7 +62,7 @@ fn a_proof_ends_with_every_change_that_concerns_it() {
             update_account(|update| update.password = Some("new".into())),
         ),
         ("another address", nothing, update_account(|update| update.email = Some(Some(email(3))))),
-        ("a suspension", suspended, manage(Action::Reactivate)),
+        ("a suspension", suspended, request(Principal::Operator, &Reactivate { user: user(1) })),
         ("the end of all sessions", nothing, end_sessions),
         ("the end of the others", nothing, request(acting(1), &revoke_others())),
         ("a removed passkey", with_a_passkey, remove),
@@ -91,8 +91,8 @@ fn a_proof_outlives_changes_that_do_not_concern_it() {
     let mut world = World::unverified();
     world.must(update(Changes::default()));
     world.must(update_account(|update| update.email_verified = Some(true)));
-    world.must(manage(Action::Unlock));
-    world.must(manage(Action::Reactivate));
+    world.must(request(Principal::Operator, &Unlock { user: user(1) }));
+    world.must(request(Principal::Operator, &Reactivate { user: user(1) }));
     assert!(GRANTS.iter().all(|number| world.is_pending(1, *number)));
 }
 

@@ -1,7 +1,6 @@
 //! Refresh tokens: single-use, with a constant state per session.
 
 use super::*;
-use crate::frame::command::Narrow;
 use crate::identity::sessions::{LogOut, Session};
 use janua_base::space::SpaceState;
 
@@ -95,9 +94,6 @@ fn a_full_disk_refuses_a_refresh_and_still_ends_the_session_of_a_reused_token() 
     assert!(world.refresh(1, 2).is_ok() && world.refresh(2, 3).is_ok());
     world.disk = SpaceState::Full;
     assert_eq!(world.refresh(3, 4), Err(Rejection::InsufficientStorage));
-    for (presented, rejection) in [(3, Rejection::WidensAccess), (1, Rejection::TokenUsed)] {
-        let refresh = Narrow(world.refresh_command(presented, 9));
-        assert_eq!(world.propose_as(Principal::Anonymous, refresh), Err(rejection));
-    }
+    assert_eq!(world.refresh(1, 9), Err(Rejection::TokenUsed));
     assert!(world.list::<Session>(()).is_empty());
 }

@@ -114,12 +114,13 @@ fn changes_of_tenants_have_events() {
         request(Principal::Operator, &configure),
         request(
             Principal::Operator,
-            &tenants::SetTexts { language: "nl".into(), texts: Some(tenants::OwnTexts::default()) },
+            &tenants::SetTexts { language: "nl".into(), texts: tenants::OwnTexts::default() },
         ),
         request(
             Principal::Operator,
             &tenants::SetLogo { scheme: "dark".into(), logo: tenants::Logo(vec![1]) },
         ),
+        request(Principal::Operator, &tenants::RemoveTexts { language: "nl".into() }),
         request(Principal::Operator, &tenants::RemoveLogo { scheme: "dark".into() }),
         request(Principal::Operator, &RotateSigningKey { key: key(2), max_ttl_ms: 1 }),
         request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
@@ -133,7 +134,7 @@ fn changes_of_tenants_have_events() {
         request(Principal::Operator, &configure),
         request(
             Principal::Operator,
-            &tenants::SetTexts { language: "nl".into(), texts: Some(tenants::OwnTexts::default()) },
+            &tenants::SetTexts { language: "nl".into(), texts: tenants::OwnTexts::default() },
         ),
     ]);
 }

@@ -7,7 +7,6 @@ use super::*;
 use crate::features::accounts;
 use crate::frame::administrator::Role;
 use crate::frame::capability::registry;
-use crate::frame::command::Narrow;
 use crate::identity::passwords::Lockout;
 use crate::identity::tenants::{Configure, Tenant};
 use crate::identity::{sessions, users};
@@ -73,7 +72,7 @@ fn configure(world: &World, settings: &str) -> Configure {
 }
 
 #[test]
-fn a_disk_and_a_quota_accept_the_same_commands_in_each_state() {
+fn each_state_of_a_disk_and_of_a_quota_accepts_its_commands() {
     type Case = fn(&mut World, Principal) -> Request;
     fn rename() -> accounts::Update {
         accounts::Update {
@@ -84,18 +83,18 @@ fn a_disk_and_a_quota_accept_the_same_commands_in_each_state() {
         accounts::Manage { user: user(1), action }
     }
     const RETENTION: &str = r#"{"auditRetentionDays":7}"#;
-    // Each request, with the worst state that accepts it.
-    let cases: [(Case, SpaceState); 11] = [
-        (|_, _| request(acting(1), &rename()), Normal),
-        (|_, _| request(Principal::Anonymous, &register(2, None, 1)), Normal),
-        (|_, key| request(key, &manage(accounts::Action::Reactivate)), Normal),
-        (|world, key| request(key, &configure(world, RETENTION)), Normal),
-        (|world, _| request(Principal::Anonymous, &world.refresh_command(1, 50)), Low),
-        (|_, _| request(acting(1), &users::DeleteOwnAccount { verified: Some(1) }), Low),
-        (|_, _| request(acting(1), &sessions::Revoke { session: session(1) }), Full),
-        (|_, key| request(key, &Narrow(manage(accounts::Action::Suspend))), Full),
-        (|world, key| request(key, &Narrow(configure(world, RETENTION))), Full),
-        (|world, _| request(Principal::Operator, &configure(world, "{}")), Full),
+    // Each request, with the worst states of the disk and of the quota that accept it.
+    let cases: [(Case, [SpaceState; 2]); 11] = [
+        (|_, _| request(acting(1), &rename()), [Normal; 2]),
+        (|_, _| request(Principal::Anonymous, &register(2, None, 1)), [Normal; 2]),
+        (|_, key| request(key, &accounts::Reactivate { user: user(1) }), [Low; 2]),
+        (|world, key| request(key, &configure(world, RETENTION)), [Low; 2]),
+        (|world, _| request(Principal::Anonymous, &world.refresh_command(1, 50)), [Low, Full]),
+        (|_, _| request(acting(1), &users::DeleteOwnAccount { verified: Some(1) }), [Low, Full]),
+        (|_, _| request(acting(1), &sessions::Revoke { session: session(1) }), [Full; 2]),
+        (|_, key| request(key, &manage(accounts::Action::Suspend)), [Full; 2]),
+        (|_, _| request(Principal::Operator, &accounts::Unlock { user: user(1) }), [Full; 2]),
+        (|world, _| request(Principal::Operator, &configure(world, "{}")), [Full; 2]),
         (
             |world, _| {
                 let (id, role) = (user(9).into(), Role::Admin);
@@ -104,12 +103,14 @@ fn a_disk_and_a_quota_accept_the_same_commands_in_each_state() {
                     &configure(world, "{}"),
                 )
             },
-            Normal,
+            [Low; 2],
         ),
     ];
     for (number, (case, worst)) in cases.into_iter().enumerate() {
-        for (limit, state) in
-            LIMITS.into_iter().flat_map(|limit| SpaceState::ALL.map(|state| (limit, state)))
+        for ((limit, worst), state) in LIMITS
+            .into_iter()
+            .zip(worst)
+            .flat_map(|limit| SpaceState::ALL.map(|state| (limit, state)))
         {
             let (mut world, key) = tenant();
             let (request, rejection) = (case(&mut world, key), limit(&mut world, state));
@@ -146,27 +147,6 @@ fn outside_the_normal_state_a_failed_login_is_counted_and_stores_no_event() {
         }
         assert!(world.list::<Lockout>(())[0].locked_until.is_some());
         assert_eq!(world.events(), events);
-    }
-}
-
-#[test]
-fn only_stricter_settings_are_a_removal() {
-    let (mut world, key) = tenant();
-    let before = r#"{"auditRetentionDays":30,"redirectUrls":["a","b"]}"#;
-    for (after, is_removal) in [
-        (r#"{"auditRetentionDays":7,"redirectUrls":["a"],"registration":"closed"}"#, true),
-        (r#"{"auditRetentionDays":0,"redirectUrls":["a","b"]}"#, false),
-        (r#"{"auditRetentionDays":7,"redirectUrls":["a","c"]}"#, false),
-        (r#"{"auditRetentionDays":7,"redirectUrls":["a","b"],"theme":{"name":"x"}}"#, false),
-        (r#"{"redirectUrls":["a","b"]}"#, false),
-    ] {
-        world.must(request(key, &configure(&world, before)));
-        let expected = if is_removal { Ok(()) } else { Err(Rejection::WidensAccess) };
-        assert_eq!(
-            world.send(request(key, &Narrow(configure(&world, after)))),
-            expected,
-            "{after}"
-        );
     }
 }
 

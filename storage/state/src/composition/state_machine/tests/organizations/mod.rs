@@ -6,7 +6,6 @@ mod grants;
 mod guests;
 mod invitations;
 mod lists;
-mod narrowing;
 mod rules;
 mod strangers;
 

@@ -5,9 +5,8 @@ use super::super::fixtures::{enable, enroll, passkey};
 use super::*;
 use crate::features::mfa::{self, VerifySecondFactor};
 use crate::features::upstream::LinkIdentity;
-use crate::frame::command::Narrow;
 use crate::frame::permission::Permissions;
-use crate::identity::organizations::{self, AddMember, Leave, RemoveMember};
+use crate::identity::organizations::{AddMember, Leave, RemoveMember};
 use crate::identity::sessions::{LogOut, SelectOrganization, Session};
 use crate::identity::users::DeleteOwnAccount;
 use crate::testing::fixtures::accounts::provider_login;
@@ -87,20 +86,6 @@ fn the_session_of_a_guest_acts_only_in_the_organization_of_its_connection() {
         assert_eq!(world.send(denied), Err(Rejection::RestrictedSession));
     }
     assert_eq!(world.propose_as(restricted(), LogOut { token: None }), Ok(()));
-}
-
-#[test]
-fn a_restricted_session_has_its_own_limit_of_narrowing_changes() {
-    let mut world = World::with_linked_guest();
-    world.enter(5, guest()).expect("a session");
-    let mut shorten = |principal, number, step: u32| {
-        let session_timeout = Some(Some(90_000 - step));
-        let settings = SettingsChanges { session_timeout, ..Default::default() };
-        let changes = organizations::Changes { settings, ..Default::default() };
-        world.act_in(principal, number, Narrow(organizations::Update { changes })).is_ok()
-    };
-    assert_eq!((0..120).filter(|step| shorten(restricted(), 1, *step)).count(), 100);
-    assert!(shorten(acting(1), 2, 0));
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::features::accounts;
+use crate::features::accounts::Reactivate;
 
 /// Organization 1 with member 2, who also owns organization 2.
 fn with_member() -> World {
@@ -32,11 +33,10 @@ fn an_organization_reads_changes_of_a_guest_only_as_its_list_of_members_shows_th
     let seen = world.seen_by(1, |world| {
         world.set_name(acting(2), "Ann");
         world.propose_as(acting(2), Leave { organization: org(9) }).expect_err("no member");
-        for action in [Action::Suspend, Action::Reactivate] {
-            world
-                .propose_as(Principal::Operator, Manage { user: user(2), action })
-                .expect("a user");
-        }
+        let suspend =
+            request(Principal::Operator, &Manage { user: user(2), action: Action::Suspend });
+        let reactivate = || request(Principal::Operator, &Reactivate { user: user(2) });
+        world.must_all([suspend, reactivate()]);
         world
             .propose_as(Principal::Operator, accounts::Delete { user: user(2) })
             .expect("a deletion");
