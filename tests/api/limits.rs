@@ -50,7 +50,7 @@ async fn the_headers_count_down() {
 }
 
 #[tokio::test]
-async fn a_used_budget_of_changes_blocks_no_server_and_no_new_password() {
+async fn a_used_budget_of_changes_blocks_no_server_and_no_logout() {
     let node = Node::with("limits.account_changes", "2/day").start().await;
     let alice = node.register("alice").await;
     for name in ["One", "Two"] {
@@ -62,7 +62,7 @@ async fn a_used_budget_of_changes_blocks_no_server_and_no_new_password() {
     let rename = node.server(Method::PATCH, &format!("/users/{}", alice.id));
     answer(rename.json(&json!({ "firstName": "Al" }))).await.expect_ok(200);
     let change = json!({ "currentPassword": PASSWORD, "newPassword": "Another-river-77!" });
-    alice.session.post("/users/me/change-password", change).await.expect_ok(200);
+    alice.session.post("/users/me/change-password", change).await.expect_http(429);
     alice.session.post("/auth/logout", json!({})).await.expect_ok(200);
 }
 

@@ -136,3 +136,27 @@ async fn a_full_tenant_accepts_logins_refreshes_and_removals() {
     let deletion = json!({ "password": PASSWORD, "confirmation": "DELETE" });
     bob.session.delete_with("/users/me", deletion).await.expect_ok(200);
 }
+
+#[tokio::test]
+async fn a_stranger_cannot_fill_a_low_tenant_with_new_secrets() {
+    let node = Node::start().await;
+    let session = node.register("stranger").await.session;
+    let id = session.creates_organization("Acme").await;
+    let webhook = json!({ "url": "https://93.184.216.34/", "events": ["tenant.deleted"] });
+    let webhook = session.within(&id, Method::POST, "/webhooks", Some(webhook)).await.text_of("id");
+    let rotation = format!("/webhooks/{webhook}/rotate-secret");
+    let rotate = async || session.within(&id, Method::POST, &rotation, None).await;
+    rotate().await.expect_ok(200);
+    let used = node.storage_used().await;
+    node.set_quota(used).await;
+
+    rotate().await.expect_error(409, "quota_exceeded");
+    let password = json!({ "currentPassword": PASSWORD, "newPassword": "Another-river-77!" });
+    let token = format!("/organizations/{id}/scim/token");
+    for (path, body) in [(token.as_str(), json!({})), ("/users/me/change-password", password)] {
+        session.post(path, body).await.expect_error(409, "quota_exceeded");
+    }
+    answer(node.server(Method::POST, &rotation).header("X-Organization-ID", &id))
+        .await
+        .expect_ok(200);
+}

@@ -85,7 +85,6 @@ impl Command for Create {
 
 impl Command for Rotate {
     const NAME: &'static str = "access_keys.rotate";
-    const CLASS: Class = Class::Login;
     type Reply = AccessKey;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<AccessKey, ApplyError> {

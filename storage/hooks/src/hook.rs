@@ -187,7 +187,6 @@ pub struct RotateSecret {
 
 impl Command for RotateSecret {
     const NAME: &'static str = "hooks.rotate_secret";
-    const CLASS: Class = Class::Login;
     type Reply = Hook;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Hook, ApplyError> {

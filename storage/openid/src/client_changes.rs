@@ -188,7 +188,6 @@ impl Command for UpdateClient {
 
 impl Command for RotateSecret {
     const NAME: &'static str = "openid.rotate_secret";
-    const CLASS: Class = Class::Login;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

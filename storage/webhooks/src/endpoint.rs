@@ -372,7 +372,6 @@ impl Command for Update {
 
 impl Command for RotateSecret {
     const NAME: &'static str = "webhooks.rotate_secret";
-    const CLASS: Class = Class::Login;
     type Reply = Webhook;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {

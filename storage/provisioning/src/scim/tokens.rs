@@ -137,7 +137,6 @@ pub struct RevokeToken;
 
 impl Command for IssueToken {
     const NAME: &'static str = "scim.issue_token";
-    const CLASS: Class = Class::Login;
     type Reply = IssuedToken;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<IssuedToken, ApplyError> {

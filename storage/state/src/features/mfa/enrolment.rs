@@ -66,7 +66,6 @@ pub struct RenewBackupCodes {
 
 impl Command for Enroll {
     const NAME: &'static str = "mfa.enroll";
-    const CLASS: Class = Class::Login;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -86,7 +85,6 @@ impl Command for Enroll {
 
 impl Command for Enable {
     const NAME: &'static str = "mfa.enable";
-    const CLASS: Class = Class::Login;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -194,7 +192,6 @@ pub(crate) fn reset(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Resu
 
 impl Command for RenewBackupCodes {
     const NAME: &'static str = "mfa.renew_backup_codes";
-    const CLASS: Class = Class::Login;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

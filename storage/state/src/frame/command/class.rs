@@ -5,7 +5,9 @@ use serde::{Deserialize, Serialize};
 /// Class of a command, in the order of priority. Each has its own queue, which no flood of another class can fill.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Class {
-    /// A step of a login, a refresh, or the replacement of a password or a secret.
+    /// A step to a session, also for a forgotten password, or a refresh. The cluster's records of activity have this class too.
+    ///
+    /// Invariant: no quota refuses a login, so no other request has this class, however urgent it is.
     Login,
     /// The end of a session or of a token.
     Logout,

@@ -22,7 +22,7 @@ pub use self::routes::AddRoutes;
 pub use self::usage::RecordUse;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
-use crate::frame::command::{ApplyError, Class, Command, Rejection};
+use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::ended_secret::EndedSecret;
 use crate::frame::event::{EventType, PendingEvent};
@@ -216,7 +216,6 @@ impl Command for Update {
 
 impl Command for Rotate {
     const NAME: &'static str = "api_keys.rotate";
-    const CLASS: Class = Class::Login;
     type Reply = ApiKey;
 
     /// Only one replaced secret remains valid.

@@ -233,7 +233,6 @@ pub fn in_session(user: UserId) -> String {
 
 impl Command for SetPassword {
     const NAME: &'static str = "passwords.set";
-    const CLASS: Class = Class::Login;
     type Reply = u32;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {

@@ -229,7 +229,6 @@ impl Command for Create {
 
 impl Command for RotateSigningKey {
     const NAME: &'static str = "tenants.rotate_signing_key";
-    const CLASS: Class = Class::Login;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
