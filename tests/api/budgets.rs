@@ -189,6 +189,20 @@ async fn in_a_full_tenant_the_logins_of_the_backend_have_one_budget_for_all_visi
 }
 
 #[tokio::test]
+async fn the_logins_of_a_signed_in_user_have_a_small_budget_of_their_own() {
+    let node = start("100/day").await;
+    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let acme = alice.session.creates_organization("Acme").await;
+    node.adds_member(&acme, &bob, "member").await;
+    let path = format!("/organizations/{acme}/switch");
+    let accepted =
+        exhaust("account_changes", async |_| alice.session.post(&path, json!({})).await).await;
+    assert!((100..300).contains(&accepted), "{accepted}");
+    rename(&alice.session, OFFICE, 0).await.expect_ok(200);
+    bob.session.post(&path, json!({})).await.expect_ok(200);
+}
+
+#[tokio::test]
 async fn a_setting_of_0_switches_all_budgets_off() {
     let node = start("0").await;
     for number in 0..60 {

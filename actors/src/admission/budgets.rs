@@ -36,6 +36,10 @@ const USERS_PER_PARENT: u32 = 10;
 const NETWORK_KIB: u32 = 6;
 const MIN_NETWORK_KIB: u32 = 512;
 
+/// The minimum budget for the logins of a signed-in user, such as those to applications, in KiB. It has 1 KiB for each change
+/// in `limits.account_changes`, because such a login stores an event as a change does.
+const MIN_USER_LOGINS_KIB: u32 = 128;
+
 /// The multiple of its quota that an organization may write in a day. The accounts and events of a full directory take
 /// three times the size of its records.
 const QUOTAS_PER_DAY: u64 = 4;
@@ -149,12 +153,15 @@ impl LocalNode {
             }
             Party::User(_) => {
                 let restriction = parent.filter(|parent| matches!(parent, Party::Organization(_)));
+                let is_login = class == Class::Login;
+                let of_logins = Rate::new(changes.count().max(MIN_USER_LOGINS_KIB), changes.per());
+                let kib = if is_login { of_logins } else { of_user };
                 let of_parent = Budget::new(
-                    (tenant, None, parent, false),
-                    of_user.times(USERS_PER_PARENT),
+                    (tenant, None, parent, is_login),
+                    kib.times(USERS_PER_PARENT),
                     true,
                 );
-                let own = Budget::new((tenant, Some(party), restriction, false), of_user, true);
+                let own = Budget::new((tenant, Some(party), restriction, is_login), kib, true);
                 [own].into_iter().chain(parent.map(|_| of_parent)).collect()
             }
             Party::Organization(id) => {
