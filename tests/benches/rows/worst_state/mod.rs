@@ -30,6 +30,7 @@ const REPETITIONS: u32 = 100;
 
 /// Measures the rows.
 pub async fn measure(effort: Effort, table: &mut Table) {
+    growth::measure(table).await;
     let mut meter = Meter::start(cheap_logins()).await;
     let node = &meter.node;
     let (usual, mut owner) = (Owner::new(node, "usual").await, Owner::new(node, "owner").await);
@@ -46,7 +47,6 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     }
     call_every_endpoint(&mut meter, owner).await;
     report(table, "largest state", meter.costs, "1000 ms, 100 MB");
-    growth::measure(table).await;
 }
 
 /// Returns the CPU time of a node for one request, in microseconds.
