@@ -2,7 +2,7 @@
 
 use janua_tests::command::Janua;
 use janua_tests::node::answer;
-use janua_tests::oauth_client::OAuthClient;
+use janua_tests::oauth_client::{self, CALLBACK, OAuthClient};
 use janua_tests::users::PASSWORD;
 use janua_tests::{Node, Response};
 use reqwest::Method;
@@ -159,4 +159,21 @@ async fn a_stranger_cannot_fill_a_low_tenant_with_new_secrets() {
     answer(node.server(Method::POST, &rotation).header("X-Organization-ID", &id))
         .await
         .expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_denial_by_an_application_stores_nothing_beyond_the_quota() {
+    let node = Node::start().await;
+    let browser = node.signed_in(&node.register("alice").await).await;
+    let client = OAuthClient::create(&node, json!({ "access": { "allow": {} } })).await;
+    let (endpoint, id) = (oauth_client::path("authorize"), &client.id);
+    let url = format!(
+        "{endpoint}?client_id={id}&redirect_uri={CALLBACK}&response_type=code&scope=openid"
+    );
+    for (quota, has_event) in [(1, false), (1 << 30, true)] {
+        node.set_quota(quota).await;
+        let used = node.storage_used().await;
+        answer(browser.request(Method::GET, &url)).await;
+        assert_eq!(node.storage_used().await > used, has_event);
+    }
 }

@@ -139,7 +139,7 @@ impl Authorization {
         if let Some(client) = context.get::<Client>(self.client)?
             && let Some(reason) = self.refusal(&context.view(), &client, None)?
         {
-            context.record(client.denial_event(self.user, reason));
+            client.record_denial(context, self.user, reason);
         }
         Ok(())
     }
@@ -354,11 +354,20 @@ impl Client {
         Ok(member)
     }
 
-    pub(crate) fn denial_event(&self, user: UserId, reason: AccessReason) -> PendingEvent {
-        PendingEvent::new(ACCESS_DENIED, user)
-            .with("clientId", self.event_id().as_str())
-            .with("reason", reason.name())
-            .with_snapshot(Snapshot::default().with("clientId", self.client_id()))
+    /// Writes the event of a denial. Like any failed login, it has none while space is short.
+    pub(crate) fn record_denial(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        user: UserId,
+        reason: AccessReason,
+    ) {
+        if context.has_space() {
+            let denied = PendingEvent::new(ACCESS_DENIED, user)
+                .with("clientId", self.event_id().as_str())
+                .with("reason", reason.name())
+                .with_snapshot(Snapshot::default().with("clientId", self.client_id()));
+            context.record(denied);
+        }
     }
 }
 
@@ -382,7 +391,7 @@ impl Command for RecordDenial {
         let client = context.get::<Client>(self.client)?.ok_or(Rejection::NotFound)?;
         let applicant = Applicant::of(&session, self.address);
         if let Some(reason) = client.settings.access.refusal(&context.view(), applicant)? {
-            context.record(client.denial_event(session.user, reason));
+            client.record_denial(context, session.user, reason);
             Family::end_without_rights(context, session.user, &client)?;
         }
         Ok(())

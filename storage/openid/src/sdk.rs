@@ -150,7 +150,7 @@ impl ApplicationRules for ClientRules {
             let diagnosis = client.diagnose(&view, &user, Some((session, address)))?;
             // Without an unmet condition, the client was disabled for a while since the code.
             let reason = diagnosis.refusals.first().unwrap_or(&AccessReason::ClientDisabled);
-            context.record(client.denial_event(session.user, *reason));
+            client.record_denial(context, session.user, *reason);
         }
         Ok(())
     }
