@@ -85,7 +85,7 @@ async fn an_administrator_sets_up_saml_by_a_link() {
 #[ignore = "needs xmlsec1"]
 async fn a_link_that_changes_the_entity_id_removes_the_privileged_roles() {
     let scene = Scene::start().await;
-    let mapping = json!({ "bosses": "owner" });
+    let mapping = json!({ "bosses": "admin" });
     scene.change(json!({ "defaultRole": "admin", "roleMapping": mapping })).await;
     let mut visitor = open_link(&scene, &scene.acme).await;
     test_login(&scene, &mut visitor, &scene.connection, scene.assertion(ALICE)).await;

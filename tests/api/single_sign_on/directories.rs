@@ -168,3 +168,33 @@ async fn an_account_follows_the_provider_until_the_directory_deletes_it() {
     acme.change(json!({ "jitProvisioning": true })).await;
     acme.sign_in(json!({})).await.expect("a new member");
 }
+
+#[tokio::test]
+async fn no_login_makes_a_former_owner_an_owner_again() {
+    let acme = Acme::start(json!({ "roleMapping": { "Board": "admin" } })).await;
+    let existing = format!("/connections/{}", id(&acme.connection));
+    for (field, value) in
+        [("defaultRole", json!("owner")), ("roleMapping", json!({ "Board": "owner" }))]
+    {
+        for (method, path) in [(Method::POST, "/connections"), (Method::PATCH, existing.as_str())] {
+            let body = json!({ "type": "oidc", field: value });
+            let by_owner = acme.customer.send(method.clone(), path, body.clone()).await;
+            let path = format!("/organizations/{}{path}", acme.customer.id);
+            for refused in [by_owner, acme.node.manage(method, &path, body).await] {
+                assert_eq!(refused.body["error"]["details"][0]["field"], field);
+                refused.expect_error(400, "validation_error");
+            }
+        }
+    }
+
+    let (member, board) = (format!("/members/{}", acme.alice), json!({ "groups": ["Board"] }));
+    for role in ["owner", "member"] {
+        let path = format!("{member}/role");
+        acme.customer.send(Method::POST, &path, json!({ "role": role })).await.expect_ok(200);
+        acme.sign_in(board.clone()).await.expect("a session");
+        assert_eq!(acme.role().await, role);
+    }
+    acme.customer.send(Method::DELETE, &member, Value::Null).await.expect_ok(200);
+    acme.sign_in(board).await.expect("a session");
+    assert_eq!(acme.role().await, "admin");
+}

@@ -111,6 +111,12 @@ impl Connections<'_> {
         before: &Connection,
         update: ConnectionUpdate,
     ) -> Result<ConnectionChanges, RequestError> {
+        if update.default_role == Some(RoleId::OWNER) {
+            return Err(RequestError::field("defaultRole", "must not be owner"));
+        }
+        if update.role_mapping.iter().flatten().any(|(_, role)| *role == RoleId::OWNER) {
+            return Err(RequestError::field("roleMapping", "must not give the role owner"));
+        }
         self.check_aliases(context, &update).await?;
         let client_secret = match update.client_secret {
             Some(Some(secret)) => Some(Some(self.encrypt_client_secret(before.id, &secret).await?)),

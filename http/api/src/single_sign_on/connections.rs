@@ -94,11 +94,11 @@ pub struct ConnectionRequest {
     #[garde(length(max = 20), inner(inner(length(max = 1024))))]
     #[schema(max_items = 20, example = json!(["https://api.acme.example"]))]
     trusted_audiences: Option<Vec<String>>,
-    /// Role of users who join by their first login or by SCIM; `member` by default.
+    /// Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`.
     #[garde(dive)]
     default_role: Option<Role>,
     /// Role by the group that the provider sends, or by the name or `externalId` of a SCIM group. The first entry that
-    /// applies counts.
+    /// applies counts. No entry can give `owner`.
     #[garde(inner(custom(few_groups)))]
     #[schema(
         value_type = Option<std::collections::BTreeMap<String, String>>,
@@ -278,7 +278,7 @@ pub struct Connection {
     /// OIDC: audiences that an ID token may have beside the client id.
     #[schema(example = json!(["https://api.acme.example"]))]
     trusted_audiences: Vec<String>,
-    /// Role of users who join by their first login or by SCIM; `member` by default.
+    /// Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`.
     #[schema(example = "member")]
     default_role: String,
     /// Role by the group that the provider sends, or by SCIM group. The first entry that applies

@@ -58,7 +58,7 @@ pub(super) fn update(
     let Scope::Organization(organization) = scope else { return Ok(()) };
     let Some(member) = context.get::<Member>((organization, user))? else { return Ok(()) };
     let sources = role_sources(context, &member)?;
-    member.set_group_roles(context, sources, default.filter(|_| !member.is_owner()))
+    member.set_group_roles(context, sources, default)
 }
 
 /// Gives groups the roles of the present mapping.

@@ -362,7 +362,7 @@ function connectionActions(orgId, connection, fields) {
  * @param {Api.Connection} connection
  */
 function editRoles(orgId, connection) {
-  const useChoices = () => roleChoices(useRoles(orgId).data?.roles);
+  const useChoices = () => roleChoices(useRoles(orgId).data?.roles).filter(({ value }) => value !== 'owner');
   return action({
     operation: 'PATCH /organizations/{orgId}/connections/{connectionId}',
     path: { orgId, connectionId: connection.id },
@@ -384,7 +384,7 @@ function editRoles(orgId, connection) {
         label: t('Role by group'),
         keyLabel: t('Group at the provider'),
         type: 'mapping',
-        useChoices: () => useChoices().filter(({ value }) => value !== 'owner'),
+        useChoices,
         hint: t('The first rule that matches counts. The rules also apply to the groups of directory sync.'),
       },
     ],

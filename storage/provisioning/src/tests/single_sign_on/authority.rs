@@ -97,7 +97,7 @@ fn a_setup_link_ends_with_its_key_and_its_scim_token_continues() {
 
 #[test]
 fn another_groups_claim_needs_the_authority_for_the_mapped_roles() {
-    for (mapped, is_allowed) in [(OWNER, false), (MEMBER, true)] {
+    for (mapped, is_allowed) in [(ADMIN, false), (MEMBER, true)] {
         let mut world = extended(|| World::with_member(OWNER));
         let role_mapping = Some(vec![("board".into(), mapped)]);
         world.change_connection(ConnectionChanges { role_mapping, ..Default::default() });

@@ -134,7 +134,7 @@ fn a_mapping_applies_to_existing_groups_by_name_or_external_id() {
         (&[("it", ADMIN)][..], ADMIN),
         (&[("IT", VIEWER)], VIEWER),
         (&[("a1", ADMIN), ("IT", VIEWER)], ADMIN),
-        (&[("IT", OWNER)], MEMBER),
+        (&[("IT", MEMBER)], MEMBER),
         (&[("A1", ADMIN)], ADMIN),
         (&[], MEMBER),
     ] {
@@ -167,20 +167,25 @@ fn the_roles_of_a_mapping_end_with_its_entry_or_its_connection() {
 }
 
 #[test]
-fn the_last_owner_keeps_a_role_that_comes_from_a_login() {
-    let mut world = World::with_mapping(&[("board", OWNER)]);
-    assert_eq!(world.role_after_login(alice(&["board"])), Some(OWNER));
-    assert_eq!(world.role_after_login(alice(&[])), Some(OWNER));
-    world.map(&[]);
-    assert_eq!(world.role_in(1, 5), Some(OWNER));
+fn no_connection_gives_the_role_owner() {
+    let mut world = World::with_mapping(&[]);
+    let key = world.secret_key(&["*"]);
+    let role_mapping = Some(vec![("board".into(), OWNER)]);
+    for changes in [
+        ConnectionChanges { role_mapping, ..Default::default() },
+        ConnectionChanges { default_role: Some(OWNER), ..Default::default() },
+    ] {
+        let changed = world.act_in(key, 1, UpdateConnection { id: connection(1), changes });
+        assert_eq!(changed.err(), Some(Rejection::InvalidInput));
+    }
 }
 
 #[test]
-fn a_directory_assigns_any_default_role_but_owner() {
-    for (default, role) in [(VIEWER, VIEWER), (ADMIN, ADMIN), (OWNER, MEMBER)] {
+fn a_directory_assigns_the_default_role() {
+    for role in [VIEWER, ADMIN] {
         let mut world = World::with_mapping(&[]);
         world.change_connection(ConnectionChanges {
-            default_role: Some(default),
+            default_role: Some(role),
             ..Default::default()
         });
         world.set_up(1, creation(6, "bob"));

@@ -11,14 +11,14 @@ use crate::frame::view::View;
 use crate::identity::organizations::{Member, RoleSources};
 use crate::identity::roles::RoleId;
 
-/// The `defaultRole` of the first enabled connection, unless it is `owner`. No directory makes an owner.
+/// The `defaultRole` of the first enabled connection, unless it was deleted.
 pub fn default_role(view: &View<'_>, scope: Scope) -> Result<Option<RoleId>, StorageError> {
     let Scope::Organization(organization) = scope else { return Ok(None) };
     let Some(first) = view.enabled_connections(organization)?.into_iter().next() else {
         return Ok(None);
     };
     let role = first.default_role;
-    Ok((role != RoleId::OWNER && view.has_role(organization, role)?).then_some(role))
+    Ok(view.has_role(organization, role)?.then_some(role))
 }
 
 /// The sources of a member with the roles of their present groups.

@@ -4,7 +4,7 @@
 //! therefore takes no role away that a directory or a person has given.
 
 use super::{Member, RoleSources};
-use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::identity::roles::{RoleId, SystemRole};
 
@@ -92,8 +92,6 @@ impl Member {
     }
 
     /// Stores other roles of groups. `default` is the present default role, if there is one.
-    ///
-    /// Invariant: the last owner keeps the role, or nobody could manage the organization.
     pub fn set_group_roles(
         &self,
         context: &mut ApplyContext<'_, '_>,
@@ -105,10 +103,6 @@ impl Member {
         }
         let changed =
             self.with_sources(RoleSources { default: default.or(sources.default), ..sources });
-        match changed.require_owner_besides(context, self) {
-            Ok(()) => Ok(changed.replace(context, self)?),
-            Err(ApplyError::Rejected(Rejection::LastOwner)) => Ok(()),
-            Err(error) => Err(error),
-        }
+        Ok(changed.replace(context, self)?)
     }
 }

@@ -100,7 +100,9 @@ impl Connection {
     }
 
     fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        if self.is_enabled && !self.is_complete() {
+        // Invariant: no connection makes an owner. A demoted owner could otherwise regain the role by a login.
+        let gives_owner = self.grants().any(|(_, role)| role == RoleId::OWNER);
+        if gives_owner || (self.is_enabled && !self.is_complete()) {
             return Err(Rejection::InvalidInput.into());
         }
         context.record_author::<ConnectionOwner>(self.id, Ending::listed("connection", self.id))?;
