@@ -177,3 +177,31 @@ async fn remembered_devices_end_when_all_other_sessions_are_signed_out() {
         assert_eq!(log_in_after(&second).await.data()["requiresMfa"], true);
     }
 }
+
+#[tokio::test]
+async fn support_helps_a_user_who_has_lost_the_only_passkey() {
+    let node = Node::start().await;
+    for route in ["mfa", "passkeys"] {
+        require_mfa(&node, false).await;
+        let user = node.register(route).await;
+        // The first login by mail removes the password.
+        let login = Mailed::MagicLink.log_in(&node, &user.email, None).await;
+        let session = Session::of(&node.api, login.data());
+        let (mut lost, id) = session.register_passkey().await;
+        let passkey = format!("/passkeys/{id}");
+        session.delete(&passkey).await.expect_error(409, "last_login_method");
+        let remove = async |path: &str| {
+            let path = format!("/users/{}{path}", user.id);
+            node.manage(Method::DELETE, &path, Value::Null).await.expect_ok(200);
+        };
+        // Without a rule, the passkey is no second factor.
+        remove("/mfa").await;
+        log_in_with_passkey(&node, &mut lost).await.expect_ok(200);
+
+        require_mfa(&node, true).await;
+        remove(if route == "mfa" { "/mfa" } else { &passkey }).await;
+        log_in_with_passkey(&node, &mut lost).await.expect_error(401, "invalid_credentials");
+        let login = Mailed::EmailCode.log_in(&node, &user.email, None).await;
+        assert_eq!(login.data()["requiresAction"], json!(["enroll_mfa"]), "{}", login.text);
+    }
+}

@@ -47,11 +47,9 @@ pub fn endpoints() -> Vec<Endpoint> {
         get("/users/{userId}/organizations", READ, Limit::Api, organizations)
             .describes("List the organizations of a user"),
         delete("/users/{userId}/passkeys/{credentialId}", SUPPORT, Limit::Api, remove_passkey)
-            .describes("Remove a passkey of a user, unless it is the last login method")
-            .errors(&[Code::LastLoginMethod]),
+            .describes("Remove a passkey of a user"),
         delete("/users/{userId}/identities/{provider}", SUPPORT, Limit::Api, unlink)
-            .describes("Unlink a provider account of a user, unless it is the last login method")
-            .errors(&[Code::LastLoginMethod]),
+            .describes("Unlink a provider account of a user"),
         delete("/users/{userId}/sessions/{sessionId}", SUPPORT, Limit::Revocation, revoke_session)
             .describes("Revoke one session of a user"),
         post("/users/{userId}/mails", SUPPORT, Limit::Api, send_mail)

@@ -60,7 +60,7 @@ export class Users extends Resource {
     return this.request('POST /users/{userId}/unlock', { path: { userId } }, options);
   }
 
-  /** Removes the authenticator app and the backup codes of a user, and revokes all sessions. */
+  /** Removes the authenticator app, backup codes and required passkeys of a user, and revokes all sessions. */
   resetMfa(userId: string, options?: CallOptions) {
     return this.request('DELETE /users/{userId}/mfa', { path: { userId } }, options);
   }

@@ -299,7 +299,7 @@ function userActions(user) {
       role: 'support',
       label: t('Reset second factor'),
       isDestructive: true,
-      description: `${t('Removes the authenticator app and the backup codes, and emails the user.')} ${endsSessions}`,
+      description: `${t('Removes the app, backup codes and required passkeys, and emails the user.')} ${endsSessions}`,
       success: t('Second factor removed.'),
     }),
     endSessions: action({

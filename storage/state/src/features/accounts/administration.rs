@@ -68,7 +68,7 @@ pub struct Manage {
 pub enum Action {
     /// Ends all sessions and prevents logins.
     Suspend,
-    /// Removes the authenticator app, the backup codes and the lock of codes, and ends all sessions.
+    /// Removes the second factors and the lock of codes, and ends all sessions.
     ResetMfa,
     /// Ends all login methods and factors, all sessions and grants, and the things that the account has issued.
     Reset,
@@ -286,7 +286,7 @@ pub enum Credential {
     Session(SessionId),
 }
 
-/// Removes a credential of another person, by the rules that apply to that person.
+/// Removes a credential of another person, even the last login method.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveCredential {
     pub user: UserId,
@@ -301,7 +301,7 @@ impl Command for RemoveCredential {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         match self.credential {
-            Credential::Passkey(id) => passkeys::remove(context, &user, id),
+            Credential::Passkey(id) => passkeys::remove(context, &user, id).map(drop),
             Credential::Identity(provider) => upstream::unlink(context, &user, &provider),
             Credential::Session(id) => sessions::revoke(context, user, id),
         }

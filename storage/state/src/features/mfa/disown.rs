@@ -75,7 +75,7 @@ impl Command for Disown {
             return Err(Rejection::NotFound.into());
         }
         disable(context, &mut user)?;
-        passkeys::remove_kept(context, login.user)?;
+        passkeys::remove_factors(context, &user)?;
         unlock(context, login.user)?;
         proofs::revoke_tokens(context, &user)?;
         sessions::start(context, &mut user, login, self.new)

@@ -183,7 +183,7 @@ pub(crate) fn reset(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Resu
     device_tokens::end_all(context, user.profile.id);
     sessions::end_all(context, user, None, EndReason::Revoked)?;
     proofs::revoke_tokens(context, user)?;
-    if passkeys::remove_kept(context, user.profile.id)? || user.profile.mfa_enabled {
+    if passkeys::remove_factors(context, user)? || user.profile.mfa_enabled {
         disable(context, user)?;
         Notice::new(NoticeKind::MfaReset, user).map_or(Ok(()), |notice| notice.send(context))?;
     }

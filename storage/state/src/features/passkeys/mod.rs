@@ -155,15 +155,16 @@ fn reset(
     Ok(())
 }
 
-/// Removes the passkeys that a reset has kept as second factors. Returns true if there were any.
-pub(crate) fn remove_kept(
+/// Removes the passkeys that the tenant's rule demands, or that a reset has kept. Returns true if there were any.
+pub(crate) fn remove_factors(
     context: &mut ApplyContext<'_, '_>,
-    user: UserId,
+    user: &User,
 ) -> Result<bool, StorageError> {
-    let mut kept = context.list::<Passkey>(user)?;
-    kept.retain(|passkey| passkey.needs_first_factor);
-    kept.iter().for_each(|passkey| passkey.remove_from_account(context));
-    Ok(!kept.is_empty())
+    let is_demanded = context.view().login_policy()?.requires_mfa(&context.view(), user)?;
+    let mut factors = context.list::<Passkey>(user.profile.id)?;
+    factors.retain(|passkey| is_demanded || passkey.needs_first_factor);
+    factors.iter().for_each(|passkey| passkey.remove_from_account(context));
+    Ok(!factors.is_empty())
 }
 
 impl Passkey {
@@ -312,22 +313,23 @@ impl Command for Remove {
         let user = context.user()?;
         user.require_other_factor(&context.view())?;
         context.require_protecting_passkey()?;
-        remove(context, &user, self.id)
+        if !remove(context, &user, self.id)?.needs_first_factor {
+            user.require_other_login_method(context, Some(LoginMethod::Passkey))?;
+        }
+        Ok(())
     }
 }
 
-/// Removes a passkey, unless it is the last login method.
+/// Removes a passkey, and returns it.
 pub(crate) fn remove(
     context: &mut ApplyContext<'_, '_>,
     user: &User,
     id: CredentialId,
-) -> Result<(), ApplyError> {
+) -> Result<Passkey, ApplyError> {
     let passkey = context.get::<Passkey>((user.profile.id, id))?.ok_or(Rejection::NotFound)?;
-    if !passkey.needs_first_factor {
-        user.require_other_login_method(context, Some(LoginMethod::Passkey))?;
-    }
     passkey.remove_from_account(context);
-    proofs::revoke_tokens(context, user)
+    proofs::revoke_tokens(context, user)?;
+    Ok(passkey)
 }
 
 impl View<'_> {

@@ -152,11 +152,12 @@ impl Command for Unlink {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.user()?;
-        unlink(context, &user, &self.provider)
+        unlink(context, &user, &self.provider)?;
+        user.require_other_login_method(context, LoginMethod::of_provider(&self.provider))
     }
 }
 
-/// Unlinks the account at a provider, unless it is the last login method.
+/// Unlinks the account at a provider.
 pub(crate) fn unlink(
     context: &mut ApplyContext<'_, '_>,
     user: &User,
@@ -164,7 +165,6 @@ pub(crate) fn unlink(
 ) -> Result<(), ApplyError> {
     let identity = context.get::<Identity>((user.profile.id, provider))?;
     let identity = identity.ok_or(Rejection::NotFound)?;
-    user.require_other_login_method(context, LoginMethod::of_provider(provider))?;
     identity.unlink(context);
     groups::leave_mapped(context, identity.user, &identity.account)?;
     proofs::revoke_tokens(context, user)

@@ -31,7 +31,8 @@ impl User {
         Ok(methods)
     }
 
-    /// Rejects the removal of the last login method, or of the last enabled one. `None` stands for a connection.
+    /// Rejects a user who has just removed their last login method, or the last enabled one.
+    /// `None` stands for a connection.
     pub(crate) fn require_other_login_method(
         &self,
         context: &ApplyContext<'_, '_>,
@@ -42,7 +43,7 @@ impl User {
         if is_enabled(&removed) {
             methods.retain(is_enabled);
         }
-        if methods.len() > 1 { Ok(()) } else { Err(Rejection::LastLoginMethod.into()) }
+        if methods.is_empty() { Err(Rejection::LastLoginMethod.into()) } else { Ok(()) }
     }
 }
 

@@ -29,7 +29,7 @@ fn the_index_of_names_follows_the_profile_and_ends_with_it() {
 }
 
 #[test]
-fn a_server_removes_credentials_but_not_the_last_login_method() {
+fn a_server_removes_credentials_and_even_the_last_login_method() {
     let mut world = World::with_stranger();
     world.register(2).expect("a session");
     world.change(|context| {
@@ -42,7 +42,7 @@ fn a_server_removes_credentials_but_not_the_last_login_method() {
     assert_eq!(remove(2, Credential::Passkey(passkey().id)), Err(Rejection::NotFound));
     assert_eq!(remove(2, Credential::Session(session(1))), Err(Rejection::NotFound));
     assert_eq!(remove(1, Credential::Identity(account().provider)), Ok(()));
-    assert_eq!(remove(1, Credential::Passkey(passkey().id)), Err(Rejection::LastLoginMethod));
+    assert_eq!(remove(1, Credential::Passkey(passkey().id)), Ok(()));
     assert_eq!(remove(1, Credential::Session(session(1))), Ok(()));
     assert_eq!((world.user(1).sessions, world.user(2).sessions), (0, 1));
 }
