@@ -211,7 +211,8 @@ impl AccessRule {
         let lacks_account = account.is_none() && !allow.groups.is_empty();
         let stored = if lacks_account { view.get::<User>(user)? } else { None };
         if let Some(account) = account.or(stored.as_ref())
-            && view.is_in_tenant_group(account, &allow.groups)?
+            && account.has_effective_groups()
+            && view.is_listed_in_group(account, &allow.groups)?
         {
             return Ok(AccessReason::Group);
         }

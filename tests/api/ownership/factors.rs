@@ -205,3 +205,44 @@ async fn support_helps_a_user_who_has_lost_the_only_passkey() {
         assert_eq!(login.data()["requiresAction"], json!(["enroll_mfa"]), "{}", login.text);
     }
 }
+
+/// Adds a user to a new group whose members need a second factor.
+async fn require_mfa_by_group(node: &Node, user: &str) {
+    let group = node.manage(Method::POST, "/groups", json!({ "name": "IT" })).await.text_of("id");
+    let membership = format!("/groups/{group}/members/{user}");
+    node.manage(Method::PUT, &membership, Value::Null).await.expect_ok(200);
+    node.configure(json!({ "login": { "mfaGroupIds": [group] } })).await;
+}
+
+#[tokio::test]
+async fn a_group_that_gives_no_access_yet_demands_the_passkey() {
+    let node = Node::start().await;
+    let alice = node.register_verified("alice").await;
+    let (mut passkey, _) = alice.session.register_passkey().await;
+    require_mfa_by_group(&node, &alice.id).await;
+    let (path, email) = (format!("/users/{}", alice.id), "new@example.com");
+    node.manage(Method::PATCH, &path, json!({ "email": email })).await.expect_ok(200);
+
+    let login = node.api.login(email, PASSWORD).await.expect_ok(200);
+    assert_eq!(login.data()["requiresMfa"], true, "{}", login.text);
+    present_passkey(&node, &login.text_of("tempToken"), &mut passkey).await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn the_next_login_needs_the_passkey_although_an_undo_link_has_ended_the_group() {
+    let node = Node::start().await;
+    let alice = node.register_verified("alice").await;
+    let undo = change_address(&node, &alice, "new@example.com").await;
+    let (mut passkey, _) = alice.session.register_passkey().await;
+    alice.session.register_passkey().await;
+    require_mfa_by_group(&node, &alice.id).await;
+    let path = format!("/users/{}", alice.id);
+    node.manage(Method::PATCH, &path, json!({ "emailVerified": false })).await.expect_ok(200);
+    node.api.post("/auth/verify-email", undo).await.expect_ok(200);
+    require_mfa(&node, false).await;
+
+    let token = expect_factor_stays(&node, Mailed::ResetLink, &alice.email).await;
+    present_passkey(&node, &token, &mut passkey).await.expect_ok(200);
+    let later = node.api.login(&alice.email, NEW_PASSWORD).await.expect_ok(200);
+    Session::of(&node.api, later.data()).expect_active().await;
+}

@@ -275,6 +275,7 @@ mod tests {
             sessions: 0,
             was_verified: false,
             has_left_mfa_group: false,
+            needs_kept_factor: false,
             is_self_registered: false,
             password_removed: false,
             password_migration: false,

@@ -88,7 +88,6 @@ pub fn claim(
     }
     let allows_disowning = user.may_belong_to_stranger();
     organizations::mark_earlier_memberships(context, user.profile.id, user.profile.email())?;
-    // Before the reset: groups count only from now on, and one of them may demand the passkeys.
     email_verification::verify(context, user);
     reset(context, user, ResetCause::FirstProof { claimant, allows_disowning })
 }

@@ -144,9 +144,10 @@ fn reset(
     cause: ResetCause,
 ) -> Result<(), ApplyError> {
     let view = context.view();
-    let is_demanded = cause.is_by_mailbox() && view.login_policy()?.requires_mfa(&view, user)?;
+    user.needs_kept_factor =
+        cause.is_by_mailbox() && view.login_policy()?.requires_mfa(&view, user)?;
     for passkey in context.list::<Passkey>(user.profile.id)? {
-        if is_demanded {
+        if user.needs_kept_factor {
             Passkey { needs_first_factor: true, ..passkey }.save(context)?;
         } else {
             passkey.remove_from_account(context);

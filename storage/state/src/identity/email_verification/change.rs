@@ -152,6 +152,9 @@ pub(super) fn undo(
     // First, so that the organizations of a stranger do not learn the address.
     organizations::mark_earlier_memberships(context, user.profile.id, Some(&email))?;
     if !user.profile.has_email(&email) {
+        // The user may leave the group that demands the passkeys together with the address.
+        let view = context.view();
+        user.needs_kept_factor = view.login_policy()?.requires_mfa(&view, user)?;
         replace(context, user, email)?;
     }
     super::verify(context, user);

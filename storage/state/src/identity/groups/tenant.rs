@@ -156,8 +156,8 @@ impl View<'_> {
         self.scim_groups_of(Scope::Tenant, user.profile.id)?.collect()
     }
 
-    /// True if one of these groups of the tenant counts for a user.
-    pub fn is_in_tenant_group<'g>(
+    /// True if one of these groups of the tenant lists a user, even if it gives no access yet.
+    pub fn is_listed_in_group<'g>(
         &self,
         user: &User,
         groups: impl IntoIterator<Item = &'g GroupId>,
@@ -167,7 +167,7 @@ impl View<'_> {
             if self.contains::<UserGroup>((Scope::Tenant, (user.profile.id, group)))?
                 && self.contains::<Group>((Scope::Tenant, group))?
             {
-                return Ok(user.has_effective_groups());
+                return Ok(true);
             }
         }
         Ok(false)

@@ -178,6 +178,7 @@ pub fn start(
         Err(ApplyError::Rejected(rejection)) => return refuse(context, user, rejection),
         admitted => admitted?,
     }
+    user.needs_kept_factor = false;
     report(context, &policy, user, &login)?;
     let started = create(context, user, &login, methods, new)?;
     user.save(context)?;

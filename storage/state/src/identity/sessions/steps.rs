@@ -267,10 +267,13 @@ impl LoginPolicy {
         self.login.mfa_group_ids.iter().filter_map(|id| id.parse().ok()).collect()
     }
 
-    /// True if `login.mfa` or `login.mfaGroupIds` applies to the user.
+    /// True if `login.mfa` or `login.mfaGroupIds` applies to the user, or a reset has kept a factor for the next login.
     ///
     /// Invariant: a group that has vanished from its directory has unknown members, so its rule applies to all users there.
     pub(crate) fn requires_mfa(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {
+        if user.needs_kept_factor && user.count_factors(view)? > 0 {
+            return Ok(true);
+        }
         let groups = self.mfa_groups();
         if let Some(entry) = &user.ldap {
             for &id in &groups {
@@ -283,7 +286,7 @@ impl LoginPolicy {
                 }
             }
         }
-        Ok(self.login.mfa == MfaPolicy::Required || view.is_in_tenant_group(user, &groups)?)
+        Ok(self.login.mfa == MfaPolicy::Required || view.is_listed_in_group(user, &groups)?)
     }
 }
 

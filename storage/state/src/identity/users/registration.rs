@@ -135,6 +135,7 @@ impl NewUser {
             sessions: 0,
             was_verified: self.email_verified,
             has_left_mfa_group: false,
+            needs_kept_factor: false,
             is_self_registered: !matches!(source, AccountSource::Server(_))
                 || !context.principal.is_server(),
             password_removed: false,
