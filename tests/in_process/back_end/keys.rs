@@ -199,9 +199,9 @@ async fn links_end_with_the_expiry_of_their_key_and_do_not_return_with_a_later_o
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn links_end_when_their_key_loses_a_privileged_scope_but_not_a_limited_one() {
+async fn links_end_when_their_key_loses_their_scope_but_not_another_one() {
     let product = Product::new().await;
-    let scopes = ["users:write", "settings:write", "audit:read"];
+    let scopes = ["users:write", "settings:write", "clients:write", "audit:read"];
     let fields = json!({ "scopes": scopes, "expiresAt": "2999-01-01T00:00:00Z" });
     let (path, key) = product.create_key(fields).await;
     let links = product.issue_links(&key).await;

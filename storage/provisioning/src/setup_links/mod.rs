@@ -15,6 +15,7 @@ use janua_state::frame::event::EventType;
 use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::one_time_token::{OneTimeToken, TokenPayload};
 use janua_state::frame::outbox::{OutgoingMessage, Urgency};
+use janua_state::frame::permission::Permission;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::subject_index::Subject;
 use janua_state::frame::view::View;
@@ -29,6 +30,9 @@ use serde::{Deserialize, Serialize};
 
 /// Maximum number of links of an organization that can be used at the same time.
 const MAX_LINKS: usize = 20;
+
+/// The scope with which a secret key creates a link.
+const LINK_SCOPE: Permission = Permission::new("settings:write");
 
 /// A setup link was created.
 pub const SETUP_LINK_CREATED: EventType =
@@ -146,7 +150,7 @@ impl SetupLink {
     /// True if the server that has created the link still has that authority, or if its author is an active owner.
     fn is_backed(&self, view: &View<'_>, now: Timestamp) -> Result<bool, StorageError> {
         let Some(author) = self.author else {
-            return self.key.map_or(Ok(true), |key| key.holds(view, now));
+            return self.key.map_or(Ok(true), |key| key.holds(view, &LINK_SCOPE, now));
         };
         let author = view.active_author(self.organization, author)?;
         Ok(author.is_some_and(|(member, _)| member.is_owner()))
@@ -200,7 +204,7 @@ impl Command for CreateSetupLink {
         let expires = OneTimeToken::issue(context, self.token, &payload, self.ttl_ms)?;
         let author = organizations::authors::current(context)?;
         let administrator = organizations::authors::administrator(context)?;
-        let (key, token) = (KeyAuthority::of_principal(context)?, self.token);
+        let (key, token) = (KeyAuthority::of_principal(context, &LINK_SCOPE)?, self.token);
         let link = SetupLink { organization, author, administrator, key, token, expires };
         let ending = Ending::Credential { kind: credential::KIND, organization, token };
         context.record_author::<SetupLink>((organization, token), ending)?;

@@ -14,6 +14,7 @@ use crate::frame::limits::ActionLimit;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::outbox;
 use crate::frame::outbox::{Channel, OutgoingMessage, TokenMail, Urgency};
+use crate::frame::permission::Permission;
 use crate::frame::subject_index::{Subject, remove_tokens};
 use crate::frame::view::View;
 use crate::identity::api_keys::KeyAuthority;
@@ -41,6 +42,9 @@ pub const CAPABILITY: Capability = Capability {
     },
     ..Capability::EMPTY
 };
+
+/// The scope with which a secret key creates a link.
+const LINK_SCOPE: Permission = Permission::new("users:write");
 
 /// A user has reset their password.
 pub const RESET: EventType =
@@ -79,7 +83,8 @@ impl TokenPayload for Reset {
 impl Reset {
     /// The user, while address and password are the same, and the issuer has its authority.
     pub fn owner(&self, view: &View<'_>, now: Timestamp) -> Result<Option<User>, StorageError> {
-        let is_backed = self.issuer.map_or(Ok(true), |issuer| issuer.holds(view, now))?;
+        let is_backed =
+            self.issuer.map_or(Ok(true), |issuer| issuer.holds(view, &LINK_SCOPE, now))?;
         Ok(view.get::<User>(self.user)?.filter(|user| {
             is_backed
                 && self.email.as_ref().is_none_or(|email| user.profile.has_email(email))
@@ -189,7 +194,8 @@ impl Command for CreateLink {
         remove_tokens(context, Subject::User(self.user), |_, token| {
             Ok(token.payload::<Reset>()?.is_some_and(|reset| reset.email.is_none()))
         })?;
-        let (generation, issuer) = (user.generation(), KeyAuthority::of_principal(context)?);
+        let (generation, issuer) =
+            (user.generation(), KeyAuthority::of_principal(context, &LINK_SCOPE)?);
         let payload = Reset { user: self.user, email: None, generation, issuer };
         let expires = OneTimeToken::issue(context, self.token, &payload, self.ttl_ms)?;
         context.record_author::<OneTimeToken>(self.token, Ending::Token)?;

@@ -197,12 +197,11 @@ impl Command for Update {
         key.expires = self.expires.unwrap_or(key.expires);
         key.rate_limit = self.rate_limit.unwrap_or(key.rate_limit);
         require_scopes(context, key.scopes.iter().filter(|scope| !before.scopes.covers(scope)))?;
-        let loses_privilege = Permission::privileged()
-            .any(|scope| before.scopes.covers(scope) && !key.scopes.covers(scope));
         // The links of an expired key must not return with a later expiry.
-        if loses_privilege || !before.is_live(context.now) {
-            Generation::advance(context, key.id)?;
-        }
+        let has_expired = !before.is_live(context.now);
+        Generation::advance(context, key.id, |scope| {
+            has_expired || (before.scopes.covers(scope) && !key.scopes.covers(scope))
+        })?;
         if let Some(replaced) = key.replaced(context)? {
             context.put::<ApiKey>(replaced.hash, &replaced.limited_to(&key))?;
         }
@@ -229,7 +228,7 @@ impl Command for Rotate {
         let end = context.now.after_ms(self.grace_ms);
         let end = key.expires.map_or(end, |expires| expires.min(end));
         if self.grace_ms == 0 {
-            Generation::advance(context, key.id)?;
+            Generation::advance(context, key.id, |_| true)?;
             context.delete::<ApiKey>(key.hash);
             context.delete::<ReplacedSecret>(key.id);
         } else {
