@@ -194,6 +194,15 @@ impl Command for DeleteRole {
         let organization = context.organization()?.id;
         let role = find(context, organization, self.id)?;
         require_grantable(context, organization, [], &role.permissions)?;
+        let id = RoleId::Custom(self.id);
+        if let Ok((user, _)) = context.user_session()
+            && context.view().member_counts(organization)?.with_role(id) > 0
+        {
+            // Its holders may become viewers, and the caller may receive the role of a group.
+            let own = organizations::member(context, organization, user)?.without(id).role;
+            let next = [RoleId::System(SystemRole::Viewer), own];
+            require_grantable(context, organization, next, &Permissions::default())?;
+        }
         context.delete::<Role>((organization, self.id));
         record(context, DELETED, organization, self.id);
         organizations::credential_withdrawal::after_role_change(context, organization)?;
@@ -238,8 +247,11 @@ impl Command for UnassignRole {
         if !member.roles().any(|role| role == self.role) {
             return Err(Rejection::NotFound.into());
         }
-        require_grantable(context, organization, [self.role], &Permissions::default())?;
         let changed = member.without(self.role);
+        // The next main role may have permissions that the removed one lacks.
+        let next = (changed.role != member.role).then_some(changed.role);
+        let roles = std::iter::once(self.role).chain(next);
+        require_grantable(context, organization, roles, &Permissions::default())?;
         changed.require_owner_besides(context, &member)?;
         changed.replace(context, &member)?;
         Ok(changed)

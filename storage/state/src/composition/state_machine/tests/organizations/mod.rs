@@ -236,6 +236,20 @@ fn the_loss_of_a_role_grants_nothing() {
 }
 
 #[test]
+fn a_member_gains_no_permission_by_giving_up_a_role() {
+    let mut world = World::with_organization(&[VIEWER]);
+    world.act(acting(1), role(1, &["roles:write"])).expect("a role");
+    world.set_role(1, 2, custom(1)).expect("a member");
+    let unassign = || UnassignRole { role: custom(1), user: user(2) };
+    let unassigned = world.act(acting(2), unassign()).map(drop);
+    for result in [unassigned, world.act(acting(2), DeleteRole { id: CustomRoleId::new(1, 1) })] {
+        assert!(matches!(result, Err(Rejection::MissingPermission(_))), "{result:?}");
+    }
+    world.act(acting(1), unassign()).expect("a member");
+    assert_eq!(world.role_of(2), VIEWER);
+}
+
+#[test]
 fn a_defined_permission_can_be_granted() {
     let mut world = World::with_organization(&[]);
     let define = || {
