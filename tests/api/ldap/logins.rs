@@ -309,11 +309,8 @@ async fn an_untrusted_email_address_ends_the_sessions_of_a_verified_one() {
     ada.expect_revoked().await;
 }
 
-#[tokio::test]
-async fn a_scim_deactivation_applies_although_its_email_address_cannot() {
-    let node = ldap::start_node().await;
-    let (_directory, _) = connect(&node).await;
-    let id = session(&node, "ada").await.me().await.text_of("id");
+/// Makes a user a managed member of a new organization; returns its id.
+async fn add_to_organization(node: &Node, id: &str) -> String {
     let create =
         async |path: &str, body: Value| node.manage(Method::POST, path, body).await.expect_ok(201);
     let owner = create("/users", json!({ "email": "owner@example.com" })).await.text_of("id");
@@ -322,6 +319,28 @@ async fn a_scim_deactivation_applies_although_its_email_address_cannot() {
     let path = format!("/organizations/{organization}");
     create(&format!("{path}/domains"), json!({ "domain": "corp.example", "verified": true })).await;
     create(&format!("{path}/members"), json!({ "userId": id, "role": "member" })).await;
+    organization
+}
+
+#[tokio::test]
+async fn an_account_that_an_organization_deletes_by_scim_loses_only_its_sessions() {
+    let node = ldap::start_node().await;
+    let (_directory, _) = connect(&node).await;
+    let ada = session(&node, "ada").await;
+    let id = ada.me().await.text_of("id");
+    let organization = add_to_organization(&node, &id).await;
+    let request = node.server(Method::DELETE, &format!("/scim/v2/Users/{id}"));
+    answer(request.header("X-Organization-ID", organization)).await.expect_http(204);
+    ada.expect_revoked().await;
+    assert_eq!(session(&node, "ada").await.me().await.text_of("id"), id);
+}
+
+#[tokio::test]
+async fn a_scim_deactivation_applies_although_its_email_address_cannot() {
+    let node = ldap::start_node().await;
+    let (_directory, _) = connect(&node).await;
+    let id = session(&node, "ada").await.me().await.text_of("id");
+    let organization = add_to_organization(&node, &id).await;
     let emails = json!([{ "value": "left@corp.example", "primary": true }]);
     let value = json!({ "active": false, "userName": "left@corp.example", "emails": emails });
     let patch = json!({ "Operations": [{ "op": "replace", "value": value }] });
