@@ -154,9 +154,10 @@ impl Reader {
                 if seen.len() > MAX_NESTED_GROUPS { Err(TOO_LARGE) } else { Ok(()) }
             };
             let inside = Search::below(&groups.base_dn, &filter, &attributes);
-            client.search(inside, |raw| follow(raw, true)).await?;
+            client.search_at_once(inside, |raw| follow(raw, true)).await?;
             if let Some(base) = root_above(&groups.base_dn) {
-                let outside = client.search(Search { base, ..inside }, |raw| follow(raw, false));
+                let outside =
+                    client.search_at_once(Search { base, ..inside }, |raw| follow(raw, false));
                 allow_hidden_root(outside.await)?;
             }
         }

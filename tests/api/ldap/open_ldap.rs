@@ -89,3 +89,32 @@ async fn a_run_and_a_login_read_each_kind_of_member_and_groups_outside_the_base(
     }
     assert_eq!(groups(&node).await, expected, "a login finds the same groups");
 }
+
+#[tokio::test]
+#[ignore = "needs slapd"]
+async fn a_run_and_a_login_find_the_same_dynamic_groups() {
+    let (node, slapd) = (ldap::start_node().await, Slapd::start().await);
+    ["ada", "bob"].into_iter().for_each(|name| slapd.add_user(name));
+    let set_title = |name: &str, title: &str| {
+        let dn = user_dn(name);
+        slapd.modify(&format!("dn: {dn}\nchangetype: modify\nreplace: title\ntitle: {title}"));
+    };
+    set_title("ada", "pilot");
+    let (outside, url) =
+        ("cn=crew,dc=corp,dc=example", "ldap:///dc=corp,dc=example??sub?(title=pilot)");
+    for dn in [group_dn("pilots"), outside.into()] {
+        slapd.modify(&format!("dn: {dn}\nobjectClass: groupOfURLs\nmemberURL: {url}"));
+    }
+    slapd.add_group("staff", &[outside]);
+    let mut body = slapd.connection();
+    body["groups"]["filter"] = json!("(|(objectClass=groupOfNames)(objectClass=groupOfURLs))");
+    ldap::connect(&node, body).await;
+    assert_eq!(groups(&node).await, json!({ "pilots": 1, "staff": 1 }));
+    for (name, title, count) in
+        [("ada", "pilot", 1), ("bob", "cook", 1), ("bob", "pilot", 2), ("ada", "cook", 1)]
+    {
+        set_title(name, title);
+        ldap::log_in(&node, name).await.expect_ok(200);
+        assert_eq!(groups(&node).await, json!({ "pilots": count, "staff": count }), "{name}");
+    }
+}

@@ -117,3 +117,14 @@ async fn one_document_creates_a_connection_and_admits_its_future_group() {
     assert_eq!(apply("staff").await.expect_ok(200).data()["changes"], json!([]));
     apply("stuff").await.expect_error(400, "validation_error");
 }
+
+#[tokio::test]
+async fn a_login_reads_more_groups_than_the_size_limit_of_a_search() {
+    let (node, directory) = (ldap::start_node().await, ScriptedDirectory::start().await);
+    directory.add_user("ada");
+    ldap::connect(&node, directory.connection()).await;
+    (0..25).for_each(|number| directory.add_group(&format!("g{number}"), &[user_dn("ada")]));
+    log_in(&node, "ada").await.expect_ok(200);
+    let all = node.manage(Method::GET, "/groups?limit=100", Value::Null).await;
+    assert_eq!(all.data()["groups"].as_array().unwrap().len(), 25);
+}

@@ -219,8 +219,9 @@ impl State {
         search: &LdapSearchRequest,
         controls: &[LdapControl],
     ) -> Vec<LdapMsg> {
-        let [LdapControl::SimplePagedResults { cookie, .. }] = controls else {
-            panic!("no paging")
+        let cookie = match controls {
+            [LdapControl::SimplePagedResults { cookie, .. }] => cookie.as_slice(),
+            _ => &[],
         };
         let start: usize = String::from_utf8_lossy(cookie).parse().unwrap_or(0);
         let (size, code) =
@@ -239,6 +240,7 @@ impl State {
             responses.push(LdapMsg::new(id, LdapOp::SearchResultEntry(entry)));
         }
         let has_more = responses.len() > size || self.fault == Fault::EndlessPages;
+        let code = if has_more && controls.is_empty() { 4 } else { code };
         let cookie = if has_more { (start + size).to_string().into_bytes() } else { Vec::new() };
         let page = LdapControl::SimplePagedResults { size: 0, cookie };
         responses.push(LdapMsg::new_with_ctrls(

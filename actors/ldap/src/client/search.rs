@@ -31,7 +31,8 @@ impl<'a> Search<'a> {
         Self { base, is_subtree: true, filter, attributes }
     }
 
-    fn encode(&self, cookie: &[u8]) -> Vec<u8> {
+    /// Encodes the request of a page or, without a cookie, of all entries.
+    fn encode(&self, cookie: Option<&[u8]>) -> Vec<u8> {
         let attributes: Vec<_> =
             self.attributes.iter().flat_map(|name| element(STRING, name)).collect();
         let fields = [
@@ -42,11 +43,13 @@ impl<'a> Search<'a> {
             self.filter.0.clone(),
             element(SEQUENCE, attributes),
         ];
+        let request = element(SEARCH_REQUEST, fields.concat());
+        let Some(cookie) = cookie else { return request };
         let page =
             element(SEQUENCE, [number(INTEGER, PAGE_SIZE), element(STRING, cookie)].concat());
         let control =
             element(SEQUENCE, [element(STRING, PAGED_RESULTS), element(STRING, page)].concat());
-        [element(SEARCH_REQUEST, fields.concat()), element(CONTROLS, control)].concat()
+        [request, element(CONTROLS, control)].concat()
     }
 }
 
@@ -97,10 +100,33 @@ impl Client {
     pub async fn search(
         &mut self,
         search: Search<'_>,
+        visit: impl FnMut(RawEntry) -> Result<(), LdapError>,
+    ) -> Result<(), LdapError> {
+        self.send(&search.encode(Some(&[]))).await?;
+        self.receive_entries(search, visit).await
+    }
+
+    /// Searches like `search`, but in pages only after the server has reported its size limit. Entries then occur twice.
+    ///
+    /// Decision: in a search with pages, no filter matches the members of slapd's dynamic groups.
+    pub async fn search_at_once(
+        &mut self,
+        search: Search<'_>,
+        mut visit: impl FnMut(RawEntry) -> Result<(), LdapError>,
+    ) -> Result<(), LdapError> {
+        self.send(&search.encode(None)).await?;
+        match self.receive_entries(search, &mut visit).await {
+            Err(LdapError::Rejected { code: 4 | 11, .. }) => self.search(search, visit).await,
+            result => result,
+        }
+    }
+
+    async fn receive_entries(
+        &mut self,
+        search: Search<'_>,
         mut visit: impl FnMut(RawEntry) -> Result<(), LdapError>,
     ) -> Result<(), LdapError> {
         let mut is_paged = false;
-        self.send(&search.encode(&[])).await?;
         loop {
             let message = self.receive().await?;
             match message.op {
@@ -112,7 +138,7 @@ impl Client {
                     require_success(result)?;
                     match cookie(message.ctrl) {
                         Some(cookie) if !cookie.is_empty() => {
-                            self.send(&search.encode(&cookie)).await?
+                            self.send(&search.encode(Some(&cookie))).await?
                         }
                         None if is_paged => {
                             return Err(LdapError::Protocol("a page has no cookie"));
