@@ -10,6 +10,7 @@ mod reader;
 mod runs;
 mod service_account;
 mod test_login;
+mod uid;
 mod validation;
 
 use std::sync::Arc;

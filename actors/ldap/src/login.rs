@@ -9,6 +9,7 @@ use janua_actors::extension::{Directory, DirectoryLogin};
 use janua_actors::tenant::{Permit, TenantRef};
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_ldap_state::groups::GroupEntry;
 use janua_ldap_state::{AcceptEntry, AcceptedEntry, Entry, EntryAccount, LdapConnection, runs};
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
@@ -18,6 +19,7 @@ use janua_state::identity::users::LdapIdentity;
 use crate::bind::Candidate;
 use crate::client::{LdapError, TOO_LARGE};
 use crate::service_account::OpenError;
+use crate::uid::present_groups;
 use crate::{Directories, Ldap};
 
 /// Time for one step of a login, with all its requests to a directory.
@@ -186,10 +188,37 @@ impl Ldap<'_> {
         Ok(LdapConnection::enabled(&self.tenant.view(&records), identity.connection)?)
     }
 
+    /// Reads the groups of an entry. A disputed `uid` only keeps those that its account has.
+    pub(crate) async fn groups_of(
+        self,
+        candidate: &mut Candidate,
+    ) -> Result<Vec<GroupEntry>, OpenError> {
+        let Candidate { connection, reader, found } = candidate;
+        let listed = reader.groups_of(&found.dn, found.uid.as_ref()).await?;
+        let Some(uid) = &found.uid else { return Ok(listed) };
+        let records = self.tenant.read().await?;
+        let (mut kept, is_taken) = {
+            let (view, mut kept) = (self.tenant.view(&records), Vec::new());
+            let present = present_groups(&view, connection, &found.entry)?;
+            for group in &listed {
+                if present.contains(&group.stored_id(&view, connection.id)?) {
+                    kept.push(group.clone());
+                }
+            }
+            (kept, uid.is_taken(&view, connection, &found.entry)?)
+        };
+        if kept == listed || !(is_taken || reader.is_shared(&found.dn, uid).await?) {
+            return Ok(listed);
+        }
+        let by_dn = reader.groups_of(&found.dn, None).await?;
+        kept.retain(|group| !by_dn.contains(group));
+        Ok([kept, by_dn].concat())
+    }
+
     /// Reads the groups of an entry, and brings its account up to date.
-    async fn accept(self, candidate: Candidate) -> Result<AcceptedEntry, OpenError> {
-        let Candidate { connection, mut reader, found } = candidate;
-        let groups = in_time(reader.groups_of(&found)).await?;
+    async fn accept(self, mut candidate: Candidate) -> Result<AcceptedEntry, OpenError> {
+        let groups = in_time(self.groups_of(&mut candidate)).await?;
+        let Candidate { connection, reader, found } = candidate;
         let (ms, random) = self.tenant.node().clock.id_bits();
         let accept = AcceptEntry {
             connection: connection.id,

@@ -10,6 +10,7 @@ use janua_ldap_state::{Entry, EntryProblem, Preset, Settings};
 use janua_state::identity::users::{Changes, MAX_METADATA_BYTES};
 
 use crate::client::RawEntry;
+use crate::uid::UID;
 
 /// The attribute with the name of a group.
 pub(crate) const GROUP_NAME: &str = "cn";
@@ -38,9 +39,6 @@ const fn status_attributes(preset: Preset) -> Option<[&'static str; 3]> {
 /// The attributes for a password that must change, and for its expiry. Active Directory rejects the bind instead.
 const PASSWORD_STATUS: [&str; 2] = ["pwdReset", "krbPasswordExpiration"];
 
-/// The attribute by which `memberUid` names a user (RFC 2307).
-const UID: &str = "uid";
-
 /// The attributes of a user that a search requests.
 pub(crate) fn user_attributes(settings: &Settings) -> Vec<&str> {
     let names = &settings.attributes;
@@ -59,13 +57,6 @@ pub(crate) fn user_attributes(settings: &Settings) -> Vec<&str> {
 pub(crate) fn has_expired_password(raw: &RawEntry, now: Timestamp) -> bool {
     let [reset, expires] = PASSWORD_STATUS.map(|name| raw.texts(name).next().unwrap_or_default());
     reset.eq_ignore_ascii_case("true") || has_passed(expires, now)
-}
-
-/// The value by which `memberUid` names a user: the only `uid`, or else that of the DN. A user may add others.
-pub(crate) fn uid(raw: &RawEntry) -> Option<String> {
-    let is_only = raw.values(UID).len() == 1;
-    let is_own = |uid: &&str| is_only || raw.dn.starts_with(&format!("{UID}={uid},"));
-    raw.texts(UID).find(is_own).map(String::from)
 }
 
 /// Maps the entry of a user. Of several values, the first valid one counts.

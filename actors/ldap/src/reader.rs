@@ -9,6 +9,7 @@ use janua_ldap_state::{Entry, EntryProblem, LdapConnection, Preset, Settings};
 use crate::client::{Client, Dn, Filter, LdapError, Networks, RawEntry, Search, TOO_LARGE};
 use crate::mapping::{self, GROUP_NAME};
 use crate::membership::{MEMBER_UID, allow_hidden_root, domain_of, member_attributes, root_above};
+use crate::uid::{UID, Uid};
 
 /// The computed attribute of Active Directory with a name such as `CORP\ada`.
 const DOWN_LEVEL_NAME: &str = "msDS-PrincipalName";
@@ -23,8 +24,7 @@ const MEMBERS_PER_SEARCH: usize = 50;
 pub(crate) struct NamedEntry {
     pub dn: String,
     pub entry: Entry,
-    /// The value by which `memberUid` names the user.
-    uid: Option<String>,
+    pub uid: Option<Uid>,
     pub has_expired_password: bool,
 }
 
@@ -119,7 +119,7 @@ impl Reader {
             if found.len() < 2 && condition(&raw) {
                 found.push(mapping::user(&raw, settings, *now).map(|entry| NamedEntry {
                     entry,
-                    uid: mapping::uid(&raw),
+                    uid: Uid::of(&raw),
                     has_expired_password: mapping::has_expired_password(&raw, *now),
                     dn: raw.dn,
                 }));
@@ -130,8 +130,27 @@ impl Reader {
         Ok(found)
     }
 
-    /// Finds the groups of an entry, and the groups of those.
-    pub async fn groups_of(&mut self, user: &NamedEntry) -> Result<Vec<GroupEntry>, LdapError> {
+    /// True if the entry of another user disputes the `uid` of the entry `dn`.
+    pub async fn is_shared(&mut self, dn: &str, uid: &Uid) -> Result<bool, LdapError> {
+        let Self { client, settings, .. } = self;
+        let filter = parse(&settings.users.filter)?.and(Filter::equal(UID, &uid.value));
+        let (attributes, mut is_shared) = ([settings.attributes.id.as_str()], false);
+        let search = Search::below(&settings.users.base_dn, &filter, &attributes);
+        let searched = client.search(search, |other| {
+            is_shared |=
+                other.dn != dn && (!uid.is_in_dn || Uid::new(&other.dn, &uid.value).is_in_dn);
+            Ok(())
+        });
+        searched.await?;
+        Ok(is_shared)
+    }
+
+    /// Finds the groups that list a DN or a `uid`, and the groups of those.
+    pub async fn groups_of(
+        &mut self,
+        dn: &str,
+        uid: Option<&Uid>,
+    ) -> Result<Vec<GroupEntry>, LdapError> {
         let Self { client, settings, .. } = self;
         let Some(groups) = &settings.groups else { return Ok(Vec::new()) };
         let (of_groups, attributes) =
@@ -142,7 +161,7 @@ impl Reader {
             }))
         };
         let (mut found, mut seen) = (Vec::new(), HashSet::new());
-        let mut members = vec![with_member(&user.dn, user.uid.as_deref())];
+        let mut members = vec![with_member(dn, uid.map(|uid| uid.value.as_str()))];
         while !members.is_empty() {
             let next = members.split_off(members.len().saturating_sub(MEMBERS_PER_SEARCH));
             let filter = of_groups.and(Filter::any(next));

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use janua_actors::error::RequestError;
 use janua_actors::proposal::text;
+use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
 use janua_ldap_state::{LdapConnection, LdapConnectionId};
 use quick_cache::sync::Cache;
@@ -51,6 +52,12 @@ pub(crate) enum OpenError {
     Directory(#[from] LdapError),
     #[error(transparent)]
     Request(#[from] RequestError),
+}
+
+impl From<StorageError> for OpenError {
+    fn from(error: StorageError) -> Self {
+        Self::Request(error.into())
+    }
 }
 
 impl From<OpenError> for RequestError {

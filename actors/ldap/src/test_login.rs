@@ -105,7 +105,7 @@ impl Test<'_> {
         self.pass("bind", "The directory accepts the service account and the user's password.");
         self.check_attributes(&candidate).await?;
 
-        let groups = in_time(candidate.reader.groups_of(&candidate.found)).await;
+        let groups = in_time(self.ldap.groups_of(&mut candidate)).await;
         let groups = groups.map_err(|error| {
             Failure::of("groups", error, " See groups.baseDn and groups.filter.")
         })?;

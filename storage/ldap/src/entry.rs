@@ -82,6 +82,7 @@ pub enum EntryProblem {
     TooManyGroups,
     Rejected,
     StorageFull,
+    UidTaken,
 }
 
 impl EntryProblem {
@@ -98,6 +99,7 @@ impl EntryProblem {
             Self::TooManyGroups => "too_many_groups",
             Self::Rejected => "entry_rejected",
             Self::StorageFull => "storage_full",
+            Self::UidTaken => "uid_taken",
         }
     }
 
@@ -131,6 +133,9 @@ impl EntryProblem {
             }
             Self::StorageFull => {
                 "The storage quota of the tenant is used up, or a disk is full. Add storage."
+            }
+            Self::UidTaken => {
+                "Another user has or has had this uid, so the entry joins no group by memberUid. Make the uid unique, and assign it to the account as its username."
             }
         }
     }

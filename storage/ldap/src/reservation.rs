@@ -32,7 +32,7 @@ fn reserved_id(connection: LdapConnectionId, name: &str) -> GroupId {
 
 impl GroupEntry {
     /// The id of the entry's group: a reserved one, else [`Self::group_id`].
-    pub(crate) fn stored_id(
+    pub fn stored_id(
         &self,
         view: &View<'_>,
         connection: LdapConnectionId,

@@ -118,3 +118,54 @@ async fn a_run_and_a_login_find_the_same_dynamic_groups() {
         assert_eq!(groups(&node).await, json!({ "pilots": count, "staff": count }), "{name}");
     }
 }
+
+#[tokio::test]
+#[ignore = "needs slapd"]
+async fn the_uid_of_a_colleague_joins_no_group_and_costs_the_colleague_none() {
+    let (node, slapd) = (ldap::start_node().await, Slapd::start().await);
+    let dn = |name: &str| user_dn(name).replace("uid=", "cn=");
+    for (name, uids) in [("ada", "ada"), ("eve", "eve"), ("joe", "joe"), ("kim", "k\nuid: kim")] {
+        slapd.modify(&format!(
+            "dn: {}\nobjectClass: inetOrgPerson\nsn: Example\nuid: {uids}\n\
+             mail: {name}@corp.example\nuserPassword: {PASSWORD}",
+            dn(name)
+        ));
+    }
+    slapd.add_user("bob");
+    let members = ["ada", "bob", "joe", "kim", "king"].join("\nmemberUid: ");
+    let posix = group_dn("posix");
+    slapd.modify(&format!(
+        "dn: {posix}\nobjectClass: posixGroup\ngidNumber: 7\nmemberUid: {members}"
+    ));
+    slapd.add_group("outer", &[posix]);
+    slapd.add_group("own", &[dn("eve")]);
+    let id = ldap::connect(&node, slapd.connection()).await;
+    slapd.remove(&dn("joe"));
+    ldap::synchronize(&node, &id).await;
+
+    let set_uid = |name: &str, uid: &str| {
+        slapd.modify(&format!("dn: {}\nchangetype: modify\nreplace: uid\nuid: {uid}", dn(name)));
+    };
+    let count_after_login = async |name: &str| {
+        let login = node.api.login(&format!("{name}@corp.example"), PASSWORD).await;
+        let path = format!("/users/{}/groups", login.expect_ok(200).text_of("user.id"));
+        node.manage(Method::GET, &path, Value::Null).await.data()["groups"]
+            .as_array()
+            .unwrap()
+            .len()
+    };
+    let before = groups(&node).await;
+    for (uid, honest) in [("ada", "ada"), ("bob", "bob"), ("joe", "ada"), ("kim", "ada")] {
+        set_uid("eve", uid);
+        assert_eq!(
+            (count_after_login("eve").await, count_after_login(honest).await),
+            (1, 2),
+            "{uid}"
+        );
+        let run = ldap::synchronize(&node, &id).await;
+        assert!(run["problems"].to_string().contains("uid_taken"), "{run}");
+        assert_eq!(groups(&node).await, before, "{uid}");
+    }
+    set_uid("eve", "king");
+    assert_eq!(count_after_login("eve").await, 3, "a renamed user joins the groups of a free uid");
+}

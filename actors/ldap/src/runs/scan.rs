@@ -6,9 +6,12 @@
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use janua_base::ids::{LdapConnectionId, UserId};
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
 use janua_ldap_state::runs::{Scan, ScannedUser};
-use janua_ldap_state::{Entry, EntryProblem};
+use janua_ldap_state::{Entry, EntryProblem, LdapConnection};
+use janua_state::frame::view::View;
+use janua_state::identity::groups::GroupId;
 use tokio::time::{Instant, timeout_at};
 
 use crate::client::{
@@ -17,6 +20,7 @@ use crate::client::{
 use crate::mapping::{self, GROUP_NAME};
 use crate::membership::{MEMBER_UID, allow_hidden_root, member_attributes, root_above};
 use crate::reader::{Reader, parse};
+use crate::uid::{UID, Uid, present_groups};
 
 /// Invariant: users edit their own entries, so a large one must not prevent the suspension of others. It counts as missing.
 const LIMITS: Limits = Limits {
@@ -45,12 +49,17 @@ const MEMBERSHIP_BYTES: usize = 20;
 /// Maximum number of memberships that the resolution follows.
 const MAX_STEPS: usize = 20_000_000;
 
+/// Maximum number of the values of `uid` with which one entry disputes those of others.
+const MAX_UIDS: usize = 16;
+
 /// A scan whose groups are not resolved yet.
 #[derive(Default)]
 pub(super) struct RawScan {
     scan: Scan,
     /// The DN and the `uid` of each user, in their order in `scan`.
-    user_names: Vec<(Dn, Option<Dn>)>,
+    user_names: Vec<(Dn, Option<Uid>)>,
+    /// The number of users with each `uid` in lower case, and of those who have it in their DN.
+    uid_counts: HashMap<Dn, (u32, u32)>,
     /// The groups in their order in `scan`, and then those outside the base.
     group_names: Vec<Dn>,
     /// Each member, with the index of its group.
@@ -91,8 +100,7 @@ impl RawScan {
                 };
                 let dn = printable(&raw.dn);
                 all.reserve(dn.len() + size(&entry))?;
-                all.user_names
-                    .push((name, mapping::uid(&raw).map(|uid| Dn::of_uid(uid.as_bytes()))));
+                all.add_names(&raw, name)?;
                 all.scan.users.push(ScannedUser {
                     dn,
                     entry: Box::new(entry),
@@ -107,6 +115,22 @@ impl RawScan {
         all.scan.group_error =
             groups.unwrap_or(Err(LdapError::Timeout)).err().map(|error| error.to_string());
         Ok(all)
+    }
+
+    /// Adds the names by which groups can list a user.
+    fn add_names(&mut self, raw: &RawEntry, name: Dn) -> Result<(), LdapError> {
+        let uid = Uid::of(raw);
+        let own = uid.as_ref().map(|uid| uid.value.as_str());
+        let others = raw.texts(UID).filter(|value| Some(*value) != own);
+        for value in own.into_iter().chain(others).take(MAX_UIDS) {
+            self.reserve(TEXT_BYTES)?;
+            let (all, in_dn) = self.uid_counts.entry(without_case(value)).or_default();
+            *all += 1;
+            *in_dn += u32::from(Uid::new(&raw.dn, value).is_in_dn);
+        }
+        self.reserve(own.map_or(0, str::len))?;
+        self.user_names.push((name, uid));
+        Ok(())
     }
 
     async fn read_groups(&mut self, reader: Reader) -> Result<(), LdapError> {
@@ -129,7 +153,9 @@ impl RawScan {
         self.read_ranges(&mut client, &filter).await?;
 
         let mut known: HashSet<_> = self.group_names.iter().copied().collect();
-        known.extend(self.user_names.iter().flat_map(|(dn, uid)| uid.iter().chain([dn])));
+        known.extend(
+            self.user_names.iter().flat_map(|(dn, uid)| uid.iter().map(as_member).chain([*dn])),
+        );
         let has_unknown = self.members.iter().any(|(member, _)| !known.contains(member));
         let Some(base) = root_above(&groups.base_dn).filter(|_| has_unknown) else { return Ok(()) };
         let searched = client.search(Search { base, ..inside }, |raw| {
@@ -227,18 +253,45 @@ impl RawScan {
     }
 
     /// Finds the direct and indirect groups of each user.
-    pub fn resolve(mut self, connection: LdapConnectionId) -> Scan {
-        if self.scan.group_error.is_none() {
-            self.scan.group_error =
-                self.follow_members(connection).err().map(|error| error.to_string());
+    pub fn resolve(
+        mut self,
+        view: &View<'_>,
+        connection: &LdapConnection,
+    ) -> Result<Scan, StorageError> {
+        if self.scan.group_error.is_some() {
+            return Ok(self.scan);
         }
-        self.scan
+        let (mut ids, mut by_stored_id) = (Vec::new(), HashMap::new());
+        for (_, group) in &self.scan.groups {
+            let id = group.group_id(connection.id);
+            ids.push(id);
+            by_stored_id.insert(group.stored_id(view, connection.id)?, id);
+        }
+        let mut disputed = HashMap::<usize, Vec<GroupId>>::new();
+        for (user, (_, uid)) in self.user_names.iter().enumerate() {
+            let (Some(uid), entry) = (uid, &self.scan.users[user].entry) else { continue };
+            let (all, in_dn) = self.uid_counts[&without_case(&uid.value)];
+            let holders = if uid.is_in_dn { in_dn } else { all };
+            if holders > 1 || uid.is_taken(view, connection, entry)? {
+                let present = present_groups(view, connection, entry)?;
+                disputed.insert(
+                    user,
+                    present.iter().filter_map(|id| by_stored_id.get(id).copied()).collect(),
+                );
+            }
+        }
+        self.scan.group_error =
+            self.follow_members(&ids, &disputed).err().map(|error| error.to_string());
+        Ok(self.scan)
     }
 
-    fn follow_members(&mut self, connection: LdapConnectionId) -> Result<(), LdapError> {
+    /// Follows all memberships. `disputed` has the present groups of each user with a disputed `uid`.
+    fn follow_members(
+        &mut self,
+        ids: &[GroupId],
+        disputed: &HashMap<usize, Vec<GroupId>>,
+    ) -> Result<(), LdapError> {
         self.members.sort_unstable();
-        let ids: Vec<_> =
-            self.scan.groups.iter().map(|(_, group)| group.group_id(connection)).collect();
         // The unknown members of a group also belong to the groups that contain it.
         let mut incomplete = HashSet::new();
         while let Some(group) = self.unread.pop() {
@@ -250,28 +303,49 @@ impl RawScan {
         }
         let mut steps = 0;
         for (user, (name, uid)) in std::mem::take(&mut self.user_names).into_iter().enumerate() {
-            let (mut open, mut seen, mut groups) = (vec![name], HashSet::new(), Vec::new());
-            open.extend(uid);
-            while let Some(name) = open.pop() {
-                for group in parents(&self.members, name) {
-                    steps += 1;
-                    if seen.insert(group) {
-                        open.push(self.group_names[group as usize]);
-                        groups.extend(ids.get(group as usize).copied());
+            let mut seen = HashSet::new();
+            let mut groups_of = |mut open: Vec<Dn>| {
+                let mut groups = Vec::<GroupId>::new();
+                while let Some(name) = open.pop() {
+                    for group in parents(&self.members, name) {
+                        steps += 1;
+                        if seen.insert(group) {
+                            open.push(self.group_names[group as usize]);
+                            groups.extend(ids.get(group as usize).copied());
+                        }
                     }
                 }
-                if steps > MAX_STEPS {
-                    return Err(LdapError::Protocol(
-                        "users have too many nested groups; narrow groups.filter",
-                    ));
-                }
+                groups
+            };
+            let mut groups = groups_of(vec![name]);
+            let mut by_uid = groups_of(uid.iter().map(as_member).collect());
+            if steps > MAX_STEPS {
+                return Err(LdapError::Protocol(
+                    "users have too many nested groups; narrow groups.filter",
+                ));
             }
+            if let Some(present) = disputed.get(&user)
+                && by_uid.iter().any(|group| !present.contains(group))
+            {
+                by_uid.retain(|group| present.contains(group));
+                self.scan.findings.report(&self.scan.users[user].dn, EntryProblem::UidTaken);
+            }
+            groups.append(&mut by_uid);
             self.reserve(groups.len() * MEMBERSHIP_BYTES)?;
             groups.shrink_to_fit();
             self.scan.users[user].groups = groups;
         }
         Ok(())
     }
+}
+
+fn as_member(uid: &Uid) -> Dn {
+    Dn::of_uid(uid.value.as_bytes())
+}
+
+/// A `uid` as directories compare it with another one.
+fn without_case(uid: &str) -> Dn {
+    Dn::of_uid(uid.trim().to_lowercase().as_bytes())
 }
 
 /// The indexes of the groups that have a direct member. `members` is sorted.

@@ -11,7 +11,7 @@ use janua_base::codec;
 use janua_base::ids::UserId;
 use janua_base::transaction::Transaction;
 use janua_ldap_state::runs::{
-    ApplyChanges, Change, Findings, FinishRun, Plan, Run, RunRef, RunResult, RunStatus, Scan,
+    ApplyChanges, Change, Findings, FinishRun, Plan, Run, RunRef, RunResult, RunStatus,
 };
 use janua_ldap_state::{EntryProblem, LdapConnection};
 use janua_state::frame::authorization::Principal;
@@ -93,14 +93,19 @@ impl Work {
         let _slot = directories.runners.pool.acquire(tenant.payer(None)).await?;
         let records = retry(|| tenant.read()).await?;
         let (connection, run) = self.run.read(&tenant.view(&records))?;
-        let scan = match self.scan(&connection).await {
-            Ok(scan) => scan,
+        let raw = match self.scan(&connection).await {
+            Ok(raw) => raw,
             Err(reason) => return Ok(failure(&reason)),
         };
-        let error = scan.group_error.clone().or_else(|| scan.member_error.clone());
-        let (records, planned) = (retry(|| tenant.read()).await?, run.clone());
-        let plan = off_runtime(move || Ok(Plan::new(&tenant.view(&records), &planned, scan)?));
-        let Plan { is_held, findings, changes } = plan.await?;
+        let records = retry(|| tenant.read()).await?;
+        let (scanned, planned) = (connection.clone(), run.clone());
+        let plan = off_runtime(move || {
+            let view = tenant.view(&records);
+            let scan = raw.resolve(&view, &scanned)?;
+            let error = scan.group_error.clone().or_else(|| scan.member_error.clone());
+            Ok((Plan::new(&view, &planned, scan)?, error))
+        });
+        let (Plan { is_held, findings, changes }, error) = plan.await?;
         let mut comparison = Comparison { tenant: self.tenant.clone(), connection, run, findings };
         let mut changes = changes.into_iter();
         while changes.len() > 0 {
@@ -118,17 +123,14 @@ impl Work {
     }
 
     /// Reads the directory, or returns the reason of the failure.
-    async fn scan(&self, connection: &LdapConnection) -> Result<Scan, String> {
+    async fn scan(&self, connection: &LdapConnection) -> Result<RawScan, String> {
         let reader =
             Ldap::of(&self.tenant).open(connection).await.map_err(|error| error.to_string())?;
         let new_user = || {
             let (ms, random) = self.tenant.node().clock.id_bits();
             UserId::new(ms, random)
         };
-        let raw = RawScan::read(reader, new_user).await;
-        let (raw, id) = (raw.map_err(|error| error.to_string())?, connection.id);
-        let resolved = tokio::task::spawn_blocking(move || raw.resolve(id)).await;
-        resolved.map_err(|error| error.to_string())
+        RawScan::read(reader, new_user).await.map_err(|error| error.to_string())
     }
 
     async fn apply(&self, mut rest: &[Change]) -> Result<(), RequestError> {
