@@ -1,5 +1,7 @@
 //! The operator suspends, deletes, moves and exports tenants.
 
+use std::time::Duration;
+
 use janua_tests::command::Janua;
 use janua_tests::node::answer;
 use janua_tests::users::{PASSWORD, User};
@@ -69,6 +71,32 @@ async fn a_suspended_tenant_serves_only_the_operator_and_continues_afterwards() 
     );
     let unknown = Some(json!({ "reason": "unpaid" }));
     node.operator(Method::POST, "/admin/tenants/default/suspend", unknown).await.expect_http(400);
+}
+
+#[tokio::test]
+async fn a_suspension_closes_the_streams_of_its_tenant_and_ends_no_session() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    run(&node, "tenant create acme").await;
+    let watch = || alice.session.request(Method::GET, "/sessions/current/stream");
+    // The limit is below the interval at which a stream checks its credential anyway.
+    let rest = async |stream: reqwest::Response| {
+        assert_eq!(stream.status(), 200);
+        let text = tokio::time::timeout(Duration::from_secs(10), stream.text()).await;
+        text.expect("the stream ends").expect("a complete body")
+    };
+    let session = watch().send().await.unwrap();
+    let events = node.server(Method::GET, "/events/stream").send().await.unwrap();
+    run(&node, "tenant suspend default").await;
+    assert!(!rest(session).await.contains("session.ended"));
+    rest(events).await;
+    answer(watch()).await.expect_error(403, "tenant_suspended");
+
+    run(&node, "tenant reactivate default").await;
+    let session = watch().send().await.unwrap();
+    run(&node, "tenant suspend acme").await;
+    alice.session.log_out().await.expect_ok(200);
+    assert!(rest(session).await.contains("logout"));
 }
 
 #[tokio::test]

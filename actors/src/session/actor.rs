@@ -8,7 +8,6 @@ use std::time::Duration;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::identity::sessions::EndReason;
 use janua_state::identity::users::Activity;
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
@@ -16,7 +15,7 @@ use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
 use super::rotation::{LastResponse, RefreshRequest};
-use super::watch::Lifetime;
+use super::watch::{Lifetime, WatchEnd};
 use crate::error::RequestError;
 use crate::session::Tokens;
 use crate::tenant::TenantRef;
@@ -39,8 +38,8 @@ pub(super) enum SessionMessage {
     /// The session was used at this time.
     Activity(Timestamp),
     /// Adds a watcher. The permit replaces that of the actor.
-    Watch(oneshot::Sender<EndReason>, Option<OwnedSemaphorePermit>),
-    /// The timer has elapsed, or the session has ended.
+    Watch(oneshot::Sender<WatchEnd>, Option<OwnedSemaphorePermit>),
+    /// The timer has elapsed, the session has ended, or its tenant is suspended.
     Check,
 }
 
@@ -68,7 +67,7 @@ pub(super) struct State {
     timer: Option<(Instant, AbortHandle)>,
     /// The activity that is not written yet.
     activity: Option<Timestamp>,
-    watchers: Vec<oneshot::Sender<EndReason>>,
+    watchers: Vec<oneshot::Sender<WatchEnd>>,
     /// The token of the last refresh.
     last_token: Option<SecretHash>,
     last_response: Option<LastResponse>,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use dashmap::{DashMap, Entry};
 use futures::future::join_all;
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_state::frame::effect::Effect;
 use janua_state::identity::users::Activity;
 use ractor::{ActorId, ActorRef, ActorRuntime};
@@ -50,6 +50,7 @@ pub(super) enum Demand {
 #[derive(Clone)]
 pub(super) struct SessionRef {
     pub actor: ActorRef<SessionMessage>,
+    tenant: TenantNumber,
     waiting: Arc<Semaphore>,
 }
 
@@ -65,14 +66,17 @@ impl SessionActors {
         }
     }
 
-    /// Notifies the actors of the sessions that a batch has ended.
+    /// Notifies the actors of the sessions that a batch has ended, or whose tenant it has suspended.
     pub fn notify(&self, effects: &[Effect]) {
+        // The watchers of a stopped actor register again.
+        let check = |running: &SessionRef| _ = running.actor.cast(SessionMessage::Check);
         for effect in effects {
             if let Effect::SessionEnded(session) = effect
                 && let Some(running) = self.running.get(session)
             {
-                // The watchers of a stopped actor register again.
-                let _ = running.actor.cast(SessionMessage::Check);
+                check(&running);
+            } else if let Effect::Suspension(tenant) = effect {
+                self.running.iter().filter(|one| one.tenant == *tenant).for_each(|one| check(&one));
             }
         }
     }
@@ -133,7 +137,7 @@ impl TenantRef {
         let (actor, _) =
             ActorRuntime::spawn_linked_instant(None, SessionActor, arguments, supervisor).ok()?;
         let waiting = Arc::new(Semaphore::new(MAX_WAITING));
-        Some(vacant.insert(SessionRef { actor, waiting }).clone())
+        Some(vacant.insert(SessionRef { actor, tenant: self.number(), waiting }).clone())
     }
 
     /// Reports the activity of a session to its actor, which has it written in the background.

@@ -14,6 +14,7 @@ use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::Timeouts;
 use janua_state::identity::sessions::{EndReason, EndedSession, Expire, Session};
+use janua_state::identity::tenants::Suspension;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
@@ -54,7 +55,15 @@ impl From<&SessionCaller> for SessionKey {
 pub(super) enum Lifetime {
     /// Time until the session ends without further activity.
     Remaining(Duration),
-    Ended(EndReason),
+    Ended(WatchEnd),
+}
+
+/// The cause for which the watchers of a session end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum WatchEnd {
+    Session(EndReason),
+    /// The session has not ended: it works again after the suspension.
+    TenantSuspended,
 }
 
 /// A watcher of a session, on the node of its client.
@@ -83,8 +92,12 @@ impl TenantRef {
                     None => EndReason::Revoked,
                 };
                 let marker = view.get::<EndedSession>(id)?;
-                return Ok(Lifetime::Ended(marker.map_or(unmarked, |marker| marker.reason)));
+                let reason = marker.map_or(unmarked, |marker| marker.reason);
+                return Ok(Lifetime::Ended(WatchEnd::Session(reason)));
             };
+            if view.contains::<Suspension>(())? {
+                return Ok(Lifetime::Ended(WatchEnd::TenantSuspended));
+            }
             Timeouts::of(&view, user)?.end(&session)
         };
         let now = self.0.node.clock.now();
@@ -108,9 +121,11 @@ impl Runtime {
     }
 
     /// Waits for the end of a session whose shard this node leads. Returns `None` if the watcher must register again.
-    async fn watch_locally(&self, key: SessionKey) -> Option<EndReason> {
+    async fn watch_locally(&self, key: SessionKey) -> Option<WatchEnd> {
         let SessionKey { tenant, user, session } = key;
-        let Some(tenant) = self.tenant(tenant).await.ok()? else { return Some(EndReason::Revoked) };
+        let Some(tenant) = self.tenant(tenant).await.ok()? else {
+            return Some(WatchEnd::Session(EndReason::Revoked));
+        };
         let Some(running) = tenant.session_actor(user, session, Demand::Watch) else {
             match Box::pin(tenant.lifetime(user, session)).await.ok()? {
                 Lifetime::Ended(reason) => return Some(reason),
@@ -125,7 +140,7 @@ impl Runtime {
     }
 
     /// Waits for the end of a session whose shard `peer` leads. Returns `None` if the watcher must register again.
-    async fn watch_remotely(&self, key: SessionKey, peer: u64) -> Option<EndReason> {
+    async fn watch_remotely(&self, key: SessionKey, peer: u64) -> Option<WatchEnd> {
         let registration = self.node().session_actors.registrations.acquire().await.ok()?;
         let question = codec::encode(&key).ok()?.into();
         let call = self.gateway()?.call(peer, Kind::Watch, question, Bytes::new(), IDLE);
@@ -136,7 +151,7 @@ impl Runtime {
 }
 
 impl SessionWatch {
-    /// Waits for the end of the session. Returns `None` if this node reaches no leader for a minute.
+    /// Waits for the end of the session. Returns `None` if its tenant is suspended, or this node reaches no leader for a minute.
     pub async fn ended(self) -> Option<EndReason> {
         let Self { runtime, key, .. } = &self;
         let (mut contacted, mut pause) = (BTreeSet::new(), PAUSES.0);
@@ -151,8 +166,10 @@ impl SessionWatch {
                     () = runtime.wait_for_new_leader(shard.id(), node, term) => None,
                 },
             };
-            if reason.is_some() {
-                return reason;
+            match reason {
+                Some(WatchEnd::Session(reason)) => return Some(reason),
+                Some(WatchEnd::TenantSuspended) => return None,
+                None => {}
             }
             pause = if started.elapsed() > PAUSES.1 { PAUSES.0 } else { PAUSES.1.min(pause * 2) };
             sleep(pause).await;
@@ -180,7 +197,7 @@ mod tests {
     fn messages_are_read_and_written_alike() {
         let formats = [
             ("request", Format::of_value::<SessionKey>()),
-            ("reply", Format::of_value::<Option<EndReason>>()),
+            ("reply", Format::of_value::<Option<WatchEnd>>()),
         ];
         golden::check("golden/session_watch.txt", &formats);
     }
