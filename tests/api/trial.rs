@@ -3,12 +3,12 @@
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-use janua_tests::Node;
 use janua_tests::administrators::path_of;
 use janua_tests::command::{Done, Janua};
 use janua_tests::node::{Api, answer};
 use janua_tests::process::Process;
 use janua_tests::response::Response;
+use janua_tests::{Node, User};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -160,6 +160,28 @@ async fn no_other_machine_reaches_a_trial() {
         assert!(refused.contains(setting.split('=').next().unwrap()), "{refused}");
     }
     assert!(!data.exists());
+}
+
+#[tokio::test]
+async fn no_web_page_reaches_a_trial_or_the_services_beside_it() {
+    let directory = tempfile::tempdir().unwrap();
+    let trial = Trial::start(directory.path(), &["--empty"]).await;
+    for (hosts, status) in [
+        (["localhost:1", "127.0.0.1", "[::1]:1", "Acme.localhost"], 200),
+        (["evil.example:1", "localhost.evil.example", "127.0.0.1.evil.example", "0.0.0.0"], 400),
+    ] {
+        for host in hosts {
+            let request = trial.api.request(Method::GET, "/health/ready").header("Host", host);
+            assert_eq!(answer(request).await.status, status, "{host}");
+        }
+    }
+    let owner = User::register(trial.api.clone(), "eve").await.session;
+    owner.creates_organization("Evil").await;
+    for url in ["http://localhost:4000/", "https://127.0.0.1/"] {
+        let webhook = json!({ "url": url, "events": ["user.updated"] });
+        let refused = owner.post("/webhooks", webhook).await;
+        assert!(refused.status == 400 && refused.text.contains("public IP"), "{}", refused.text);
+    }
 }
 
 #[tokio::test]

@@ -3,6 +3,8 @@
 use http::header::{HOST, TRANSFER_ENCODING};
 use http::uri::{Authority, Scheme};
 use http::{HeaderName, HeaderValue, Method, Version};
+use janua_services::outbound::is_loopback;
+use url::Url;
 
 use crate::app::App;
 use crate::error::{Code, Detail, Error};
@@ -21,7 +23,8 @@ pub(crate) fn check(
 ) -> Result<(), Error> {
     check_size(app, request)?;
     check_framing(request)?;
-    version.map_or(Ok(()), |version| check_host(request, version))
+    version.map_or(Ok(()), |version| check_host(request, version))?;
+    if app.settings.trial_token.is_some() { check_host_of_trial(app, request) } else { Ok(()) }
 }
 
 /// Checks the size of the head. The HTTP library has higher limits of its own, without the JSON
@@ -83,6 +86,25 @@ fn check_host(request: &RequestHead, version: Version) -> Result<(), Error> {
         return Ok(());
     }
     let message = "must name one host, with or without a port, and the one of the target";
+    Err(Error::invalid(vec![Detail::new("Host", message)]).closing())
+}
+
+/// Accepts only loopback hosts, and those of the configured URLs.
+///
+/// Invariant: no web page reaches a trial by resolving its own name to a loopback address (DNS rebinding).
+fn check_host_of_trial(app: &App, request: &RequestHead) -> Result<(), Error> {
+    let configured = [app.settings.public_url.as_str(), app.settings.console_url()];
+    let is_own = |url: Url| {
+        is_loopback(&url)
+            || url.domain().is_some_and(|name| name.ends_with(".localhost"))
+            || configured.into_iter().flat_map(Url::parse).any(|own| own.host() == url.host())
+    };
+    let header = request.headers.get(HOST).and_then(authority);
+    let mut hosts = header.iter().chain(request.uri.authority());
+    if hosts.all(|host| Url::parse(&format!("http://{host}")).is_ok_and(is_own)) {
+        return Ok(());
+    }
+    let message = "must be localhost, a loopback address or the host of http.public_url in a trial";
     Err(Error::invalid(vec![Detail::new("Host", message)]).closing())
 }
 

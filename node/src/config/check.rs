@@ -298,7 +298,8 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
         });
     }
     let is_encrypted = config.storage.key_file.is_some() || config.storage.key_secret.is_some();
-    if !is_encrypted && !data_dir::is_trial(&config.node.data_dir) {
+    let is_trial = data_dir::is_trial(&config.node.data_dir);
+    if !is_encrypted && !is_trial {
         let directory = config.node.data_dir.display();
         warnings.push(format!("the cluster key is stored unencrypted in the data directory ({directory}): anyone who copies the directory can read every secret, and can join the cluster if its secret was generated; set storage.key_file or storage.key_secret to encrypt both"));
     }
@@ -308,7 +309,8 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
     if config.outbound.allow_private_addresses && !config.http.public_url.is_loopback() {
         warnings.push("outbound.allow_private_addresses opens every internal address to every registered user: list the networks of the receivers in outbound.allowed_networks instead".into());
     }
-    if config.outbound.allowed_networks.iter().any(|network| network.contains(&METADATA_SERVICE)) {
+    let networks = &config.outbound.allowed_networks;
+    if !is_trial && networks.iter().any(|network| network.contains(&METADATA_SERVICE)) {
         warnings.push(format!("outbound.allowed_networks contains {METADATA_SERVICE}, the metadata service of cloud providers: the secret keys and administrators of every tenant can send requests to it"));
     }
     warnings.extend(backup::warning(config));

@@ -22,11 +22,13 @@ use crate::failure::{Failure, failed};
 use crate::output::Output;
 
 /// The defaults that differ in a trial, besides the rate limits.
-const DEFAULTS: [(&str, &str); 5] = [
+const DEFAULTS: [(&str, &str); 6] = [
     ("node.data_dir", "data-dev"),
     // Several trials can run side by side.
     ("cluster.listen", "127.0.0.1:0"),
-    ("outbound.allow_private_addresses", "true"),
+    // Only the URLs of the backend reach these networks.
+    ("outbound.allowed_networks", "0.0.0.0/0,::/0"),
+    ("outbound.ldap_networks", "0.0.0.0/0,::/0"),
     ("console.idle_timeout", "12h"),
     ("console.fresh", "12h"),
 ];
