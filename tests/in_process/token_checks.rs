@@ -227,6 +227,21 @@ async fn the_allocations_of_each_check_do_not_grow() {
 }
 
 #[tokio::test]
+async fn long_rules_of_many_organizations_leave_userinfo_an_ordinary_check() {
+    let Scene { server, user, checks: [_, _, userinfo, ..], .. } = Scene::new().await;
+    for number in 1..100 {
+        let mut ranges = Vec::from_iter((1..100).map(|part| format!("2001:db8:{part}::/48")));
+        ranges.push(if number == 50 { "10.0.0.0/8" } else { "0.0.0.0/0" }.into());
+        let body = json!({ "name": format!("Shop {number}"), "ownerId": user, "settings": { "allowedIpRanges": ranges } });
+        manage(&server, "POST", "/organizations", body).await;
+    }
+    assert_eq!(userinfo.send(&server).await.json()["groups"].as_array().unwrap().len(), 99);
+    userinfo.warm(&server).await;
+    let computed = userinfo.with("x-a", "1").allocations(&server);
+    assert!(computed < 2000, "{computed} allocations for 9,900 ranges");
+}
+
+#[tokio::test]
 async fn the_check_of_an_application_s_session_costs_at_most_a_tenth_more() {
     let Scene { server, .. } = Scene::new().await;
     let user = server.register("bob@example.com").await["user"]["id"].take();

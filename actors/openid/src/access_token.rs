@@ -283,13 +283,13 @@ impl Provider {
         Ok(claims.finish())
     }
 
-    /// Reads the full list of groups. One that exceeds a token is a scan in the share of its user.
+    /// Reads the full list of groups. A very long one is a scan in the share of its user.
     async fn all_groups(&self, live: LiveFamily) -> Result<Verdict<Groups>, RequestError> {
         let (tenant, now) = (self.tenant.clone(), self.now());
         let records = tenant.read().await?;
         let payer = Payer::of_user(tenant.number(), live.authorization.user);
         let read = move |limits| Verdict::of(live.groups(&tenant.view(&records), limits, now));
-        let first = read(GroupLimits::TOKEN)?;
+        let first = read(GroupLimits::USERINFO)?;
         if !matches!(first, Verdict::Accepted(Groups { has_overage: true, .. })) {
             return Ok(first);
         }

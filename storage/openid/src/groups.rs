@@ -12,7 +12,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{Scope, claim_value, claim_value_with};
 use janua_state::identity::organizations::access::SessionRequest;
-use janua_state::identity::organizations::{Member, SystemRoles, access};
+use janua_state::identity::organizations::{Member, RuleLimits, SystemRoles, access};
 use janua_state::identity::roles::{Role, RoleId, SystemRole};
 
 use crate::{Failure, LiveFamily};
@@ -26,21 +26,31 @@ pub struct GroupLimits {
     records: usize,
     /// Size of their attributes, in bytes.
     record_bytes: usize,
-    /// Number of further organizations whose IP ranges or connections are read.
-    organizations: usize,
+    rules: RuleLimits,
 }
 
 impl GroupLimits {
     /// The limits in a token.
-    pub const TOKEN: Self =
-        Self { json_bytes: 4096, records: 1000, record_bytes: 1 << 20, organizations: 3 };
+    pub const TOKEN: Self = Self {
+        json_bytes: 4096,
+        records: 1000,
+        record_bytes: 1 << 20,
+        rules: RuleLimits { organizations: 3, with_connections: 3 },
+    };
+
+    /// The limits up to which `/userinfo` is an ordinary check. They suffice for the roles in all organizations of a user.
+    pub const USERINFO: Self = Self {
+        json_bytes: 2 * Self::TOKEN.json_bytes,
+        rules: RuleLimits { organizations: usize::MAX, ..Self::TOKEN.rules },
+        ..Self::TOKEN
+    };
 
     /// The full list of `/userinfo`. The storage quota of one organization bounds it.
     pub const NONE: Self = Self {
         json_bytes: usize::MAX,
         records: usize::MAX,
         record_bytes: usize::MAX,
-        organizations: usize::MAX,
+        rules: RuleLimits::NONE,
     };
 }
 
@@ -185,7 +195,7 @@ impl LiveFamily {
             SessionRequest { session: &session, address: self.authorization.address, now };
         let selected = self.authorization.membership.map(|(organization, _)| organization);
         let member = requested.map_or(Ok(None), |id| access::accepted_member(view, id, request))?;
-        Ok((view.system_roles(request, selected, limits.organizations)?, member))
+        Ok((view.system_roles(request, selected, limits.rules)?, member))
     }
 }
 

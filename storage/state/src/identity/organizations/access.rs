@@ -38,6 +38,23 @@ impl<'a> From<&'a Session> for Authentication<'a> {
     }
 }
 
+impl Authentication<'_> {
+    /// True for a login by a connection of the organization, or by a provider of the tenant.
+    pub(super) fn is_federated_for(self, organization: OrganizationId) -> bool {
+        match self.connection {
+            Some((owner, _)) => owner == organization,
+            None => self.methods.contains(&Method::Federated),
+        }
+    }
+
+    /// True if a federated login has used an enabled one of these connections, or none is enabled.
+    pub(super) fn is_accepted_by(self, connections: &[Connection]) -> bool {
+        let used = self.connection.map(|(_, id)| id);
+        let mut enabled = connections.iter().filter(|one| one.is_enabled).peekable();
+        enabled.peek().is_none() || enabled.any(|one| Some(one.id) == used)
+    }
+}
+
 /// A request of a session.
 #[derive(Debug, Clone, Copy)]
 pub struct SessionRequest<'a> {
@@ -264,11 +281,8 @@ fn require_single_sign_on<Text>(
     {
         return Ok(());
     }
-    let is_federated = match login.connection {
-        Some((owner, _)) => owner == organization.id,
-        None => login.methods.contains(&Method::Federated),
-    };
-    let is_accepted = is_federated && view.enabled_connections(organization.id)?.is_empty();
+    let is_accepted = login.is_federated_for(organization.id)
+        && login.is_accepted_by(&view.connections_of(organization.id)?);
     if is_accepted { Ok(()) } else { Err(Rejection::SsoRequired.into()) }
 }
 

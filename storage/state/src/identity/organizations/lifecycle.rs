@@ -3,6 +3,7 @@
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
+use super::ip_ranges::IpRanges;
 use super::membership_summary::{Rules, SummaryUpdate};
 use super::{
     CREATED, DELETED, ExternalIdOwner, Member, MemberCounts, Organization, Removal, Settings,
@@ -119,6 +120,7 @@ impl Command for Create {
         organization.set_server_fields(context, (None, "{}", Features::default(), None))?;
         context.put::<SlugOwner>(&organization.slug, &SlugOwner(id))?;
         context.put::<Organization>(id, &organization)?;
+        IpRanges::update(context, &organization, &[])?;
         context.put::<MemberCounts>(id, &MemberCounts::default())?;
         context.record(event(CREATED, owner, id));
         if let Some(owner) = owner {
@@ -178,6 +180,7 @@ impl Command for Update {
             context
                 .record(updated.with("fields", changed(&before, &organization).join(",").as_str()));
             context.put::<Organization>(organization.id, &organization)?;
+            IpRanges::update(context, &organization, &before.settings.allowed_ip_ranges)?;
         }
         let summarized = |settings: &Settings| (settings.session_timeout, Rules::of(settings));
         if summarized(&organization.settings) != summarized(&before.settings) {

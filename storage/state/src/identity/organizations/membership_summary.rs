@@ -1,7 +1,7 @@
 //! The summary of a user's memberships.
 //!
-//! Invariant: a login, a refresh and a check read this one record, and a few organizations: the selected one, the one that
-//! manages the user, and those that [`View::system_roles`] allows. Their cost does not grow with the other organizations.
+//! Invariant: a login, a refresh and a check read this one record, and two organizations: the selected one, and the one that
+//! manages the user. Of the others, they read only what [`RuleLimits`] allows.
 
 use std::collections::BTreeSet;
 
@@ -11,6 +11,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::access::{self, Authentication, SessionRequest};
+use super::ip_ranges::IpRanges;
 use super::timeouts::IdleLimit;
 use super::{Admission, Member, Organization, Settings, Timeouts};
 use crate::frame::command::ApplyError;
@@ -19,7 +20,7 @@ use crate::frame::job::Job;
 use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 use crate::identity::roles::{RoleId, SystemRole};
-use crate::identity::sessions::{Method, Session};
+use crate::identity::sessions::Method;
 
 /// The number of members that an update reads at once.
 const READ_AT_ONCE: usize = 50;
@@ -68,28 +69,59 @@ pub struct SystemRoles {
     pub is_incomplete: bool,
 }
 
+/// The numbers of organizations, besides the selected one, whose rules a request may read.
+#[derive(Debug, Clone, Copy)]
+pub struct RuleLimits {
+    /// Organizations with `allowedIpRanges` or `ssoRequired`.
+    pub organizations: usize,
+    /// Those of them that have connections, which can be large.
+    pub with_connections: usize,
+}
+
+impl RuleLimits {
+    /// No limits.
+    pub const NONE: Self = Self { organizations: usize::MAX, with_connections: usize::MAX };
+}
+
 impl Summary {
-    /// True if the rules accept a session; `None` if only the record of the organization can decide.
-    fn accepts(&self, session: &Session) -> Option<bool> {
+    /// True if the rules accept a request; `None` if the limits prevent a necessary read.
+    fn accepts(
+        &self,
+        view: &View<'_>,
+        SessionRequest { session, address, .. }: SessionRequest<'_>,
+        is_managed: bool,
+        limits: &mut RuleLimits,
+    ) -> Result<Option<bool>, StorageError> {
         let (Self { organization, rules, .. }, login) = (*self, Authentication::from(session));
-        if session.is_impersonated() {
-            return if rules.forbids_impersonation {
-                Some(false)
-            } else {
-                (!rules.has_ip_ranges).then_some(true)
-            };
+        let is_owner_with_passkey = is_managed
+            && self.role == Some(SystemRole::Owner)
+            && login.methods.contains(&Method::Passkey);
+        let needs_sso = rules.requires_sso && !session.is_impersonated() && !is_owner_with_passkey;
+        let is_rejected = if session.is_impersonated() {
+            rules.forbids_impersonation
+        } else {
+            (rules.requires_mfa && !access::has_second_factor(organization, login))
+                || (needs_sso && !login.is_federated_for(organization))
+        };
+        if is_rejected || !(needs_sso || rules.has_ip_ranges) {
+            return Ok(Some(!is_rejected));
         }
-        let may_be_sso = match login.connection {
-            Some((owner, _)) => owner == organization,
-            None => login.methods.contains(&Method::Federated),
-        } || (self.role == Some(SystemRole::Owner)
-            && login.methods.contains(&Method::Passkey));
-        if (rules.requires_mfa && !access::has_second_factor(organization, login))
-            || (rules.requires_sso && !may_be_sso)
-        {
-            return Some(false);
+        if limits.organizations == 0 || limits.with_connections == 0 {
+            return Ok(None);
         }
-        (!rules.has_ip_ranges && !rules.requires_sso).then_some(true)
+        limits.organizations -= 1;
+        if needs_sso {
+            let connections = view.connections_of(organization)?;
+            limits.with_connections -= usize::from(!connections.is_empty());
+            if !login.is_accepted_by(&connections) {
+                return Ok(Some(false));
+            }
+        }
+        if !rules.has_ip_ranges {
+            return Ok(Some(true));
+        }
+        let ranges = view.get::<IpRanges>(organization)?.unwrap_or_default();
+        Ok(Some(address.is_some_and(|address| ranges.contains(address))))
     }
 }
 
@@ -200,40 +232,32 @@ impl View<'_> {
 
     /// The system roles of a user in the organizations in which a session could act now. A hidden membership counts
     /// only if it is `selected`.
-    ///
-    /// IP ranges and single sign-on need the record of the organization. Besides the selected one, at most `max_read` of
-    /// these are read.
     pub fn system_roles(
         &self,
         request: SessionRequest<'_>,
         selected: Option<OrganizationId>,
-        mut max_read: usize,
+        mut limits: RuleLimits,
     ) -> Result<SystemRoles, ApplyError> {
         let (user, mut found) = (request.session.user, SystemRoles::default());
         let Some(memberships) = self.get::<Memberships>(user)? else { return Ok(found) };
         let inactive = Timeouts::of_memberships(self, user, Some(&memberships))?
             .rejecting(request.session, request.now);
-        let has_hidden = memberships.0.iter().any(|summary| summary.is_hidden);
-        let manager = if has_hidden { self.manager_of(user)? } else { None };
+        let needs_manager = memberships.0.iter().any(|one| one.is_hidden || one.rules.requires_sso);
+        let manager = if needs_manager { self.manager_of(user)? } else { None };
         for summary in memberships.0 {
             let (id, Some(role)) = (summary.organization, summary.role) else { continue };
             let is_hidden = summary.is_hidden && manager != Some(id);
             let is_shown =
                 !is_hidden || (selected == Some(id) && !request.session.is_impersonated());
-            let is_accepted = match summary.accepts(request.session) {
-                _ if !is_shown || inactive.contains(&id) => false,
-                Some(is_accepted) => is_accepted,
-                None if selected != Some(id) && max_read == 0 => {
-                    found.is_incomplete = true;
-                    false
-                }
-                None => {
-                    max_read -= usize::from(selected != Some(id));
-                    access::accepted_member(self, id, request)?.is_some()
-                }
-            };
-            if is_accepted {
-                found.roles.push((id, role));
+            if !is_shown || inactive.contains(&id) {
+                continue;
+            }
+            let mut unlimited = RuleLimits::NONE;
+            let limits = if selected == Some(id) { &mut unlimited } else { &mut limits };
+            match summary.accepts(self, request, manager == Some(id), limits)? {
+                Some(true) => found.roles.push((id, role)),
+                Some(false) => {}
+                None => found.is_incomplete = true,
             }
         }
         Ok(found)

@@ -12,6 +12,7 @@ mod features;
 mod invitation_limits;
 mod invitations;
 mod invitees;
+mod ip_ranges;
 mod lifecycle;
 mod member_commands;
 mod members;
@@ -38,7 +39,7 @@ use janua_base::ids::{OrganizationId, UserId};
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
 pub use member_commands::{AddMember, Leave, RemoveMember, SetRole, Transfer};
 pub(crate) use members::member;
-pub use membership_summary::{Memberships, SummaryUpdate, SystemRoles};
+pub use membership_summary::{Memberships, RuleLimits, SummaryUpdate, SystemRoles};
 pub use records::{
     Admission, ExternalIdOwner, Invitation, InvitationId, Invitee, LoginGroup, Member,
     MemberCounts, Organization, RoleSources, Settings, SlugOwner,
@@ -78,6 +79,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Organization>(),
         RecordType::of::<SlugOwner>(),
         RecordType::of::<ExternalIdOwner>(),
+        RecordType::of::<ip_ranges::IpRanges>(),
         RecordType::of::<Member>(),
         RecordType::of::<Memberships>(),
         RecordType::of::<RoleHolder>(),
