@@ -47,9 +47,23 @@ const QUOTAS_PER_DAY: u64 = 4;
 /// Rate of the warnings about the budgets of one tenant.
 const WARNINGS: Rate = Rate::new(1, Duration::from_secs(600));
 
-/// A tenant, a party and its parent. Without a party, the counter is that of all parties with the parent. Without both, it
-/// counts warnings. The flag is true for a separate budget of logins.
-type Key = (TenantNumber, Option<Party>, Option<Party>, bool);
+/// The key of a counter.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct Key {
+    tenant: TenantNumber,
+    /// `None` for the counter of all parties with the parent.
+    party: Option<Party>,
+    parent: Option<Party>,
+    /// True for a separate budget of logins.
+    is_login: bool,
+}
+
+impl Key {
+    /// The key that counts the warnings about a tenant.
+    fn of_tenant(tenant: TenantNumber) -> Self {
+        Self { tenant, party: None, parent: None, is_login: false }
+    }
+}
 
 /// The budgets of all payers of a node.
 pub(crate) struct Budgets {
@@ -93,14 +107,14 @@ impl Budget {
         let (counter, size) = (budgets.counters.get(&self.key), self.twice.count() / 2);
         let kept = if class == Class::Login { 0 } else { size };
         counter.require(self.twice, now, kept + CHANGE_KIB / 2).map_err(|retry_after| {
-            let bucket = match (self.key.1, self.key.2) {
+            let bucket = match (self.key.party, self.key.parent) {
                 (Some(Party::Organization(_)), _) | (None, Some(Party::User(_))) => Bucket::OrganizationChanges,
                 (Some(Party::Network(_)), _) | (None, Some(Party::Network(_))) => Bucket::NetworkChanges,
                 _ => Bucket::AccountChanges,
             };
             let warn = |counter: &mut Counter| counter.take(WARNINGS, now);
-            if budgets.counters.update((self.key.0, None, None, false), warn).is_ok() {
-                tracing::warn!(tenant = %self.key.0, ?bucket, "a budget is used up; see limits.account_changes and the storageQuota of organizations");
+            if budgets.counters.update(Key::of_tenant(self.key.tenant), warn).is_ok() {
+                tracing::warn!(tenant = %self.key.tenant, ?bucket, "a budget is used up; see limits.account_changes and the storageQuota of organizations");
             }
             let level = Level {
                 bucket,
@@ -137,31 +151,30 @@ impl LocalNode {
         if changes.count() == 0 || tenant == TenantNumber::CLUSTER {
             return Vec::new();
         }
-        let (own, of_user) = ((tenant, Some(party), None, false), changes.times(CHANGE_KIB));
+        let own = Key { party: Some(party), ..Key::of_tenant(tenant) };
+        let shared = Key { parent, ..Key::of_tenant(tenant) };
+        let of_user = changes.times(CHANGE_KIB);
         let of_network =
             Rate::new(changes.times(NETWORK_KIB).count().max(MIN_NETWORK_KIB), changes.per());
         match party {
             Party::Backend => match (class, self.space_of(tenant)) {
                 (Class::Change, SpaceState::Low) => vec![Budget::new(own, of_user, true)],
                 (Class::Login, SpaceState::Full) => {
-                    vec![Budget::new((tenant, Some(party), None, true), of_network, false)]
+                    vec![Budget::new(Key { is_login: true, ..own }, of_network, false)]
                 }
                 _ => Vec::new(),
             },
             Party::Network(_) => {
-                vec![Budget::new((tenant, Some(party), parent, false), of_network, false)]
+                vec![Budget::new(Key { parent, ..own }, of_network, false)]
             }
             Party::User(_) => {
                 let restriction = parent.filter(|parent| matches!(parent, Party::Organization(_)));
                 let is_login = class == Class::Login;
                 let of_logins = Rate::new(changes.count().max(MIN_USER_LOGINS_KIB), changes.per());
                 let kib = if is_login { of_logins } else { of_user };
-                let of_parent = Budget::new(
-                    (tenant, None, parent, is_login),
-                    kib.times(USERS_PER_PARENT),
-                    true,
-                );
-                let own = Budget::new((tenant, Some(party), restriction, is_login), kib, true);
+                let of_parent =
+                    Budget::new(Key { is_login, ..shared }, kib.times(USERS_PER_PARENT), true);
+                let own = Budget::new(Key { parent: restriction, is_login, ..own }, kib, true);
                 [own].into_iter().chain(parent.map(|_| of_parent)).collect()
             }
             Party::Organization(id) => {
@@ -170,7 +183,7 @@ impl LocalNode {
                     records.and_then(|records| View::new(&records, tenant).storage_of(id).ok()?);
                 let kib = storage.unwrap_or_default().quota.saturating_mul(QUOTAS_PER_DAY) / 1024;
                 let kib = u32::try_from(kib).unwrap_or(u32::MAX).max(of_user.count());
-                let key = parent.map_or(own, |_| (tenant, None, parent, false));
+                let key = parent.map_or(own, |_| shared);
                 vec![Budget::new(key, Rate::new(kib, Duration::from_secs(24 * 3600)), false)]
             }
         }
@@ -215,7 +228,8 @@ impl Charge {
         if let (Principal::User { .. }, Some(id), Class::Change | Class::Bulk) =
             (authorization.principal, authorization.organization, self.class)
         {
-            for budget in node.budgets_of(node.payer_of(self.budgets[0].key.0, id), self.class) {
+            for budget in node.budgets_of(node.payer_of(self.budgets[0].key.tenant, id), self.class)
+            {
                 budget.require(&node.budgets, Class::Login, now)?;
             }
         }
