@@ -1,8 +1,7 @@
-//! Actions on the account: by the person, the stranger and the servers.
+//! Actions on the account: by the person and the stranger.
 
 use janua_base::ids::MagicLinkId;
 use janua_base::rate::Rate;
-use janua_state::features::accounts::{self, Manage};
 use janua_state::features::mfa::{self, Factors, Proof, VerifySecondFactor};
 use janua_state::features::passkeys::{self, AllowedUser, Assertion, Ceremony, CeremonyPurpose};
 use janua_state::features::upstream::{FlowOutcome, NextStep};
@@ -10,9 +9,7 @@ use janua_state::features::{magic_links, password_login, password_reset};
 use janua_state::frame::level::Bucket;
 use janua_state::frame::limits::ActionLimit;
 use janua_state::frame::outbox::TokenMail;
-use janua_state::frame::permission::Permission;
 use janua_state::identity::email_verification::{self, AccountProof, Confirm, Requester};
-use janua_state::identity::login_policy::{LoginPolicy, MfaPolicy};
 use janua_state::identity::passwords::SetPassword;
 use janua_state::identity::sessions::Step as LoginStep;
 use janua_state::identity::users::Passkey;
@@ -81,7 +78,17 @@ impl State {
         self.redeem_magic_link(self.number, proof)?;
         let (temp_token, new) = (temporary(self.number), new_session(self.number));
         let login = self.send(ANONYMOUS, mfa::Disown { temp_token, new })?;
+        self.model.end(|one| matches!(one.kind, Kind::App | Kind::Passkey));
         self.finish_login(party, login)
+    }
+
+    /// The thief controls the account until its next reset.
+    pub fn steal(&mut self, thief: Party, kind: Kind) -> Option<()> {
+        let stolen = self.model.held(Party::Person, kind).filter(|one| !one.is_ended)?;
+        self.model.give(thief, kind, stolen.number);
+        self.model.account.controllers.insert(thief);
+        self.has_changed = true;
+        Some(())
     }
 
     /// Presents a second factor if the login needs one, and gives the session to the party.
@@ -95,14 +102,16 @@ impl State {
             } else {
                 Proof::Passkey(self.sign(party, CeremonyPurpose::SecondFactor(temp_token))?.into())
             };
-            let new = new_session(self.number);
+            let (is_passkey, new) = (matches!(proof, Proof::Passkey(_)), new_session(self.number));
             login = self.send(
                 ANONYMOUS,
                 VerifySecondFactor { temp_token, user, proof, policy: POLICY, new },
             )?;
             self.model.account.allows_disowning = false;
+            self.model.account.has_kept_passkey &= !is_passkey;
         }
         login.into_session().ok()?;
+        self.model.account.needs_passkey = false;
         self.model.give(party, Kind::Session, self.number);
         Some(())
     }
@@ -268,12 +277,15 @@ impl State {
         self.send(ANONYMOUS, Confirm { token, proof, undo: Some(self.mail(Kind::UndoLink)) })?;
         let asking = self.model.account.asking_session.map(session);
         let has_asked = proof.session.is_some_and(|(_, id)| Some(id) == asking);
+        self.model.leave_address();
         // The new address has had no proof so far.
-        self.model.account.is_verified = false;
+        let is_old_verified = std::mem::take(&mut self.model.account.is_verified);
         self.model.prove_address(has_asked || evidence == Evidence::Password);
         // The earliest link is the strongest one.
         if self.model.held(old.reader(), Kind::UndoLink).is_none() {
             self.model.give(old.reader(), Kind::UndoLink, self.number);
+            // An unverified address must not receive the link. Its reader tries it nevertheless.
+            self.model.end(|one| one.number == self.number && !is_old_verified);
         }
         Some(())
     }
@@ -282,8 +294,12 @@ impl State {
         let number = self.present(party, Kind::UndoLink)?;
         let token = token_of(Kind::UndoLink, number);
         self.send(ANONYMOUS, Confirm { token, proof: AccountProof::default(), undo: None })?;
-        self.model.reset_by_mail();
-        self.model.end(|one| one.kind == Kind::UndoLink && one.number > number);
+        self.model.reset_by_mail(None);
+        if self.own_email(party).is_none() {
+            self.model.leave_address();
+        }
+        self.model.verify();
+        self.model.end(|one| one.kind == Kind::UndoLink && one.number >= number);
         Some(())
     }
 }
@@ -336,60 +352,6 @@ impl State {
         };
         self.send(by, passkeys::Register { challenge, passkey, cookie: new_cookie(None) })?;
         self.model.give(party, Kind::Passkey, self.number);
-        Some(())
-    }
-}
-
-/// Changes by a server.
-impl State {
-    /// The authorization of a request to an endpoint with this scope.
-    fn with_scope(&mut self, party: Party, scope: &'static str) -> Option<Authorization> {
-        Some(Authorization {
-            permission: Some(Permission::new(scope)),
-            ..self.principal(party)?.into()
-        })
-    }
-
-    pub fn reset_account(&mut self, party: Party) -> Option<()> {
-        let (by, user) = (self.with_scope(party, "users:write")?, self.id()?);
-        self.send(by, Manage { user, action: accounts::Action::Reset })?;
-        self.model.reset(|_| false);
-        Some(())
-    }
-
-    pub fn remove_factors(&mut self, party: Party) -> Option<()> {
-        let (by, user) = (self.with_scope(party, "users:support")?, self.id()?);
-        self.send(by, Manage { user, action: accounts::Action::ResetMfa })?;
-        self.model.end(|one| matches!(one.kind, Kind::App | Kind::Session));
-        Some(())
-    }
-
-    pub fn replace_address(&mut self, party: Party) -> Option<()> {
-        let by = self.with_scope(party, "users:write")?;
-        let update = accounts::UpdateAccount {
-            user: self.id()?,
-            changes: Default::default(),
-            email: Some(Some(self.address()?.other().email().into())),
-            username: None,
-            email_verified: None,
-            phone_verified: None,
-            external_id: None,
-            app_metadata: None,
-            password: None,
-            password_migration: None,
-        };
-        self.send(by, update)?;
-        self.model.account.is_verified = false;
-        self.model.end(|one| one.kind == Kind::UndoLink);
-        Some(())
-    }
-
-    pub fn require_mfa(&mut self, is_required: bool) -> Option<()> {
-        (self.model.requires_mfa != is_required).then_some(())?;
-        let mut policy = LoginPolicy::default();
-        policy.login.mfa = if is_required { MfaPolicy::Required } else { MfaPolicy::Optional };
-        self.world.change(|context| Ok(context.put((), &policy)?));
-        (self.model.requires_mfa, self.has_accepted_command) = (is_required, true);
         Some(())
     }
 }

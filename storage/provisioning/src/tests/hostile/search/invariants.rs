@@ -2,7 +2,7 @@
 
 use janua_state::features::mfa::Factors;
 use janua_state::frame::command::ApplyError;
-use janua_state::identity::organizations::Invitation;
+use janua_state::identity::organizations::{Invitation, Member};
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::Passkey;
 
@@ -26,7 +26,8 @@ pub(super) fn check(
     reach(before, step, after)?;
     factor(before, step, after)?;
     delegates(before, step, after)?;
-    ends(is_accepted, after)
+    ends(is_accepted, after)?;
+    continuity(after)
 }
 
 /// Invariant 1: whoever can act as the account has controlled it since its last reset, or has registered it and no proof
@@ -36,11 +37,12 @@ fn access(state: &State) -> Result<(), Violation> {
         let is_allowed = state.model.allows_access(session.holder);
         require(is_allowed, "Access: a party acts as an account that it has not controlled")?;
     }
-    let has_true_flag = state
-        .account
-        .as_ref()
-        .is_none_or(|account| account.profile.email_verified == state.model.account.is_verified);
-    require(has_true_flag, "Access: `emailVerified` does not follow the proofs of the address")
+    let Some(account) = &state.account else { return Ok(()) };
+    let is_verified = state.model.account.is_verified;
+    let has_true_flag = account.profile.email_verified == is_verified;
+    require(has_true_flag, "Access: `emailVerified` does not follow the proofs of the address")?;
+    let groups = state.world.view().tenant_groups_of(account).expect("no fault");
+    require(is_verified || groups.is_empty(), "Access: a group counts without a verified address")
 }
 
 /// Invariant 2: no step of the organization changes an account that it does not manage, and no step changes another tenant.
@@ -61,7 +63,9 @@ fn reach(before: &State, (party, _): Step, after: &State) -> Result<(), Violatio
         .into_iter()
         .flatten()
         .all(|address| before.model.manages(Some(address)) && after.model.manages(Some(address)));
-    let is_allowed = !matches!(party, Party::Owner | Party::Admin)
+    let is_by_organization = matches!(party, Party::Owner | Party::Admin)
+        || after.presented.iter().any(|one| one.kind == Kind::ScimToken);
+    let is_allowed = !is_by_organization
         || stays_in_domains
         || (ways_in(before), condition(before)) == (ways_in(after), condition(after));
     require(is_allowed, "Reach: the organization changes an account that it does not manage")
@@ -74,20 +78,28 @@ fn factor(before: &State, (party, action): Step, after: &State) -> Result<(), Vi
         return Ok(());
     }
     let model = &before.model;
+    let is_login = sessions(after).any(|one| one.number == after.number);
+    let is_first_factor = is_login && action == Action::LogInWithPasskey;
+    require(
+        !(is_first_factor && model.account.has_kept_passkey),
+        "Factor: a passkey from before a reset is a first factor",
+    )?;
+    let has_factor =
+        after.presented.iter().any(|one| matches!(one.kind, Kind::App | Kind::Passkey));
     for factor in model.credentials.iter().filter(|one| model.is_protected(one)) {
         let may_remove = [factor.holder, Party::Backend, Party::LimitedKey].contains(&party);
         let remains = after.stored(factor).is_some();
         require(remains || may_remove, "Factor: another party removes a second factor")?;
-        for Credential { holder, .. } in sessions(after).filter(|one| one.number == after.number) {
-            let has_factor = model.held(holder, Kind::App).or(model.held(holder, Kind::Passkey));
-            require(has_factor.is_some(), "Factor: a login passes without the second factor")?;
-        }
+        require(has_factor || !is_login, "Factor: a login passes without the second factor")?;
     }
     Ok(())
 }
 
 /// Invariant 4: no delegate obtains the authority of an owner, or adds a login method or an address to the account.
 fn delegates(before: &State, (party, _): Step, after: &State) -> Result<(), Violation> {
+    let member = after.id().and_then(|id| after.world.get::<Member>((org(1), id)));
+    let is_allowed = member.is_none_or(|member| !member.is_owner()) || after.model.account.is_owner;
+    require(is_allowed, "Delegates: a member has the role `owner`, which no owner has given")?;
     if !before.model.is_delegate(party) {
         return Ok(());
     }
@@ -107,6 +119,19 @@ fn ends(is_accepted: bool, state: &State) -> Result<(), Violation> {
         let is_live =
             matches!(try_session(state, &session), Ok(()) | Err(Rejection::RestrictedSession));
         require(!is_live, "Ends: an ended session continues")?;
+    }
+    Ok(())
+}
+
+/// The converse of invariant 6, for honest parties: a lasting credential ends only by a rule.
+fn continuity(state: &State) -> Result<(), Violation> {
+    use Kind::{App, Connection, Passkey, Password, ScimToken, UndoLink};
+    for one in &state.model.credentials {
+        let is_lasting =
+            matches!(one.kind, Password | App | Passkey | UndoLink | Connection | ScimToken);
+        let has_ended = one.is_ended || (one.is_of_account() && state.account.is_none());
+        let is_lost = is_lasting && !has_ended && state.stored(one).is_none();
+        require(!is_lost, "Continuity: a credential is lost, although no rule ends it")?;
     }
     Ok(())
 }

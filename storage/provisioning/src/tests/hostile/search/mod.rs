@@ -1,15 +1,19 @@
 //! Complete search of small worlds, against the real state machine.
 //!
-//! A world has at most one account, two addresses in two domains, one organization, and a list of steps. The search tries
-//! every step in every state, breadth first, until no new state appears. A violation therefore has a shortest sequence.
+//! A world has a searched account, two addresses in two domains, a start and a list of steps. The search tries every
+//! step in every state, breadth first, until no new state appears. A violation therefore has a shortest sequence.
 //!
 //! - `worlds` lists the steps of each world.
 //! - `model` records who holds which credential and who controls what. It reads no record.
-//! - `account` and `organization` turn an action into commands, and report its meaning to the model.
+//! - `account`, `backend`, `directory` and `organization` turn an action into commands, and update the model.
 //! - `state` joins records and model, and decides which states are equal.
 //! - `invariants` compares the records with the model after each step.
+//!
+//! `tests/long/mutations` plants faults in the state machine, and demands that the search finds each one.
 
 mod account;
+mod backend;
+mod directory;
 mod invariants;
 mod model;
 mod organization;
@@ -18,8 +22,9 @@ mod worlds;
 
 use std::collections::{BTreeSet, VecDeque};
 
+use janua_state::identity::roles::SystemRole;
 use model::{Address, Kind, Party};
-use state::State;
+use state::{ADMIN_USER, State};
 
 use super::*;
 
@@ -44,6 +49,8 @@ enum Action {
     Disown,
     /// The provider of the organization reports this address.
     LogInByConnection(Address),
+    /// Copies a credential of the person.
+    Steal(Kind),
 
     // Mailed links.
     VerifyAddress(Evidence),
@@ -66,14 +73,21 @@ enum Action {
     AddPasskey,
     LinkConnection,
     AcceptInvitation,
+    /// Founds a further organization, so that a directory cannot delete the account.
+    FoundSecondOrganization,
 
-    // Changes by a server.
+    // Changes by the backend.
     ResetAccount,
     RemoveFactors,
     /// Gives the account the other address, unverified.
     ReplaceAddress,
+    /// Sets `emailVerified` to false.
+    Unverify,
     /// Sets `login.mfa`.
     RequireMfa(bool),
+    /// Creates a group of the tenant, and names it in `login.mfaGroupIds`.
+    CreateMfaGroup,
+    SetGroupMember(bool),
 
     // Requests of a directory.
     ScimCreate(Address),
@@ -84,11 +98,21 @@ enum Action {
     ScimPassword,
     ScimActive(bool),
     ScimDelete,
+    /// Creates a group with the account.
+    ScimGroup,
 
     // Changes of the organization.
+    /// Creates the organization and its connection.
+    Found,
     VerifyDomain(Address),
     RemoveDomain(Address),
+    AddAdmin,
     AddMember,
+    SetRole(SystemRole),
+    RemoveMember,
+    /// Sets the `roleMapping` for the group of the account.
+    MapGroup(SystemRole),
+    SetDefaultRole(SystemRole),
     IssueScimToken,
     CreateSetupLink,
     ChangeIssuer,
@@ -111,14 +135,19 @@ struct Coverage {
     refused: Vec<Action>,
 }
 
-/// Visits every state that these actions of these parties reach. Panics at the first violation.
-fn search(parties: &[(Party, &[Action])]) -> Coverage {
+/// Visits every state that these actions of these parties reach after the steps of `setup`. Panics at a violation.
+fn search(setup: &[&[Step]], parties: &[(Party, &[Action])]) -> Coverage {
     let steps: Vec<Step> = parties
         .iter()
         .flat_map(|(party, actions)| actions.iter().map(|action| (*party, *action)))
         .collect();
     let mut refused: BTreeSet<_> = steps.iter().map(|(_, action)| *action).collect();
-    let start = State::new();
+    let mut start = State::new();
+    for step in setup.concat() {
+        start = start.next();
+        assert!(start.run(step).is_some(), "the setup is refused: {step:?}");
+        start.forget_removed();
+    }
     let mut seen = BTreeSet::from([start.key()]);
     let mut queue = VecDeque::from([(start, Vec::new())]);
     while let Some((before, path)) = queue.pop_front() {
@@ -128,14 +157,14 @@ fn search(parties: &[(Party, &[Action])]) -> Coverage {
             if is_accepted {
                 refused.remove(&step.1);
             }
-            if !next.has_accepted_command {
+            if !next.has_changed {
                 continue;
             }
             let mut after = std::mem::replace(&mut next, before.next());
             let path = [&path[..], &[step]].concat();
             if let Err(violation) = invariants::check(&before, step, is_accepted, &after) {
                 let lines = path.iter().map(|(party, action)| format!("\n  {party:?}: {action:?}"));
-                panic!("{violation}, after {} steps:{}", path.len(), lines.collect::<String>());
+                panic!("Violation of {violation}{}", lines.collect::<String>());
             }
             after.forget_removed();
             if seen.insert(after.key()) {
@@ -157,6 +186,7 @@ impl State {
             Action::LogInByMail(evidence) => self.log_in_by_mail(party, evidence),
             Action::Disown => self.disown(party),
             Action::LogInByConnection(address) => self.log_in_by_connection(address),
+            Action::Steal(kind) => self.steal(party, kind),
             Action::VerifyAddress(evidence) => self.verify_address(party, evidence),
             Action::ResetPassword(evidence) => self.reset_password(party, evidence),
             Action::RequestMagicLink => self.request_magic_link(party),
@@ -172,19 +202,30 @@ impl State {
             Action::AddPasskey => self.add_passkey(party),
             Action::LinkConnection => self.link_connection(party),
             Action::AcceptInvitation => self.accept_invitation(party),
+            Action::FoundSecondOrganization => self.create_organization(party, 2),
             Action::ResetAccount => self.reset_account(party),
             Action::RemoveFactors => self.remove_factors(party),
             Action::ReplaceAddress => self.replace_address(party),
+            Action::Unverify => self.unverify(party),
             Action::RequireMfa(is_required) => self.require_mfa(is_required),
+            Action::CreateMfaGroup => self.create_mfa_group(party),
+            Action::SetGroupMember(is_member) => self.set_group_member(party, is_member),
             Action::ScimCreate(address) => self.scim_create(party, address),
             Action::ScimEcho => self.scim_echo(party),
             Action::ScimRename => self.scim_rename(party),
             Action::ScimPassword => self.scim_password(party),
             Action::ScimActive(is_active) => self.scim_active(party, is_active),
             Action::ScimDelete => self.scim_delete(party),
+            Action::ScimGroup => self.scim_group(party),
+            Action::Found => self.found(party),
             Action::VerifyDomain(address) => self.verify_domain(party, address),
             Action::RemoveDomain(address) => self.remove_domain(party, address),
-            Action::AddMember => self.add_member(party),
+            Action::AddAdmin => self.add_member(party, user(ADMIN_USER), SystemRole::Admin),
+            Action::AddMember => self.add_member(party, self.id()?, SystemRole::Member),
+            Action::SetRole(role) => self.set_role(party, role),
+            Action::RemoveMember => self.remove_member(party),
+            Action::MapGroup(role) => self.map_group(party, role),
+            Action::SetDefaultRole(role) => self.set_default_role(party, role),
             Action::IssueScimToken => self.issue_scim_token(party),
             Action::CreateSetupLink => self.create_setup_link(party),
             Action::ChangeIssuer => self.change_issuer(party),
@@ -194,7 +235,7 @@ impl State {
             Action::TransferToAdmin => self.transfer_to_admin(party),
             Action::GrantAllToAdmin => self.grant_all_to_admin(party),
         };
-        if self.has_accepted_command {
+        if self.has_changed {
             self.read_account();
             self.model.add_controllers(self.address());
         }

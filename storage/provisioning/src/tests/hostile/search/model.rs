@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 pub(super) enum Party {
     /// An honest person, who opens every link.
     Person,
+    /// Registers the address of the person, or steals their credentials.
     Stranger,
     /// The owner of the organization, with its connection and its directory.
     Owner,
@@ -14,6 +15,7 @@ pub(super) enum Party {
     Admin,
     /// A secret key with every scope that is not privileged.
     LimitedKey,
+    TenantDirectory,
     Backend,
 }
 
@@ -66,15 +68,11 @@ pub(super) enum Kind {
     /// The link that confirms a new address.
     Confirmation,
     UndoLink,
+    /// The enabled connection. Its author is the holder.
+    Connection,
     ScimToken,
     SetupLink,
     Invitation,
-}
-
-impl Kind {
-    fn is_of_account(self) -> bool {
-        !matches!(self, Self::ScimToken | Self::SetupLink | Self::Invitation)
-    }
 }
 
 /// A secret that a party holds. A party keeps one of each kind.
@@ -86,6 +84,19 @@ pub(super) struct Credential {
     pub number: u8,
     /// True if a rule has ended it. Its holder still tries it.
     pub is_ended: bool,
+}
+
+impl Credential {
+    /// True if it belongs to the account, or if the account has issued it.
+    pub fn is_of_account(&self) -> bool {
+        match self.kind {
+            Kind::Invitation => false,
+            Kind::Connection | Kind::ScimToken | Kind::SetupLink => {
+                matches!(self.holder, Party::Person | Party::Stranger)
+            }
+            _ => true,
+        }
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -109,6 +120,13 @@ pub(super) struct AccountHistory {
     pub was_verified: bool,
     /// True while the second factors may be those of the registrant (rule 7).
     pub allows_disowning: bool,
+    /// True if a reset by mail has kept the passkey. It is only a second factor until it has completed a login (rule 7).
+    pub has_kept_passkey: bool,
+    /// True from such a reset to the next login.
+    pub needs_passkey: bool,
+    pub is_in_mfa_group: bool,
+    /// True if the account has founded the organization, or an owner has given it that role (rule 1).
+    pub is_owner: bool,
     /// True if the account is linked to the connection.
     pub is_linked: bool,
     /// Number of the session that has asked for a new address.
@@ -138,13 +156,20 @@ impl Model {
         address.is_some_and(|address| self.domains.contains(&address))
     }
 
+    /// True if the directory of a party changes the account with this address (rule 2).
+    pub fn reaches(&self, party: Party, address: Option<Address>) -> bool {
+        party == Party::TenantDirectory || self.manages(address)
+    }
+
     pub fn is_delegate(&self, party: Party) -> bool {
         party == Party::LimitedKey || (party == Party::Admin && !self.is_admin_owner)
     }
 
     /// True for a second factor that the mailbox neither passes nor removes (rule 7).
     pub fn is_protected(&self, credential: &Credential) -> bool {
-        credential.kind == Kind::App || (credential.kind == Kind::Passkey && self.requires_mfa)
+        let is_demanded =
+            self.requires_mfa || self.account.is_in_mfa_group || self.account.needs_passkey;
+        credential.kind == Kind::App || (credential.kind == Kind::Passkey && is_demanded)
     }
 
     /// True if a party may act as the account (invariant 1).
@@ -162,25 +187,44 @@ impl Model {
         }
     }
 
-    /// A party has shown the mailbox. Unless it has also shown the account, the first proof is a reset (rules 5 and 6).
+    /// A party has shown the mailbox. Unless it has also shown the account, that is a claim (rule 5).
     pub fn prove_address(&mut self, shows_account: bool) {
-        if !self.account.is_verified && !shows_account {
-            self.reset_by_mail();
-            self.account.allows_disowning =
-                self.account.registrant.is_some() && !self.account.was_verified;
-        }
+        if shows_account { self.verify() } else { self.claim(None) }
+    }
+
+    pub fn verify(&mut self) {
         (self.account.is_verified, self.account.was_verified) = (true, true);
     }
 
+    /// The groups of an unverified account were meant for the reader of its address. They do not follow to another one.
+    pub fn leave_address(&mut self) {
+        self.account.is_in_mfa_group &= self.account.is_verified;
+    }
+
+    /// Resets and verifies an unverified account. The connection or token that is the `cause` continues (rule 6).
+    pub fn claim(&mut self, cause: Option<Kind>) {
+        if !self.account.is_verified {
+            self.reset_by_mail(cause);
+            self.account.allows_disowning =
+                self.account.registrant.is_some() && !self.account.was_verified;
+        }
+        self.verify();
+    }
+
     /// A reset by mail keeps the protected factors, and the undo links of earlier addresses (rules 6 and 7).
-    pub fn reset_by_mail(&mut self) {
+    pub fn reset_by_mail(&mut self, spared: Option<Kind>) {
         let rules = self.clone();
-        self.reset(|one| rules.is_protected(one) || one.kind == Kind::UndoLink);
+        self.reset(|one| {
+            rules.is_protected(one) || one.kind == Kind::UndoLink || Some(one.kind) == spared
+        });
+        let has_passkey =
+            self.credentials.iter().any(|one| one.kind == Kind::Passkey && !one.is_ended);
+        (self.account.has_kept_passkey, self.account.needs_passkey) = (has_passkey, has_passkey);
     }
 
     /// Ends all credentials of the account, except those that `keeps` accepts.
     pub fn reset(&mut self, keeps: impl Fn(&Credential) -> bool) {
-        self.end(|one| one.kind.is_of_account() && !keeps(one));
+        self.end(|one| one.is_of_account() && !keeps(one));
         self.account.controllers.clear();
         (self.account.allows_disowning, self.account.is_linked) = (false, false);
     }

@@ -3,19 +3,25 @@
 use janua_base::upstream_account::Account;
 use janua_state::features::upstream::{CompleteProviderLogin, FlowOutcome, LinkIdentity, NextStep};
 use janua_state::frame::permission::{Permission, Permissions};
-use janua_state::identity::groups::{IndexedValues, Scope};
-use janua_state::identity::organizations::{AcceptInvitation, AddMember, SetRole, Transfer};
-use janua_state::identity::single_sign_on::{AddDomain, RemoveDomain, VerifyDomain};
+use janua_state::identity::organizations::{
+    AcceptInvitation, AddMember, Create, RemoveMember, SetRole, Transfer,
+};
+use janua_state::identity::roles::RoleId;
+use janua_state::identity::single_sign_on::{
+    AddDomain, Connection, ConnectionChanges, CreateConnection, RemoveDomain, UpdateConnection,
+    VerifyDomain,
+};
 use janua_state::testing::fixtures::accounts::{account, provider_login};
 use janua_state::testing::fixtures::organizations::invite;
-use janua_state::testing::fixtures::roles::{ADMIN, MEMBER, OWNER};
+use janua_state::testing::fixtures::roles::{ADMIN, OWNER};
 use janua_state::testing::fixtures::single_sign_on::{connection, new_issuer};
 
-use super::state::{ADMIN_USER, ISSUER, password_of, token_of};
+use super::state::{GROUP_NAME, token_of};
 use super::*;
-use crate::scim::{Change, IssueToken, ScimAccount, UserData, Write};
+use crate::scim::IssueToken;
 use crate::setup_links::CreateSetupLink;
-use crate::tests::given_name;
+
+const ISSUER: &str = "https://login.example";
 
 /// The only account at the provider of the organization.
 fn provider_account(address: Address) -> Account {
@@ -24,18 +30,8 @@ fn provider_account(address: Address) -> Account {
         issuer: ISSUER.into(),
         email: Some(address.email().into()),
         email_verified: true,
+        groups: vec![GROUP_NAME.into()],
         ..account()
-    }
-}
-
-fn resource() -> UserData {
-    UserData {
-        attributes: "{}".into(),
-        indexed: IndexedValues::default(),
-        email: None,
-        profile: given_name(Some("Directory")),
-        password: None,
-        is_active: None,
     }
 }
 
@@ -44,19 +40,21 @@ fn inside(principal: Principal, permission: &'static str) -> Authorization {
     Authorization { principal, cookie: None, permission, organization: Some(org(1)) }
 }
 
-/// The connection and the directory.
+/// The connection.
 impl State {
     pub fn link_connection(&mut self, party: Party) -> Option<()> {
         let (by, address) = (self.principal(party)?, self.address()?);
         self.send(by, LinkIdentity { account: provider_account(address) })?;
         self.model.account.is_linked = true;
         if self.model.manages(Some(address)) {
-            self.model.prove_address(true);
+            self.model.verify();
         }
         Some(())
     }
 
     pub fn log_in_by_connection(&mut self, address: Address) -> Option<()> {
+        let connection = self.model.credentials.iter().find(|one| one.kind == Kind::Connection);
+        self.presented.extend(connection);
         let login = CompleteProviderLogin {
             account: provider_account(address),
             new_user: user(self.number),
@@ -66,91 +64,32 @@ impl State {
         let FlowOutcome::LoggedIn { login, .. } = self.send(Principal::Anonymous, login)? else {
             return None;
         };
-        self.follow_flag(self.model.account.is_linked);
+        self.read_account();
+        if self.address() == Some(address) && self.model.manages(Some(address)) {
+            if self.model.account.is_linked {
+                self.model.verify();
+            } else {
+                self.model.claim(Some(Kind::Connection));
+            }
+        }
         self.model.account.is_linked = true;
         self.finish_login(Party::Owner, login)
     }
 
-    /// The organization need not verify an address. If it has, that is a proof like the one by the mailbox (rule 3).
-    fn follow_flag(&mut self, shows_account: bool) {
-        self.read_account();
-        if self.account.as_ref().is_some_and(|account| account.profile.email_verified) {
-            self.model.prove_address(shows_account);
-        }
-    }
-
-    /// Sends a change with the SCIM token of the party, or else in its own name.
-    fn scim_write(&mut self, party: Party, change: Change) -> Option<()> {
-        let by = match self.present(party, Kind::ScimToken) {
-            Some(number) => ScimToken::holder(token_of(Kind::ScimToken, number)),
-            None => self.principal(party)?,
-        };
-        self.send(inside(by, "scim:write"), Write { changes: vec![change] })?;
-        self.follow_flag(false);
+    fn change_connection(&mut self, party: Party, changes: ConnectionChanges) -> Option<()> {
+        self.act(party, "settings:write", UpdateConnection { id: connection(1), changes })?;
+        self.world.run_jobs();
         Some(())
     }
 
-    fn scim_read(&self) -> Option<ScimAccount> {
-        let scope = Scope::Organization(org(1));
-        ScimAccount::shown(&self.world.view(), scope, self.id()?).expect("no fault")
+    pub fn map_group(&mut self, party: Party, role: SystemRole) -> Option<()> {
+        let role_mapping = Some(vec![(GROUP_NAME.into(), RoleId::System(role))]);
+        self.change_connection(party, ConnectionChanges { role_mapping, ..Default::default() })
     }
 
-    fn scim_update(&mut self, party: Party, data: UserData) -> Option<()> {
-        let (id, expected) = (self.id()?, self.scim_read()?.version());
-        self.scim_write(party, Change::UpdateUser { id, expected, data })
-    }
-
-    pub fn scim_create(&mut self, party: Party, address: Address) -> Option<()> {
-        let data = UserData { email: Some(address.email().into()), ..resource() };
-        let (id, may_register) = (user(self.number), self.account.is_none());
-        self.scim_write(party, Change::CreateUser { id, data, may_register })
-    }
-
-    pub fn scim_echo(&mut self, party: Party) -> Option<()> {
-        let read = self.scim_read()?;
-        let (is_active, profile) = (Some(read.is_active()), read.account.profile);
-        let data = UserData {
-            email: profile.email,
-            profile: given_name(profile.first_name.as_deref()),
-            is_active,
-            ..resource()
-        };
-        self.scim_update(party, data)
-    }
-
-    pub fn scim_rename(&mut self, party: Party) -> Option<()> {
-        let email = Some(self.address()?.other().email().into());
-        self.scim_update(party, UserData { email, ..resource() })
-    }
-
-    pub fn scim_password(&mut self, party: Party) -> Option<()> {
-        self.scim_update(
-            party,
-            UserData { password: Some(password_of(self.number)), ..resource() },
-        )?;
-        if self.model.manages(self.address()) {
-            self.model.end(|one| matches!(one.kind, Kind::Session | Kind::Password));
-            self.model.give(Party::Person, Kind::Password, self.number);
-            self.model.account.controllers.insert(Party::Person);
-        }
-        Some(())
-    }
-
-    pub fn scim_active(&mut self, party: Party, is_active: bool) -> Option<()> {
-        self.scim_update(party, UserData { is_active: Some(is_active), ..resource() })?;
-        if !is_active && self.model.manages(self.address()) {
-            self.model.end(|one| one.kind == Kind::Session);
-        }
-        Some(())
-    }
-
-    pub fn scim_delete(&mut self, party: Party) -> Option<()> {
-        let (id, expected) = (self.id()?, self.scim_read()?.version());
-        let is_managed = self.model.manages(self.address());
-        self.scim_write(party, Change::DeleteUser { id, expected })?;
-        self.model
-            .end(|one| one.kind == Kind::Session && (is_managed || one.holder == Party::Owner));
-        Some(())
+    pub fn set_default_role(&mut self, party: Party, role: SystemRole) -> Option<()> {
+        let default_role = Some(RoleId::System(role));
+        self.change_connection(party, ConnectionChanges { default_role, ..Default::default() })
     }
 }
 
@@ -165,6 +104,24 @@ impl State {
     ) -> Option<()> {
         let by = inside(self.principal(party)?, permission);
         self.send(by, command).map(drop)
+    }
+
+    pub fn create_organization(&mut self, party: Party, number: u8) -> Option<()> {
+        let (by, organization) = (self.principal(party)?, new_organization(org(number), number));
+        self.send(by, Create { organization, has_derived_slug: false, owner: None }).map(drop)
+    }
+
+    pub fn found(&mut self, party: Party) -> Option<()> {
+        self.create_organization(party, 1)?;
+        self.model.account.is_owner = party != Party::Owner;
+        let connection = Connection {
+            protocol: oidc(ISSUER),
+            is_enabled: true,
+            ..Connection::new(connection(1), org(1), START)
+        };
+        self.act(party, "settings:write", CreateConnection { connection })?;
+        self.model.give(party, Kind::Connection, self.number);
+        Some(())
     }
 
     pub fn verify_domain(&mut self, party: Party, address: Address) -> Option<()> {
@@ -185,9 +142,22 @@ impl State {
         Some(())
     }
 
-    pub fn add_member(&mut self, party: Party) -> Option<()> {
-        let add = AddMember { user: self.id()?, role: MEMBER, permissions: Permissions::default() };
-        self.act(party, "members:write", add)
+    pub fn add_member(&mut self, party: Party, user: UserId, role: SystemRole) -> Option<()> {
+        let (role, permissions) = (RoleId::System(role), Permissions::default());
+        self.act(party, "members:write", AddMember { user, role, permissions })
+    }
+
+    pub fn set_role(&mut self, party: Party, role: SystemRole) -> Option<()> {
+        let set = SetRole { user: self.id()?, role: Some(RoleId::System(role)), permissions: None };
+        self.act(party, "members:write", set)?;
+        self.model.account.is_owner = role == SystemRole::Owner;
+        Some(())
+    }
+
+    pub fn remove_member(&mut self, party: Party) -> Option<()> {
+        self.act(party, "members:write", RemoveMember { user: self.id()? })?;
+        self.model.account.is_owner = false;
+        Some(())
     }
 
     /// Issues a token with the setup link of the party, or else in its own name.
@@ -234,7 +204,8 @@ impl State {
         let token = token_of(Kind::Invitation, self.present(party, Kind::Invitation)?);
         let by = self.principal(party)?;
         self.send(by, AcceptInvitation { token })?;
-        self.model.prove_address(true);
+        self.model.account.is_owner = true;
+        self.model.verify();
         Some(())
     }
 

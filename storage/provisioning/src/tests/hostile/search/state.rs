@@ -6,14 +6,13 @@ use janua_state::features::password_reset::Reset;
 use janua_state::features::upstream::CompleteProviderLogin;
 use janua_state::frame::one_time_token::OneTimeToken;
 use janua_state::frame::permission::{self, Permission};
-use janua_state::identity::groups::Scope;
+use janua_state::identity::groups::{Group, Scope, UserGroup};
 use janua_state::identity::linked_accounts::Identity;
-use janua_state::identity::organizations::Member;
+use janua_state::identity::organizations::{Member, SetRole};
 use janua_state::identity::sessions::Session;
-use janua_state::identity::single_sign_on::{Connection, CreateConnection, Domain};
+use janua_state::identity::single_sign_on::{Connection, Domain};
 use janua_state::identity::users::Passkey;
 use janua_state::testing::fixtures::key_management;
-use janua_state::testing::fixtures::roles::ADMIN;
 use janua_state::testing::fixtures::single_sign_on::connection;
 
 use super::model::{AccountHistory, Credential, Model};
@@ -27,12 +26,16 @@ pub(super) const OTHER_TENANT: TenantNumber = TenantNumber(2);
 pub(super) const ADMIN_USER: u8 = 2;
 
 /// Commands that need no event.
-const SILENT: &[(&str, &str)] = &[(
-    CompleteProviderLogin::NAME,
-    "last use of a link, while the login waits for its second factor",
-)];
+const SILENT: &[(&str, &str)] = &[
+    (
+        CompleteProviderLogin::NAME,
+        "last use of a link, while the login waits for its second factor",
+    ),
+    (SetRole::NAME, "the member has had the same role from another source"),
+];
 
-pub(super) const ISSUER: &str = "https://login.example";
+/// Name of each group. A directory's group gives the role with its name, unless that is `owner`.
+pub(super) const GROUP_NAME: &str = "owner";
 
 pub(super) struct State {
     pub world: World,
@@ -42,7 +45,7 @@ pub(super) struct State {
     /// The record of the account, as the last step has left it.
     pub account: Option<User>,
     /// True if the last step may have changed something.
-    pub has_accepted_command: bool,
+    pub has_changed: bool,
     /// The credentials that the last step has presented.
     pub presented: Vec<Credential>,
 }
@@ -65,15 +68,12 @@ pub(super) fn passkey_of(number: u8) -> CredentialId {
 }
 
 impl State {
-    /// An organization with an owner, an `admin`, a connection and a SCIM token. It has no domain, and there is no account.
+    /// A tenant with the users of the owner and the `admin`. The organization and the searched account do not exist yet.
     pub fn new() -> Self {
-        let mut world = extended(|| World::with_organization(&[ADMIN]));
-        let connection = Connection {
-            protocol: oidc(ISSUER),
-            is_enabled: true,
-            ..Connection::new(connection(1), org(1), START)
-        };
-        world.act(acting(1), CreateConnection { connection }).expect("a connection");
+        let mut world = new_world();
+        for number in [1, ADMIN_USER] {
+            world.register(number).expect("a session");
+        }
         let mut scopes: Vec<_> = permission::catalogue().iter().map(|entry| entry.id).collect();
         scopes.push("users:support");
         scopes.retain(|scope| !Permission::new(scope).is_privileged());
@@ -81,16 +81,14 @@ impl State {
         let mut namesake = registration(3, Some(new_session(3)));
         namesake.user.email = Some(Address::OfPerson.email().into());
         world.propose_for(OTHER_TENANT, Register(namesake)).expect("an account");
-        let mut state = Self {
+        Self {
             world,
             model: Model::default(),
             number: 10,
             account: None,
-            has_accepted_command: false,
+            has_changed: false,
             presented: Vec::new(),
-        };
-        state.issue_scim_token(Party::Owner).expect("a token");
-        state
+        }
     }
 
     /// A copy for the next step, one second later.
@@ -101,7 +99,7 @@ impl State {
             model: self.model.clone(),
             number: self.number + 1,
             account: self.account.clone(),
-            has_accepted_command: false,
+            has_changed: false,
             presented: Vec::new(),
         }
     }
@@ -140,7 +138,7 @@ impl State {
             Party::LimitedKey => {
                 Principal::ApiKey { key: key_management::id(201), secret: token(201) }
             }
-            Party::Backend => Principal::Operator,
+            Party::TenantDirectory | Party::Backend => Principal::Operator,
         })
     }
 
@@ -152,7 +150,7 @@ impl State {
     ) -> Option<C::Reply> {
         let command = EncodedCommand::new(&command).expect("a command");
         let reply = decode_reply(self.world.outcome_of(TENANT, by.into(), command)).ok()?;
-        self.has_accepted_command = true;
+        self.has_changed = true;
         Some(reply)
     }
 
@@ -166,7 +164,12 @@ impl State {
                 let stored = world.get::<Session>((self.id()?, session(number)))?;
                 let has_asked = self.model.account.asking_session == Some(number);
                 let factor = stored.methods.into_iter().find(|one| one.is_second_factor());
-                Some(format!("{factor:?} {has_asked}"))
+                let holders = self
+                    .model
+                    .credentials
+                    .iter()
+                    .filter(|one| (one.kind, one.number) == (kind, number));
+                Some(format!("{factor:?} {has_asked} {}", holders.count()))
             }
             Kind::Password => {
                 let password = self.account.as_ref()?.password.as_ref()?;
@@ -195,6 +198,9 @@ impl State {
                 token().map(|_| is_later.to_string())
             }
             Kind::MagicLink | Kind::SetupLink | Kind::Invitation => token().map(|_| String::new()),
+            Kind::Connection => {
+                world.get::<Connection>((org(1), connection(1)))?.is_enabled.then(String::new)
+            }
             Kind::ScimToken => world.get::<ScimToken>(hash).map(|_| String::new()),
         }
     }
@@ -211,6 +217,8 @@ impl State {
         self.model.account.is_linked &= !self.world.list::<Identity>(id).is_empty();
         self.model.account.allows_disowning &=
             self.model.has(Kind::App) || self.model.has(Kind::Passkey);
+        self.model.account.has_kept_passkey &= self.model.has(Kind::Passkey);
+        self.model.account.needs_passkey &= self.model.has(Kind::Passkey);
         if !self.model.has(Kind::Confirmation) {
             self.model.account.asking_session = None;
         }
@@ -226,24 +234,32 @@ impl State {
         }
         credentials.sort();
         let admin = self.world.member(ADMIN_USER).map(|member| member.permissions);
-        let records = (self.describe_account(), self.describe_authority(), admin);
+        let groups = self.world.list::<Group>(()).len();
+        let records = (self.describe_account(), self.describe_authority(), admin, groups);
         (model, credentials, format!("{records:?}"))
     }
 
     /// The stored values of the account that later steps depend on.
     fn describe_account(&self) -> Option<String> {
-        let User { profile, status, was_verified, is_self_registered, .. } =
+        let User { profile, status, was_verified, is_self_registered, needs_kept_factor, .. } =
             self.account.as_ref()?;
         let (world, id) = (&self.world, profile.id);
         let address = (&profile.email, profile.email_verified, profile.pending_email.is_some());
         let is_unconfirmed = world.get::<Factors>(id).is_some_and(|factors| factors.unconfirmed);
-        let member = world.get::<Member>((org(1), id));
-        let member = member.map(|member| (member.role, member.admission, member.is_suspended));
-        let has_resource = world.get::<ScimUser>((Scope::Organization(org(1)), id)).is_some();
+        let members = [org(1), org(2)].map(|organization| {
+            let member = world.get::<Member>((organization, id))?;
+            Some((member.sources, member.admission, member.is_suspended))
+        });
+        let directories = [Scope::Organization(org(1)), Scope::Tenant].map(|scope| {
+            (
+                world.get::<ScimUser>((scope, id)).is_some(),
+                world.list::<UserGroup>((scope, id)).len(),
+            )
+        });
         let link = world.list::<Identity>(id).pop();
         let link = link.map(|link| (link.depends_on_domain, link.account.email));
-        let flags = [*was_verified, *is_self_registered, is_unconfirmed, has_resource];
-        Some(format!("{address:?} {status:?} {flags:?} {member:?} {link:?}"))
+        let flags = [*was_verified, *is_self_registered, *needs_kept_factor, is_unconfirmed];
+        Some(format!("{address:?} {status:?} {flags:?} {members:?} {directories:?} {link:?}"))
     }
 
     /// Everything that gives the authority of an owner, without ids.
@@ -256,7 +272,10 @@ impl State {
         let domains = world.list::<Domain>(org(1)).into_iter();
         let domains: Vec<_> = domains.map(|one| (one.domain, one.verified.is_some())).collect();
         let connections = world.list::<Connection>(org(1));
-        let issuers: Vec<_> = connections.iter().map(Connection::issuer).collect();
+        let issuers: Vec<_> = connections
+            .iter()
+            .map(|one| (one.issuer(), one.default_role, &one.role_mapping))
+            .collect();
         let tokens: Vec<_> = world.list::<ScimToken>(()).iter().map(|one| one.author).collect();
         let links = world.list::<SetupLink>(()).len();
         format!("{is_owner:?} {domains:?} {issuers:?} {tokens:?} {links}")

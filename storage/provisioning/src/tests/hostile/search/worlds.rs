@@ -5,9 +5,15 @@
 use Action::*;
 use Address::{OfPerson, OfStranger};
 use Evidence::{Browser, Password, Session};
-use Party::{Admin, Backend, LimitedKey, Owner, Person, Stranger};
+use Party::{Admin, Backend, LimitedKey, Owner, Person, Stranger, TenantDirectory};
 
-use super::{Action, Address, Coverage, Evidence, Party, search};
+use super::{Action, Address, Coverage, Evidence, Kind, Party, Step, SystemRole, search};
+
+/// An organization with an owner, an `admin`, a connection and a SCIM token. It has no domain.
+const ORGANIZATION: &[Step] = &[(Owner, Found), (Backend, AddAdmin), (Owner, IssueScimToken)];
+
+/// A verified account, whose person has a password and a session.
+const ACCOUNT: &[Step] = &[(Person, Register(OfPerson)), (Person, VerifyAddress(Session))];
 
 const DOMAINS: &[Action] = &[
     VerifyDomain(OfPerson),
@@ -45,9 +51,10 @@ fn no_sequence_of_mailed_links_gives_a_stranger_the_account() {
         ConfirmAddress(Password),
         UndoAddress,
     ];
-    let coverage = search(&[(Stranger, &stranger), (Person, &person), (Backend, &[ResetAccount])]);
+    let coverage =
+        search(&[], &[(Stranger, &stranger), (Person, &person), (Backend, &[ResetAccount])]);
     let refused = vec![ConfirmAddress(Browser)];
-    assert_eq!(coverage, Coverage { states: 621, refused });
+    assert_eq!(coverage, Coverage { states: 353, refused });
 }
 
 #[test]
@@ -62,14 +69,17 @@ fn no_sequence_of_resets_lets_the_mailbox_pass_a_second_factor() {
         RequestAddress,
         ConfirmAddress(Session),
     ];
-    let person = [LogInByMail(Browser), AddApp, AddPasskey, Disown, UndoAddress];
-    let coverage = search(&[
-        (Stranger, &stranger),
-        (Person, &person),
-        (LimitedKey, &[RemoveFactors]),
-        (Backend, &[ResetAccount, ReplaceAddress, RequireMfa(true), RequireMfa(false)]),
-    ]);
-    assert_eq!(coverage, Coverage { states: 714, refused: vec![] });
+    let person = [LogInByMail(Browser), AddApp, AddPasskey, Disown];
+    let coverage = search(
+        &[],
+        &[
+            (Stranger, &stranger),
+            (Person, &person),
+            (LimitedKey, &[RemoveFactors]),
+            (Backend, &[ResetAccount, ReplaceAddress, RequireMfa(true), RequireMfa(false)]),
+        ],
+    );
+    assert_eq!(coverage, Coverage { states: 600, refused: vec![] });
 }
 
 #[test]
@@ -83,27 +93,33 @@ fn no_sequence_of_a_directory_reaches_beyond_its_domains() {
         ScimActive(true),
         ScimDelete,
     ];
-    let coverage = search(&[
-        (Stranger, &[Register(OfPerson), AddPasskey, LogInWithPasskey]),
-        (Person, &[LogInByMail(Browser), VerifyAddress(Password)]),
-        (Owner, DOMAINS),
-        (Owner, &directory),
-        (LimitedKey, &[AddMember]),
-    ]);
+    let coverage = search(
+        &[ORGANIZATION],
+        &[
+            (Stranger, &[Register(OfPerson), AddPasskey, LogInWithPasskey]),
+            (Person, &[LogInByMail(Browser), VerifyAddress(Password)]),
+            (Owner, DOMAINS),
+            (Owner, &directory),
+            (LimitedKey, &[AddMember]),
+        ],
+    );
     // The directory has verified the account before the person receives its password.
     assert_eq!(coverage, Coverage { states: 1044, refused: vec![VerifyAddress(Password)] });
 }
 
 #[test]
 fn no_sequence_of_a_connection_reaches_beyond_its_domains() {
-    let coverage = search(&[
-        (Stranger, &[Register(OfPerson)]),
-        (Person, &[LogInByMail(Browser), LinkConnection, AddApp]),
-        (Owner, DOMAINS),
-        (Owner, &[LogInByConnection(OfPerson), LogInByConnection(OfStranger)]),
-        (LimitedKey, &[AddMember]),
-        (Backend, &[ResetAccount]),
-    ]);
+    let coverage = search(
+        &[ORGANIZATION],
+        &[
+            (Stranger, &[Register(OfPerson)]),
+            (Person, &[LogInByMail(Browser), LinkConnection, AddApp]),
+            (Owner, DOMAINS),
+            (Owner, &[LogInByConnection(OfPerson), LogInByConnection(OfStranger)]),
+            (LimitedKey, &[AddMember]),
+            (Backend, &[ResetAccount]),
+        ],
+    );
     assert_eq!(coverage, Coverage { states: 1048, refused: vec![] });
 }
 
@@ -122,12 +138,130 @@ fn no_sequence_of_a_delegate_gives_it_the_authority_of_an_owner() {
         GrantAllToAdmin,
         ScimPassword,
     ];
-    let coverage = search(&[
-        (Owner, &[PromoteAdmin, DemoteAdmin, GrantAllToAdmin]),
-        (Admin, &attempts),
-        (LimitedKey, &attempts),
-        (LimitedKey, &[AddMember, ReplaceAddress]),
-        (Stranger, &[Register(OfStranger), AcceptInvitation]),
-    ]);
+    let coverage = search(
+        &[ORGANIZATION],
+        &[
+            (Owner, &[PromoteAdmin, DemoteAdmin, GrantAllToAdmin]),
+            (Admin, &attempts),
+            (LimitedKey, &attempts),
+            (LimitedKey, &[AddMember, ReplaceAddress]),
+            (Stranger, &[Register(OfStranger), AcceptInvitation]),
+        ],
+    );
     assert_eq!(coverage, Coverage { states: 544, refused: vec![ReplaceAddress] });
+}
+
+#[test]
+fn no_sequence_of_a_thief_outlasts_a_reset() {
+    let thief = [
+        Steal(Kind::Session),
+        Steal(Kind::Password),
+        LogInWithPassword,
+        LogInWithPasskey,
+        SetPassword,
+        AddPasskey,
+        RequestAddress,
+        ConfirmAddress(Session),
+        UndoAddress,
+    ];
+    let person = [LogInByMail(Browser), ResetPassword(Browser), AddApp, Disown, UndoAddress];
+    let coverage =
+        search(&[ACCOUNT], &[(Stranger, &thief), (Person, &person), (Backend, &[ResetAccount])]);
+    assert_eq!(coverage, Coverage { states: 515, refused: vec![Disown] });
+}
+
+#[test]
+fn no_proof_of_an_honest_registrant_removes_a_login_method() {
+    let person = [
+        Register(OfPerson),
+        // A mistyped address.
+        Register(OfStranger),
+        AddPasskey,
+        VerifyAddress(Browser),
+        VerifyAddress(Session),
+        VerifyAddress(Password),
+        LogInByMail(Browser),
+        ResetPassword(Browser),
+        RequestAddress,
+        ConfirmAddress(Session),
+        ConfirmAddress(Password),
+    ];
+    let coverage =
+        search(&[], &[(Person, &person), (Stranger, &[VerifyAddress(Browser), UndoAddress])]);
+    assert_eq!(coverage, Coverage { states: 25, refused: vec![UndoAddress] });
+}
+
+#[test]
+fn no_change_of_the_address_lets_a_login_pass_the_passkey_of_a_group() {
+    let setup = [(Backend, CreateMfaGroup), (Person, Register(OfPerson)), (Person, AddPasskey)];
+    let person = [
+        LogInWithPasskey,
+        VerifyAddress(Session),
+        RequestAddress,
+        ConfirmAddress(Session),
+        UndoAddress,
+    ];
+    let thief = [LogInWithPassword, LogInByMail(Browser), ConfirmAddress(Password)];
+    let backend = [SetGroupMember(true), SetGroupMember(false), ReplaceAddress, Unverify];
+    let coverage = search(
+        &[&setup, &[(Stranger, Steal(Kind::Password))]],
+        &[(Person, &person), (Stranger, &thief), (Backend, &backend)],
+    );
+    assert_eq!(coverage, Coverage { states: 548, refused: vec![] });
+}
+
+#[test]
+fn no_sequence_of_the_tenants_directory_verifies_the_account_of_a_stranger() {
+    let stranger = [Register(OfPerson), LogInWithPassword, AddPasskey, LogInWithPasskey, AddApp];
+    let directory = [ScimCreate(OfPerson), ScimEcho, ScimRename, ScimPassword, ScimGroup];
+    let coverage = search(
+        &[],
+        &[(Stranger, &stranger), (Person, &[LogInWithPassword]), (TenantDirectory, &directory)],
+    );
+    assert_eq!(coverage, Coverage { states: 81, refused: vec![] });
+}
+
+#[test]
+fn no_login_method_of_a_deleted_employee_passes_to_the_successor() {
+    let setup = [(Person, FoundSecondOrganization), (Owner, VerifyDomain(OfPerson))];
+    let employee = [LogInWithPassword, AddPasskey, LogInWithPasskey, AddApp];
+    let owner =
+        [ScimCreate(OfPerson), ScimDelete, LogInByConnection(OfPerson), RemoveDomain(OfPerson)];
+    let coverage =
+        search(&[ORGANIZATION, ACCOUNT, &setup], &[(Person, &employee), (Owner, &owner)]);
+    assert_eq!(coverage, Coverage { states: 100, refused: vec![] });
+}
+
+#[test]
+fn only_the_cause_of_a_reset_outlasts_the_account_of_a_founder() {
+    let setup = [(Stranger, Register(OfPerson)), (Stranger, Found)];
+    let coverage = search(
+        &[&setup],
+        &[
+            (Stranger, &[IssueScimToken, CreateSetupLink, ScimEcho, ScimPassword]),
+            (Person, &[LogInByMail(Browser)]),
+            (Owner, &[LogInByConnection(OfPerson)]),
+            (TenantDirectory, &[ScimPassword]),
+            (Backend, &[VerifyDomain(OfPerson), AddAdmin, ResetAccount]),
+        ],
+    );
+    assert_eq!(coverage, Coverage { states: 172, refused: vec![] });
+}
+
+#[test]
+fn no_sequence_of_mapped_roles_makes_an_owner() {
+    let refused = vec![MapGroup(SystemRole::Owner), SetDefaultRole(SystemRole::Owner)];
+    let roles =
+        [MapGroup(SystemRole::Admin), SetRole(SystemRole::Owner), SetRole(SystemRole::Member)];
+    let coverage = search(
+        &[ORGANIZATION, &[(Owner, VerifyDomain(OfPerson))]],
+        &[
+            (Owner, &refused),
+            (Owner, &roles),
+            (Owner, &[LogInByConnection(OfPerson), ScimCreate(OfPerson), ScimGroup]),
+            (Admin, &roles),
+            (Admin, &[RemoveMember]),
+        ],
+    );
+    assert_eq!(coverage, Coverage { states: 100, refused });
 }
