@@ -23,6 +23,8 @@ jobs:
             command: tests/peers/provide namespaces && tests/long/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
           - name: fuzzing
             command: tests/long/fuzz
+          - name: mutations
+            command: tests/long/mutations
           - name: soak
             command: tests/long/soak
           - name: packages
