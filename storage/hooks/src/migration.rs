@@ -107,7 +107,10 @@ impl Command for MigratePassword {
                 user
             }
             None if self.is_new && !has_moved => {
-                self.user.create(context, AccountSource::Server("password_migration"))?
+                let user =
+                    self.user.create(context, AccountSource::Server("password_migration"))?;
+                // Like an imported account, it is not unclaimed. Its groups still need a verified address.
+                User { was_verified: true, ..user }
             }
             _ => return Err(Rejection::Stale.into()),
         };

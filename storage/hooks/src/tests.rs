@@ -1,6 +1,7 @@
 //! Hooks: the demand for decisions, their binding, and the migration of passwords.
 
 use janua_state::features::accounts;
+use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::decision::{Decider, Decision, Occasion};
 use janua_state::identity::sessions::Session;
@@ -108,7 +109,9 @@ fn an_embedded_handler_restores_no_deleted_account() {
         user: new_user(number),
         is_new: true,
     };
-    world.propose(migrate(1)).expect("an account");
+    world.propose_as(Principal::Anonymous, migrate(1)).expect("an account");
+    assert!(!world.user(1).may_belong_to_stranger(), "no rename or undo link may delete it");
+    assert!(!world.user(1).has_effective_groups());
     let owner = NewUser { email_verified: true, ..new_user(2) };
     world.propose(accounts::Create { user: owner }).expect("an account");
     world.propose(accounts::Delete { user: user(2) }).expect("a deletion");

@@ -108,7 +108,8 @@ pub struct User {
     pub accepted_terms: Option<String>,
     /// Number of active sessions.
     pub sessions: u32,
-    /// True once any address of the account was verified. From then on, no mailbox removes its second factors.
+    /// True once any address of the account was verified, or a former server has accepted its password.
+    /// From then on, no mailbox removes its second factors.
     pub was_verified: bool,
     /// True unless a server has created the account. Anybody may then have typed its address.
     pub is_self_registered: bool,
