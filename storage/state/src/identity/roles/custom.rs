@@ -194,13 +194,9 @@ impl Command for DeleteRole {
         let organization = context.organization()?.id;
         let role = find(context, organization, self.id)?;
         require_grantable(context, organization, [], &role.permissions)?;
-        let id = RoleId::Custom(self.id);
-        if let Ok((user, _)) = context.user_session()
-            && context.view().member_counts(organization)?.with_role(id) > 0
-        {
-            // Its holders may become viewers, and the caller may receive the role of a group.
-            let own = organizations::member(context, organization, user)?.without(id).role;
-            let next = [RoleId::System(SystemRole::Viewer), own];
+        if context.view().member_counts(organization)?.with_role(RoleId::Custom(self.id)) > 0 {
+            // Its holders become viewers, or members by a group.
+            let next = [SystemRole::Viewer, SystemRole::Member].map(RoleId::System);
             require_grantable(context, organization, next, &Permissions::default())?;
         }
         context.delete::<Role>((organization, self.id));

@@ -247,6 +247,13 @@ fn a_member_gains_no_permission_by_giving_up_a_role() {
     }
     world.act(acting(1), unassign()).expect("a member");
     assert_eq!(world.role_of(2), VIEWER);
+
+    // A group could make another holder of the role a member.
+    world.act(acting(1), AssignRole { role: custom(1), user: user(2) }).expect("a member");
+    let delete = || DeleteRole { id: CustomRoleId::new(1, 1) };
+    assert!(matches!(world.act(acting(2), delete()), Err(Rejection::MissingPermission(_))));
+    world.set_role(1, 2, MEMBER).expect("a member");
+    world.act(acting(2), delete()).expect("a deletion");
 }
 
 #[test]
