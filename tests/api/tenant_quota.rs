@@ -177,3 +177,29 @@ async fn a_denial_by_an_application_stores_nothing_beyond_the_quota() {
         assert_eq!(node.storage_used().await > used, has_event);
     }
 }
+
+#[tokio::test]
+async fn a_full_tenant_stores_no_new_address_or_passkey_and_no_repeated_reset() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    alice.session.put("/users/me", json!({ "email": "new@example.com" })).await.expect_ok(200);
+    let token = json!({ "token": node.mail_to("new@example.com").await.token() });
+    let bob = node.register("bob").await;
+    bob.enrol_app().await;
+    // This unfinished login removes the password and the sessions, and leaves the app.
+    let link = node.magic_link(&bob.email).await;
+    node.api.post("/auth/magic-link/verify", link).await.expect_ok(200);
+    node.set_quota(1).await;
+    for (path, body) in
+        [("/auth/verify-email", token), ("/auth/passkeys/register/begin", json!({}))]
+    {
+        alice.session.post(path, body).await.expect_error(409, "quota_exceeded");
+    }
+    for user in [&alice, &alice, &bob, &bob] {
+        let reset = format!("/users/{}/reset", user.id);
+        by_backend(&node, Method::POST, &reset, Value::Null).await.expect_ok(200);
+    }
+    let export = node.server(Method::GET, "/audit/export").send().await.unwrap();
+    let events = export.text().await.unwrap();
+    assert_eq!(events.lines().filter(|line| line.contains("user.reset")).count(), 2);
+}

@@ -191,12 +191,20 @@ impl Command for Manage {
 
 /// Resets an account, and informs its user. The address and the memberships stay as they are.
 fn reset_account(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
-    context.record(PendingEvent::new(users::RESET, user.profile.id));
+    // No budget limits a reset, so its repetition must not use up the last space.
+    let is_reported = context.has_space()
+        || user.sessions > 0
+        || user.count_factors(&context.view())? > 0
+        || !user.login_methods(context)?.is_empty();
+    if is_reported {
+        context.record(PendingEvent::new(users::RESET, user.profile.id));
+    }
     reset::reset(context, user, ResetCause::Backend)?;
     // The thief of the account may read a former address.
     email_verification::end_undo_links(context, user.profile.id)?;
     unlock(context, user)?;
-    Ok(Notice::new(NoticeKind::AccountReset, user).map_or(Ok(()), |notice| notice.send(context))?)
+    let notice = Notice::new(NoticeKind::AccountReset, user).filter(|_| is_reported);
+    Ok(notice.map_or(Ok(()), |notice| notice.send(context))?)
 }
 
 /// Approves an account, or ends its suspension. For an active one, it ends those of the memberships.

@@ -224,6 +224,9 @@ impl Command for Begin {
         if !matches!(self.ceremony.purpose, CeremonyPurpose::SecondFactor(_)) {
             context.view().require_method(LoginMethod::Passkey)?;
         }
+        if matches!(self.ceremony.purpose, CeremonyPurpose::Register { .. }) {
+            context.require_space(Register::CLASS)?;
+        }
         OneTimeToken::issue(context, self.challenge, &self.ceremony, CHALLENGE_TTL_MS)?;
         Ok(())
     }

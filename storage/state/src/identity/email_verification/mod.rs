@@ -221,6 +221,7 @@ impl Command for Confirm {
             verify(context, &mut user);
             Confirmation::Verified
         } else {
+            context.require_space(Class::Change)?;
             change::complete(context, &mut user, verification.email, self.undo)?;
             Confirmation::Changed
         };
