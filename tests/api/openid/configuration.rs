@@ -269,3 +269,25 @@ async fn a_client_secret_stays_ended_however_it_has_ended() {
         assert_ne!(job.post("token", &[CLIENT_CREDENTIALS]).await.status, 200, "{name}");
     }
 }
+
+#[tokio::test]
+async fn only_a_full_tenant_lets_its_backend_delete_a_managed_client() {
+    let node = Node::start().await;
+    create_api(&node).await;
+    let document = json!({ "clients": { "job": service() }, "groups": { "it": { "name": "IT" } } });
+    apply(&node, "", &document).await.expect_ok(200);
+    let key = json!({ "name": "Limited", "type": "secret", "scopes": ["groups:write"] });
+    let key = node.manage(Method::POST, "/api-keys", key).await.text_of("key");
+    let groups = node.manage(Method::GET, "/groups", Value::Null).await;
+    let group = format!("/groups/{}", groups.data()["groups"][0]["id"].as_str().unwrap());
+    let delete =
+        async || node.server(Method::DELETE, "/clients/job").send().await.unwrap().status();
+    assert_eq!(delete().await, 409);
+    node.set_quota(1).await;
+    assert_eq!(delete().await, 200);
+    let by_limited_key = node.api.request(Method::DELETE, &group).header("X-API-Key", key);
+    assert_eq!(by_limited_key.send().await.unwrap().status(), 409);
+    node.set_quota(1 << 30).await;
+    apply(&node, "?force=true", &document).await.expect_ok(200);
+    assert_eq!(delete().await, 409);
+}

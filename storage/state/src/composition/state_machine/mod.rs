@@ -180,7 +180,7 @@ fn run(
         proof.spend(context)?;
     }
     let reply = command_type.apply(context, &command.content)?;
-    configuration::reject_drift(context, &command.name)?;
+    configuration::reject_drift(context, command_type)?;
     context.update_users()?;
     let usage = Usage::count(context)?;
     context.require_entry_size(&reply.content)?;

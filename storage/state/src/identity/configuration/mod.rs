@@ -5,6 +5,7 @@ pub(super) mod records;
 use std::collections::BTreeMap;
 
 use janua_base::error::StorageError;
+use janua_base::space::SpaceState;
 pub use records::{DocumentCount, Mark, SourceRevision};
 use serde::{Deserialize, Serialize};
 
@@ -118,9 +119,21 @@ impl Command for ApplyDocument {
 /// Rejects a completed command that has changed a managed resource or setting.
 ///
 /// Invariant: one rule decides for all commands and routes, from the records that they have written.
-pub(crate) fn reject_drift(context: &ApplyContext<'_, '_>, name: &str) -> Result<(), ApplyError> {
+pub(crate) fn reject_drift(
+    context: &ApplyContext<'_, '_>,
+    command: &CommandType,
+) -> Result<(), ApplyError> {
     // Background jobs complete the work of accepted commands.
-    if context.principal == Principal::System || [ApplyDocument::NAME, Erase::NAME].contains(&name)
+    if context.principal == Principal::System
+        || [ApplyDocument::NAME, Erase::NAME].contains(&command.name)
+    {
+        return Ok(());
+    }
+    // Without space for a document, a deletion is the only way to end a leaked secret.
+    if command.class.ends_access()
+        && context.disk.max(context.quota) == SpaceState::Full
+        && context.principal.is_server()
+        && context.principal.permissions(context)?.is_privileged()
     {
         return Ok(());
     }
