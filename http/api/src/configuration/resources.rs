@@ -214,7 +214,8 @@ impl Planner<'_> {
                 continue;
             }
             if stored.is_none() {
-                let rule = "was revoked or replaced; generate another one";
+                let rule =
+                    "was revoked or replaced, or its resource is deleted; generate another one";
                 return Err(RequestError::conflict(name, rule).into());
             }
             fields.remove(name);
