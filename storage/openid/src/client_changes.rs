@@ -122,8 +122,8 @@ impl Command for CreateClient {
         let source = if self.registration.is_some() { Source::Registration } else { Source::Api };
         require_organization(context, &self.settings)?;
         let mut client = Client::new(self.id, source, self.settings, context.now);
-        let secret = client.settings.auth_method.has_secret().then_some(self.secret);
-        client.replace_secret(context, secret)?;
+        // The backend may create a client again with the secret of its application. A document's plan refuses that.
+        client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
         if let Some(chosen) = &self.chosen_id {
             // The client's own tokens must not have the `sub` of a user, who may also move in later.
             if context.contains::<ChosenIdOwner>(chosen)?

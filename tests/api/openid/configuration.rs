@@ -265,7 +265,6 @@ async fn a_client_secret_stays_ended_however_it_has_ended() {
         job.post("token", &[CLIENT_CREDENTIALS]).await.expect_http(200);
         apply(&node, "?allowDelete=true", &end).await.expect_ok(200);
         apply(&node, "?force=true", &older).await.expect_http(status);
-        node.manage(Method::POST, "/clients", with(&job.secret)).await.expect_http(400);
         assert_ne!(job.post("token", &[CLIENT_CREDENTIALS]).await.status, 200, "{name}");
     }
 }

@@ -45,12 +45,12 @@ async fn an_unknown_or_invalid_field_is_named_and_a_response_is_accepted() {
 async fn a_reused_client_id_inherits_nothing() {
     let node = Node::start().await;
     create_api(&node).await;
-    let mut fields = json!({
+    let fields = json!({
         "clientId": "wiki", "secret": SECRET, "name": "Wiki", "redirectUris": [CALLBACK],
         "grantTypes": ["authorization_code", "refresh_token", "client_credentials", DEVICE_GRANT],
         "resources": [{ "identifier": API, "scopes": ["read"] }], "introspects": [API],
     });
-    let mut client = OAuthClient::create(&node, fields.clone()).await;
+    let client = OAuthClient::create(&node, fields.clone()).await;
     assert_eq!((&*client.id, &*client.secret), ("wiki", SECRET));
     node.manage(Method::POST, "/clients", fields.clone())
         .await
@@ -68,8 +68,7 @@ async fn a_reused_client_id_inherits_nothing() {
         }
         client.post("token", &poll).await.expect_oauth_error(400, error);
         node.manage(Method::DELETE, "/clients/wiki", Value::Null).await.expect_ok(200);
-        fields["secret"] = format!("{}-next", client.secret).into();
-        client = OAuthClient::create(&node, fields.clone()).await;
+        OAuthClient::create(&node, fields.clone()).await;
     }
 }
 

@@ -1,6 +1,6 @@
 //! The set of a tenant's secrets that were replaced or revoked.
 //!
-//! Invariant: an ended secret may have leaked, so no API key, client or configuration document brings it back.
+//! Invariant: an ended secret may have leaked, so no API key or configuration document brings it back.
 //!
 //! Decision: the set omits the secrets of other servers, such as a provider's. Only that server can end one.
 
