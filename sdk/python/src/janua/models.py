@@ -2474,7 +2474,7 @@ class Connection(Model):
     created_at: AwareDatetime = Field(..., alias="createdAt")
     """Time at which the connection was created."""
     default_role: str = Field(..., alias="defaultRole")
-    """Role of users who join by their first login or by SCIM; `member` by default."""
+    """Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`."""
     enabled: bool
     """True if members can sign in through the connection."""
     groups_claim: str | None = Field(..., alias="groupsClaim")

@@ -323,7 +323,7 @@ class ConnectionRequest(TypedDict):
     client_secret: NotRequired[str | None]
     """OIDC: client secret at the provider. It is never returned."""
     default_role: NotRequired[str | None]
-    """Role of users who join by their first login or by SCIM; `member` by default."""
+    """Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`."""
     enabled: NotRequired[bool | None]
     """True if members can sign in with it."""
     groups_claim: NotRequired[str | None]
@@ -344,7 +344,7 @@ class ConnectionRequest(TypedDict):
     role_mapping: NotRequired[dict[str, str] | None]
     """
     Role by the group that the provider sends, or by the name or `externalId` of a SCIM group. The first entry that
-    applies counts.
+    applies counts. No entry can give `owner`.
     """
     sp_entity_id: NotRequired[str | None]
     """SAML: entity id of a former service provider. Only a server sets it."""

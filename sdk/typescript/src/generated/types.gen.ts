@@ -2285,7 +2285,7 @@ export type Connection = {
      */
     createdAt: string;
     /**
-     * Role of users who join by their first login or by SCIM; `member` by default.
+     * Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`.
      */
     defaultRole: string;
     /**
@@ -2451,7 +2451,7 @@ export type ConnectionRequest = {
      */
     clientSecret?: string | null;
     /**
-     * Role of users who join by their first login or by SCIM; `member` by default.
+     * Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`.
      */
     defaultRole?: string | null;
     /**
@@ -2485,7 +2485,7 @@ export type ConnectionRequest = {
     metadataXml?: string | null;
     /**
      * Role by the group that the provider sends, or by the name or `externalId` of a SCIM group. The first entry that
-     * applies counts.
+     * applies counts. No entry can give `owner`.
      */
     roleMapping?: {
         [key: string]: string;
