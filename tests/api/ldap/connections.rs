@@ -130,3 +130,12 @@ async fn a_configured_connection_keeps_its_password_to_itself() {
         .expect_ok(200);
     node.manage(Method::GET, &path, Value::Null).await.expect_http(404);
 }
+
+#[tokio::test]
+async fn the_backend_of_a_full_tenant_starts_no_run() {
+    let (node, directory) = tokio::join!(ldap::start_node(), ScriptedDirectory::start());
+    let id = ldap::connect(&node, directory.connection()).await;
+    node.set_quota(1).await;
+    let start = node.server(Method::POST, &format!("/ldap-connections/{id}/sync"));
+    janua_tests::node::answer(start.json(&json!({}))).await.expect_error(409, "quota_exceeded");
+}

@@ -180,7 +180,7 @@ impl Command for StartRun {
         if schedule.running().is_some() {
             return Err(Rejection::RunInProgress.into());
         }
-        let mut confirms = None;
+        let (mut confirms, mut is_removal) = (None, false);
         if let Some(id) = self.confirm {
             let is_confirmed =
                 |run: &Run| run.id == id && run.status == RunStatus::Held && !run.is_dry;
@@ -190,9 +190,14 @@ impl Command for StartRun {
                 .find(is_confirmed)
                 .ok_or(Rejection::InvalidInput)?;
             confirms = Some(held.number);
+            is_removal = !self.is_dry && held.number == schedule.newest && held.confirms.is_none();
             if !self.is_dry {
                 context.record(held.event(CONFIRMED));
             }
+        }
+        // Only the first confirmation of held suspensions cannot be repeated at will.
+        if !is_removal {
+            context.require_space(Class::Change)?;
         }
         Ok(schedule.start(context, self.is_dry, confirms)?)
     }

@@ -27,7 +27,7 @@ const STEP: usize = 500;
 pub struct Schedule {
     connection: LdapConnectionId,
     /// Number of the newest run.
-    newest: u64,
+    pub(super) newest: u64,
     is_running: bool,
     next: Option<Timestamp>,
     /// End of the last run, and of the last one that succeeded. Dry runs do not count.
