@@ -70,6 +70,8 @@ async fn a_trial_has_sample_data_and_a_user_who_can_sign_in() {
         let found = trial.get("secretKey", &format!("/{list}")).await.expect_ok(200);
         assert_eq!(found.data()[list].as_array().unwrap().len(), 3);
     }
+    let roles = trial.get("secretKey", "/tenant/roles").await.expect_ok(200);
+    assert_eq!(roles.data()["roles"].as_array().unwrap().len(), 3);
     let client = trial.get("secretKey", "/clients/sample").await.expect_ok(200);
     assert_eq!(client.data()["sdk"]["origin"], "http://localhost:4000");
     trial.get("sampleAppKey", "/users").await.expect_error(403, "insufficient_permissions");

@@ -34,6 +34,28 @@ const NAMES: &str = "Ada Moreau,Noah Berg,Mei Tanaka,Lucas Ferreira,Amara Okafor
 /// Organizations. Every fourth user belongs to none.
 const COMPANIES: [&str; 3] = ["Acme", "Globex", "Initech"];
 
+/// Permissions of the sample application, each with its name, its description and its lowest system role.
+///
+/// Invariant: these and `ROLES` equal `sdk/typescript/examples/b2b/janua.yaml`. The example's journey compares them.
+const PERMISSIONS: [(&str, &str, &str, &str); 3] = [
+    ("projects:view", "View projects", "See all projects", "viewer"),
+    ("projects:create", "Create projects", "Start and lead a project", "member"),
+    ("projects:finish", "Finish projects", "Mark any project as finished", "admin"),
+];
+
+/// Tenant roles, each with its description and its permissions besides `COMMON_PERMISSIONS`.
+const ROLES: [(&str, &str, &[&str]); 3] = [
+    ("Manager", "Creates and finishes projects", &["projects:create", "projects:finish"]),
+    ("Contributor", "Creates projects", &["projects:create"]),
+    ("Accountant", "Sees projects and billing", &["billing:read"]),
+];
+
+const COMMON_PERMISSIONS: &[&str] =
+    &["organizations:read", "members:read", "roles:read", "projects:view"];
+
+/// Roles of the first members after the owner. The others have the role `member`.
+const FIRST_ROLES: [&str; 4] = ["admin", "manager", "contributor", "accountant"];
+
 /// Groups, each with its description and the distance between its members in `NAMES`.
 const GROUPS: [(&str, &str, usize); 3] = [
     ("admins", "People who manage the applications", 16),
@@ -55,17 +77,18 @@ const TOTP_SECRET: &str = "JANUASAMPLEUSERS";
 /// Time between the registrations of two users.
 const REGISTRATION_INTERVAL: Duration = Duration::from_secs(13 * 3600);
 
-/// Creates users, organizations, groups and an application. Returns the key of that application.
+/// Creates users, roles, organizations, groups and an application. Returns the key of that application.
 pub async fn create(node: &Node, secret_key: &str, password: &str) -> Result<String, String> {
     let api = Api { service: node.service::<Arc<SocketAddr>>(), secret_key };
     let users = import_users(&api, password).await?;
+    add_roles(&api).await?;
     for (first, name) in COMPANIES.into_iter().enumerate() {
         let mut members = users.iter().skip(first).step_by(COMPANIES.len() + 1);
         let body = json!({ "name": name, "slug": name.to_lowercase(), "ownerId": members.next() });
         let id = id_of(&api.call(Method::POST, "/organizations", body).await?);
         for (index, user) in members.enumerate() {
-            let member =
-                json!({ "userId": user, "role": if index == 0 { "admin" } else { "member" } });
+            let role = FIRST_ROLES.get(index).unwrap_or(&"member");
+            let member = json!({ "userId": user, "role": role });
             api.call(Method::POST, &format!("/organizations/{id}/members"), member).await?;
         }
     }
@@ -127,6 +150,25 @@ async fn import_users(api: &Api<'_>, password: &str) -> Result<Vec<String>, Stri
     let import = Request::post("/users/import").header(CONTENT_TYPE, "application/x-ndjson");
     api.send(import, lines).await?;
     Ok(ids)
+}
+
+/// Defines the permissions and tenant roles of the sample application.
+async fn add_roles(api: &Api<'_>) -> Result<(), String> {
+    for (id, name, description, role) in PERMISSIONS {
+        let body = json!({ "id": id, "name": name, "description": description, "roles": [role] });
+        api.call(Method::POST, "/permissions", body).await?;
+    }
+    for (name, description, further) in ROLES {
+        let permissions = [COMMON_PERMISSIONS, further].concat();
+        let body = json!({
+            "key": name.to_lowercase(),
+            "name": name,
+            "description": description,
+            "permissions": permissions,
+        });
+        api.call(Method::POST, "/tenant/roles", body).await?;
+    }
+    Ok(())
 }
 
 /// Creates the client of the application at `ORIGIN`, and returns its key.
