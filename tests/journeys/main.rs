@@ -1,3 +1,4 @@
 //! Journeys. Each follows one user through a whole job, by the steps of a document.
 
 mod api_reference;
+mod b2b_application;

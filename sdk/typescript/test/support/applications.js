@@ -23,6 +23,12 @@ const DJANGO = 'django.core.asgi:get_asgi_application';
 const NEXT_ROUTE = `import { auth } from '../../../auth';
   export const GET = async (request) => new Response((await auth.authenticate(request.headers)).claims.org);`;
 
+/** Runs the example for FastAPI with a `check_interval` of five seconds. */
+const FREQUENT_CHECKS = `import sys, uvicorn
+from fastapi_app import app
+app.user_middleware[0].kwargs["check_interval"] = 5
+uvicorn.run(app, port=int(sys.argv[1]))`;
+
 export const newSecret = () => randomBytes(32).toString('base64');
 
 /** The commands of each example. All listen at the port in `PORT`. */
@@ -30,7 +36,9 @@ const EXAMPLES = {
   react: { build: [VITE, 'build'], start: (port) => ['node', VITE, 'preview', '--port', port] },
   nextjs: { build: [NEXT, 'build'], start: () => ['node', NEXT, 'start'] },
   express: { start: () => ['node', 'server.js'] },
+  b2b: { start: () => ['node', 'server.js'] },
   fastapi: { start: (port) => [PYTHON, '-m', 'uvicorn', 'fastapi_app:app', '--port', port] },
+  'fastapi with frequent checks': { start: (port) => [PYTHON, '-c', FREQUENT_CHECKS, port] },
   // The queue of Django's development server holds only 10 connections.
   django: { start: (port) => [PYTHON, '-m', 'uvicorn', '--factory', DJANGO, '--port', port] },
   'webhooks.js': { start: () => ['node', resolve('examples/webhooks.js')] },
@@ -58,7 +66,7 @@ export async function startExample(context, name, tenant, variables = {}) {
   };
   const { build, start } = EXAMPLES[name];
   const [program, ...parameters] = start(port);
-  const isCopied = ['react', 'nextjs', 'express'].includes(name);
+  const isCopied = ['react', 'nextjs', 'express', 'b2b'].includes(name);
   const cwd = isCopied ? await mkdtemp(join(FRAMEWORKS, `${name}-`)) : '../python/examples';
   let child;
   context.after(async () => {
@@ -75,7 +83,7 @@ export async function startExample(context, name, tenant, variables = {}) {
   if (build) await promisify(execFile)('node', build, { cwd, env });
 
   child = spawn(program, parameters, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
-  const application = { url, output: '' };
+  const application = { url, directory: cwd, output: '' };
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (application.output += text));
   await until(() => {
     if (child.exitCode !== null) throw new Error(`${name} has ended: ${application.output}`);

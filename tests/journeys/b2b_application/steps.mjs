@@ -1,0 +1,273 @@
+/**
+ * The steps of the journey, in Chromium and against a trial.
+ * `SCREENSHOTS` names a directory that receives two pictures of each step: of a desktop, and of a phone.
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import test from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { launchBrowser, newPage, newSecret, startExample, until } from '../../../sdk/typescript/test/support/applications.js';
+import { operator, password, server } from '../../../sdk/typescript/test/support/node.js';
+
+const { JANUA_PROGRAM, JANUA_SECRET_KEY, SAMPLE_APP_KEY, SAMPLE_PASSWORD, SCREENSHOTS } = process.env;
+const TENANT = { id: 'default', secretKey: JANUA_SECRET_KEY };
+const SCREENS = { phone: { width: 375, height: 700 }, desktop: { width: 1100, height: 620 } };
+
+/** The `checkInterval` of the applications, in milliseconds. */
+const CHECK_INTERVAL = 5_000;
+
+const browser = await launchBrowser();
+let pictures = 0;
+
+/** A person with a browser profile of their own. */
+class Person {
+  clicks = 0;
+
+  static async create(context, name, domain) {
+    const page = await newPage(context, browser);
+    await page.setViewportSize(SCREENS.desktop);
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    const [firstName, lastName] = name.split(' ');
+    const email = `${firstName}.${lastName}@${domain}.example`.toLowerCase();
+    return Object.assign(new Person(), { page, firstName, lastName, email });
+  }
+
+  async click(role, name, within = this.page) {
+    this.clicks += 1;
+    await within.getByRole(role, { name }).first().click();
+  }
+
+  async countClicks(steps) {
+    const before = this.clicks;
+    await steps();
+    return this.clicks - before;
+  }
+
+  async fill(fields) {
+    for (const [name, value] of Object.entries(fields)) await this.page.locator(`input[name=${name}]`).fill(value);
+  }
+
+  async statusOf(url) {
+    return (await this.page.goto(url)).status();
+  }
+
+  item(text) {
+    return this.page.getByRole('listitem').filter({ hasText: text });
+  }
+
+  /** Waits for a heading, and checks that its page fits each screen. */
+  async sees(heading) {
+    const { page } = this;
+    await page.getByRole('heading', { name: heading }).first().waitFor();
+    await page.waitForLoadState();
+    for (const element of await page.locator('janua-user-button').all()) await element.getByRole('button').waitFor();
+    const file = `${String(++pictures).padStart(2, '0')}-${this.firstName}-${heading}`.replace(/\W+/g, '-');
+    for (const [screen, size] of Object.entries(SCREENS)) {
+      await page.setViewportSize(size);
+      assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= size.width, `${file} is too wide`);
+      if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${file}-${screen}.png`) });
+    }
+  }
+
+  /** Waits until an application shows this person as signed in to an organization. */
+  async isIn(url, organization) {
+    for (const name of [`Organization: ${organization}`, `Account: ${this.firstName} ${this.lastName}`]) {
+      await this.page.getByRole('button', { name }).waitFor();
+    }
+    const { origin, search } = new URL(this.page.url());
+    assert.deepEqual([origin, search], [url, '']);
+  }
+
+  async openMail(path) {
+    let link;
+    await until(async () => {
+      const { mails } = await operator.admin.outbox({ to: this.email });
+      return (link = mails.flatMap(({ links }) => links).find((one) => one.includes(path)));
+    });
+    await this.page.goto(link);
+  }
+
+  /** Registers by an invitation. Accepting it is the only click until the application. */
+  async arrive(url, organization) {
+    await this.openMail('/invitation');
+    await this.fill({ firstName: this.firstName, lastName: this.lastName, password });
+    await this.sees(organization);
+    await this.click('button', 'Create account');
+    await this.isIn(url, organization);
+    assert.equal(this.clicks, 1);
+  }
+
+  /** Creates an organization on the hosted page, and returns to the application. */
+  async createOrganization(url, name) {
+    await this.fill({ name });
+    await this.sees('Organizations');
+    await this.click('button', 'Create organization');
+    await this.sees(name);
+    await this.click('button', /^Back to/);
+    await this.isIn(url, name);
+  }
+
+  async addProject(name) {
+    await this.fill({ name });
+    await this.click('button', 'Add project');
+    await this.item(name).waitFor();
+  }
+}
+
+/** Starts the example as the trial's sample application, but on a free port. */
+async function startTrellis(context) {
+  const JANUA_WEBHOOK_SECRET = `whsec_${newSecret()}`;
+  const { url, directory } = await startExample(context, 'b2b', TENANT, { JANUA_SECRET_KEY: SAMPLE_APP_KEY, JANUA_WEBHOOK_SECRET });
+  await server.clients.update('sample', { sdk: { origin: url } });
+
+  const file = join(directory, 'janua.yaml');
+  await writeFile(file, (await readFile(file, 'utf8')).replace('http://localhost:4000', url));
+  const env = { ...process.env, JANUA_WEBHOOK_SECRET };
+  const janua = (...parameters) => execFileSync(JANUA_PROGRAM, [...parameters, '--json'], { env });
+  const sample = JSON.parse(janua('export'));
+  janua('apply', '-f', file);
+  const { roles, permissions } = JSON.parse(janua('export'));
+  assert.equal(Object.keys(roles).length, 3);
+  assert.deepEqual([sample.roles, sample.permissions], [roles, permissions], 'the sample data has the same roles');
+  return url;
+}
+
+async function runCompany(context, url) {
+  const founder = await Person.create(context, 'Frida Holm', 'northwind');
+  const colleague = await Person.create(context, 'Carlos Vega', 'northwind');
+
+  // The founder signs up, and creates a company.
+  await founder.page.goto(url);
+  await founder.sees('Room for every project');
+  await founder.click('link', 'Get started');
+  await founder.fill({ email: founder.email, firstName: founder.firstName, lastName: founder.lastName, password });
+  await founder.sees('Create');
+  await founder.click('button', 'Create account');
+  await founder.sees('Bring your team');
+  await founder.click('link', 'Create or select an organization');
+  await founder.createOrganization(url, 'Northwind');
+  await founder.addProject('Website relaunch');
+  await founder.sees('Northwind Projects');
+
+  // She invites a colleague, who arrives in another browser.
+  const clicksToInvitation = await founder.countClicks(async () => {
+    await founder.click('button', 'Organization: Northwind');
+    await founder.click('menuitem', 'Invite members');
+    await founder.fill({ email: colleague.email });
+  });
+  assert.equal(clicksToInvitation, 2);
+  await founder.page.locator('select[name=role]').selectOption({ label: 'Contributor' });
+  await founder.sees('Invite');
+  await founder.click('button', 'Send invitation');
+  await founder.sees('invitations');
+  await colleague.arrive(url, 'Northwind');
+  await colleague.addProject('<b>Mobile</b> app');
+  await colleague.sees('Northwind Projects');
+  assert.equal(await colleague.statusOf(`${url}/billing`), 403);
+  await colleague.sees('No access');
+
+  // She promotes him on the hosted page, which leads back to the page that she has left.
+  await founder.page.reload();
+  await founder.click('link', 'Edit');
+  await founder.sees('Carlos Vega');
+  await founder.page.locator('select[name=role]').selectOption('admin');
+  await founder.click('button', 'Save');
+  await founder.page.waitForURL(/done=/);
+  await sleep(CHECK_INTERVAL);
+  await colleague.page.goto(url);
+  await colleague.click('link', 'Billing');
+  await colleague.sees('Northwind Billing');
+  await founder.click('link', /^Back to/);
+  await founder.page.waitForURL(`${url}/projects`);
+
+  // She demotes him on the application's own page.
+  await founder.click('link', 'Members');
+  const row = founder.item(colleague.email);
+  await row.getByLabel('Role').selectOption({ label: 'Manager' });
+  await founder.click('button', 'Save', row);
+  await founder.page.getByText('Role saved.').waitFor();
+  await Promise.all([sleep(CHECK_INTERVAL), founder.sees('Northwind Members')]);
+  assert.equal(await colleague.statusOf(`${url}/billing`), 403);
+  await colleague.click('link', 'Back to start');
+  await colleague.click('button', 'Finish', colleague.item('Website relaunch'));
+  await colleague.item('Finished').waitFor();
+
+  // She removes him. The webhook then removes him from his project.
+  await founder.click('button', 'Remove', row);
+  await founder.page.getByText('Member removed.').waitFor();
+  await sleep(CHECK_INTERVAL);
+  assert.equal(await colleague.statusOf(`${url}/projects`), 403);
+  await colleague.sees('No access');
+  await until(async () => {
+    await founder.page.goto(url);
+    return founder.item('Mobile').getByText('No lead').isVisible();
+  });
+
+  // She creates a second company, which has its own projects, and switches back.
+  await founder.click('button', 'Organization: Northwind');
+  await founder.click('menuitem', 'Create organization');
+  await founder.createOrganization(url, 'Southwind');
+  await founder.sees('Southwind Projects');
+  assert.equal(await founder.item('Website relaunch').count(), 0);
+  await founder.click('button', 'Organization: Southwind');
+  await founder.click('menuitemradio', 'Northwind');
+  await founder.isIn(url, 'Northwind');
+  await founder.sees('Website relaunch');
+}
+
+async function inviteAsSampleUser(context, url) {
+  const owner = await Person.create(context, 'Ada Moreau', 'acme');
+  const accountant = await Person.create(context, 'Bea Lund', 'acme');
+  await owner.page.goto(`${url}/members`);
+  await owner.fill({ email: owner.email, password: SAMPLE_PASSWORD });
+  await owner.click('button', /^Sign in$/);
+  await owner.sees('Acme Members');
+  await owner.fill({ email: accountant.email });
+  await owner.page.getByLabel('Role').first().selectOption({ label: 'Accountant' });
+  await owner.click('button', /^Invite$/);
+  await accountant.arrive(url, 'Acme');
+  assert.equal(await accountant.statusOf(`${url}/billing`), 200);
+  await accountant.click('link', 'Members');
+  await accountant.sees('Acme Members');
+}
+
+/** The backend invites an admin to the billing page of an application. */
+async function arriveAt(context, url, name, company) {
+  const admin = await Person.create(context, name, company);
+  const { id } = await server.organizations.create({ name: company });
+  await server.organizations.invites.create(id, { email: admin.email, role: 'admin', redirectUrl: `${url}/billing` });
+  await admin.arrive(url, company);
+  await admin.sees('Billing');
+  return { admin, organizationId: id };
+}
+
+async function arriveAndRemove(context, url) {
+  const { admin, organizationId } = await arriveAt(context, url, 'Pablo Ruiz', 'Fabrikam');
+  const [user] = (await server.users.list({ email: admin.email })).users;
+  await server.organizations.members.remove(organizationId, user.id);
+  await sleep(CHECK_INTERVAL);
+  assert.equal(await admin.statusOf(`${url}/billing`), 403);
+  await admin.sees('No access');
+}
+
+test('the application of a business', { concurrency: 2 }, async (context) => {
+  context.after(() => browser.close());
+  // The tenant has three applications, so each invitation must select the right one.
+  const url = await startTrellis(context);
+  const react = await startExample(context, 'react', TENANT);
+  const fastapi = await startExample(context, 'fastapi with frequent checks', TENANT);
+
+  await Promise.all([
+    context.test('a founder invites, promotes, demotes and removes', (context) => runCompany(context, url)),
+    context.test('the sample user invites from the members page', (context) => inviteAsSampleUser(context, url)),
+    context.test('React: a colleague arrives', (context) => arriveAt(context, react.url, 'Rita Sousa', 'Contoso')),
+    context.test('FastAPI: a colleague arrives, and is removed', (context) => arriveAndRemove(context, fastapi.url)),
+    context.test('the webhook rejects an event without a signature', async () => {
+      const forged = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}' };
+      assert.equal((await fetch(`${url}/webhooks`, forged)).status, 400);
+    }),
+  ]);
+});
