@@ -5,6 +5,9 @@ import type { PageQuery } from './resources/auth.js';
 /** Seconds within which a login must return to the application. It may include a mailed link. */
 export const LOGIN_LIFETIME = 3600;
 
+/** Parameter with which a hosted page sends a user to the application, for example after an invitation. */
+const ARRIVAL = 'janua_organization';
+
 /** A login that has left the application for a hosted page. */
 export interface PendingLogin {
   state: string;
@@ -21,6 +24,21 @@ export async function startLogin(returnTo: string): Promise<{ login: PendingLogi
   const login = { state: randomKey(), codeVerifier: randomKey(32), returnTo, startedAt: Date.now() };
   const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(login.codeVerifier));
   return { login, query: { state: login.state, codeChallenge: encodeBase64(digest), codeChallengeMethod: 'S256' } };
+}
+
+/**
+ * Returns the login that a URL with `janua_organization` requests. It returns to that URL without the parameter.
+ *
+ * Invariant: anybody can write the parameter, so it only starts a login. It never changes the present session.
+ */
+export function arrivalOf(url: string): { returnTo: string; organization: string } | undefined {
+  const page = new URL(url);
+  const organization = page.searchParams.get(ARRIVAL);
+  if (!organization) return undefined;
+  // The other parameters keep their encoding.
+  const pairs = page.search.slice(1).split('&');
+  page.search = pairs.filter((pair) => !new URLSearchParams(pair).has(ARRIVAL)).join('&');
+  return { returnTo: localPath(page.href, page.origin), organization };
 }
 
 export function isPending(login: unknown): login is PendingLogin {

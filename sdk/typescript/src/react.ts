@@ -11,6 +11,7 @@ import { clientSource } from './elements/client-source.js';
 import { showSession } from './elements/index.js';
 import { JanuaError } from './errors.js';
 import type { Organization, Profile } from './generated/types.gen.js';
+import { arrivalOf } from './login.js';
 import { absolute, CALLBACK_PATH } from './redirect.js';
 import type { StoredSession } from './storage.js';
 import type { AccessTokenClaims } from './tokens.js';
@@ -64,7 +65,8 @@ const Context = createContext<State | undefined>(undefined);
 
 /**
  * Provides the session to the hooks and to elements such as `<janua-user-button>`, and completes the login of
- * `signInWithRedirect`. It reads its options once.
+ * `signInWithRedirect`. On a page with `janua_organization`, it starts a login for that organization.
+ * It reads its options once.
  */
 export function JanuaProvider(props: JanuaProviderProps): ReactElement {
   const { children, navigate, redirectUri = CALLBACK_PATH, ...options } = props;
@@ -72,6 +74,8 @@ export function JanuaProvider(props: JanuaProviderProps): ReactElement {
   const [source] = useState(() => clientSource(client, redirectUri));
   const [state, setState] = useState<SessionState>({ isLoaded: false });
   const [reloads, setReloads] = useState(0);
+  // The effects of a router run earlier, and may replace the URL. A server has no `location`.
+  const [arrival] = useState(() => globalThis.location && arrivalOf(location.href));
 
   useEffect(() => {
     let unsubscribe: (() => void) | undefined;
@@ -82,8 +86,12 @@ export function JanuaProvider(props: JanuaProviderProps): ReactElement {
       const session = await client.session.get();
       setState((known) => (known.isLoaded ? known : { isLoaded: true, session, error }));
     };
-    client.handleCallback().then(
+    Promise.resolve(arrival ? undefined : client.handleCallback()).then(
       (login) => {
+        if (isActive && arrival) {
+          history.replaceState(history.state, '', arrival.returnTo);
+          return client.signInWithRedirect({ ...arrival, redirectUri }).catch(start);
+        }
         const isElsewhere = login && login.returnTo !== location.pathname + location.search + location.hash;
         if (isActive && isElsewhere) (navigate ?? ((path) => location.replace(path)))(login.returnTo);
         return start();

@@ -270,7 +270,7 @@ async function shootElements(scene) {
     user: ADA,
     organization: organizations[0],
     organizations,
-    permissions: [],
+    permissions: ['*'],
     accountUrl: '/ui/account',
   };
   const frame = (scheme) => `<!doctype html><script type="module" src="/auth/elements.js"></script>
@@ -292,7 +292,7 @@ async function shootElements(scene) {
     const [type, content] = files[request.url.split('?')[0]] ?? ['text/plain', ''];
     response.setHeader('Content-Type', type).end(content);
   });
-  await scene.visit(url, { width: 840, height: 290 });
+  await scene.visit(url, { width: 840, height: 360 });
   const [, light, dark] = scene.page.frames();
   // A menu closes when it loses the focus, so the second click must not move the focus.
   for (const [one, name] of [

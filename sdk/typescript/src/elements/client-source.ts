@@ -1,7 +1,7 @@
 import { claimsOf } from '../claims.js';
 import type { JanuaClient } from '../client.js';
 import { absolute } from '../redirect.js';
-import { lacksOrganization, organizationsOf, type SessionSource, viewOf } from './source.js';
+import { countInvitations, lacksOrganization, organizationsOf, type SessionSource, viewOf } from './source.js';
 
 /** Returns the source for an application that keeps its session in the browser. */
 export function clientSource(client: JanuaClient, redirectUri: string): SessionSource {
@@ -12,13 +12,14 @@ export function clientSource(client: JanuaClient, redirectUri: string): SessionS
       const accessToken = await client.session.accessToken();
       if (!accessToken) return { user: null };
       let claims = claimsOf({ accessToken });
+      const invitationCount = countInvitations(client, claims);
       const [user, organizations] = await Promise.all([client.users.me.get(), organizationsOf(client, claims)]);
       if (!hasRefreshed && lacksOrganization(claims, organizations)) {
         hasRefreshed = true;
         claims = await client.session.refresh({ accessToken }).then(claimsOf, () => claims);
       }
       const accountUrl = client.auth.pageUrl('account', { application: absolute(redirectUri) });
-      return viewOf(user, claims, organizations, accountUrl);
+      return viewOf(user, claims, organizations, await invitationCount, accountUrl);
     },
     signIn: (query) => client.signInWithRedirect({ ...query, redirectUri }),
     signOut: () => client.auth.logout(),

@@ -4,12 +4,17 @@
  * `JanuaProvider` imports this module. `scripts/elements.mjs` bundles it for the middleware of both SDKs.
  */
 import { covers } from '../claims.js';
+import { localPath } from '../login.js';
+import { LABEL_ATTRIBUTES, labelsOf, languageOf } from './labels.js';
 import { command, element, icon, link, menu } from './menu.js';
 import type { OrganizationName, SessionSource, SessionUser, SessionView } from './source.js';
 import { STYLES } from './styles.js';
 
 /** Milliseconds until a failed request for the session is repeated. */
 const RETRY_DELAY = 10_000;
+
+/** Each of these permissions allows a change on the hosted pages of an organization. */
+const MANAGEMENT = ['organizations:write', 'members:write', 'invites:write', 'roles:write', 'access_keys:write'];
 
 /** The elements in the document. They share one request for the session. */
 const connected = new Set<{ render(): void }>();
@@ -26,6 +31,7 @@ export function showSession(next: SessionSource): void {
   define('janua-signed-in', ':host(:not([hidden])) { display: contents; }', signedIn);
   // The session may have changed in another tab, or on the account page.
   document.addEventListener('visibilitychange', () => document.hidden || load());
+  new MutationObserver(renderAll).observe(document, { subtree: true, attributeFilter: ['lang'] });
 }
 
 async function load(): Promise<void> {
@@ -37,12 +43,16 @@ async function load(): Promise<void> {
   // An open menu stays open.
   if (JSON.stringify(next) === JSON.stringify(view)) return;
   view = next;
+  renderAll();
+}
+
+function renderAll(): void {
   for (const one of connected) one.render();
 }
 
 function define(name: string, styles: string, content: (view: SessionView, host: HTMLElement) => Node[]): void {
   class JanuaElement extends HTMLElement {
-    static observedAttributes = ['permission'];
+    static observedAttributes = ['permission', ...LABEL_ATTRIBUTES];
     readonly #root = this.attachShadow({ mode: 'open' });
 
     constructor() {
@@ -50,6 +60,8 @@ function define(name: string, styles: string, content: (view: SessionView, host:
       const sheet = new CSSStyleSheet();
       sheet.replaceSync(styles);
       this.#root.adoptedStyleSheets = [sheet];
+      // A router changes the page without a new rendering.
+      this.#root.addEventListener('beforetoggle', () => this.#completeLinks(), { capture: true });
     }
 
     connectedCallback() {
@@ -68,7 +80,19 @@ function define(name: string, styles: string, content: (view: SessionView, host:
     render() {
       const hadFocus = this.#root.activeElement !== null;
       this.#root.replaceChildren(...(view ? content(view, this) : []));
+      this.#completeLinks();
       if (hadFocus) this.#root.querySelector('button')?.focus();
+    }
+
+    /** Passes the current page and its language to the hosted pages. */
+    #completeLinks() {
+      const language = languageOf(this);
+      for (const anchor of this.#root.querySelectorAll('a')) {
+        const url = new URL(anchor.href);
+        url.searchParams.set('application_path', localPath(location.href, location.origin));
+        if (language) url.searchParams.set('lang', language);
+        anchor.href = url.href;
+      }
     }
   }
   customElements.define(name, JanuaElement);
@@ -80,9 +104,10 @@ function signedIn(view: SessionView, host: HTMLElement): Node[] {
   return isShown ? [element('slot', {})] : [];
 }
 
-function userButton(view: SessionView): Node[] {
+function userButton(view: SessionView, host: HTMLElement): Node[] {
+  const label = labelsOf(host);
   if (!view.user) {
-    const button = element('button', { class: 'sign-in', type: 'button' }, 'Sign in');
+    const button = element('button', { class: 'sign-in', type: 'button' }, label('sign-in'));
     button.onclick = () => source.signIn();
     return [button];
   }
@@ -90,32 +115,51 @@ function userButton(view: SessionView): Node[] {
   const name = names.join(' ');
   const lines = [element('div', { class: 'name' }, name), detail && element('div', { class: 'detail' }, detail)];
   return menu(
-    element('button', { class: 'avatar', 'aria-label': `Account: ${name}` }, initials(names)),
+    element('button', { class: 'avatar', 'aria-label': `${label('account')}: ${name}` }, initials(names)),
     element('div', { class: 'person' }, initials(names), element('div', { class: 'text' }, ...lines)),
-    [link(view.accountUrl, icon('user'), 'Manage account'), command(source.signOut, {}, icon('signOut'), 'Sign out')],
+    [
+      link(view.accountUrl, icon('user'), label('manage-account')),
+      command(source.signOut, label('failure'), {}, icon('signOut'), label('sign-out')),
+    ],
   );
 }
 
-function organizationSwitcher(view: SessionView): Node[] {
+function organizationSwitcher(view: SessionView, host: HTMLElement): Node[] {
   if (!view.user || !view.organizations) return [];
-  const { organization: current, organizations } = view;
+  const { organization: current, organizations, invitationCount } = view;
+  const label = labelsOf(host);
   const text = (name: string) => element('span', { class: 'text' }, name);
   const title = ({ name }: OrganizationName) => [initials([name], 'square'), text(name)];
   const choice = (one: OrganizationName) => {
     const isCurrent = one.id === current?.id;
     const attributes = { role: 'menuitemradio', 'aria-checked': String(isCurrent) };
-    return command(() => isCurrent || select(one.id), attributes, ...title(one), isCurrent && icon('check'));
+    const run = () => isCurrent || select(one.id);
+    return command(run, label('failure'), attributes, ...title(one), isCurrent && icon('check'));
   };
   const others = organizations.filter(({ id }) => id !== current?.id).sort((a, b) => a.name.localeCompare(b.name));
-  const createUrl = `${view.accountUrl.replace('/ui/account', '/ui/organizations')}#name`;
-  const button = current
-    ? element('button', { class: 'switcher', 'aria-label': `Organization: ${current.name}` }, ...title(current))
-    : element('button', { class: 'switcher' }, text(others.length > 0 ? 'Select organization' : 'No organization'));
+  const items = (current ? [current, ...others] : others).map(choice);
+  const button = element('button', { class: 'switcher' });
+  const pageUrl = (page: string) => view.accountUrl.replace('/ui/account', `/ui/${page}`);
+  if (current) {
+    button.setAttribute('aria-label', `${label('organization')}: ${current.name}`);
+    button.append(...title(current));
+    const has = (permission: string) => covers(view.permissions, permission);
+    const membersUrl = `${pageUrl('organization/members')}&organization=${current.id}`;
+    if (MANAGEMENT.some(has)) items.push(link(membersUrl, icon('settings'), label('manage-organization')));
+    if (has('invites:write')) items.push(link(`${membersUrl}#invite`, icon('userPlus'), label('invite-members')));
+  } else {
+    button.append(text(label(others.length > 0 ? 'select-organization' : 'no-organization')));
+  }
+  if (invitationCount > 0) {
+    const count = String(invitationCount);
+    button.setAttribute('aria-description', `${label('invitations')}: ${count}`);
+    button.append(element('span', { class: 'count', 'aria-hidden': 'true', 'data-letters': count }));
+    const badge = element('span', { class: 'count' }, count);
+    items.push(link(`${view.accountUrl}#invitations`, icon('mail'), text(label('invitations')), badge));
+  }
   button.append(icon('chevrons'));
-  return menu(button, organizations.length > 0 && element('div', { class: 'caption' }, 'Organizations'), [
-    ...(current ? [current, ...others] : others).map(choice),
-    link(createUrl, icon('plus'), 'Create organization'),
-  ]);
+  items.push(link(`${pageUrl('organizations')}#name`, icon('plus'), label('create-organization')));
+  return menu(button, organizations.length > 0 && element('div', { class: 'caption' }, label('organizations')), items);
 }
 
 async function select(organization: string): Promise<void> {

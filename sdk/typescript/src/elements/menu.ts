@@ -9,9 +9,12 @@
 const ICONS = {
   check: 'M20 6 9 17l-5-5',
   chevrons: 'M7 15l5 5 5-5M7 9l5-5 5 5',
+  mail: 'M4 4h16a2 2 0 0 1 2 2v12a2 2 0 0 1-2 2H4a2 2 0 0 1-2-2V6a2 2 0 0 1 2-2M22 7l-10 6L2 7',
   plus: 'M5 12h14M12 5v14',
+  settings: 'M20 7h-9M14 17H5M14 17a3 3 0 0 0 6 0 3 3 0 0 0-6 0M4 7a3 3 0 0 0 6 0 3 3 0 0 0-6 0',
   signOut: 'M16 17l5-5-5-5M21 12H9M9 21H5a2 2 0 0 1-2-2V5a2 2 0 0 1 2-2h4',
   user: 'M7 8a5 5 0 0 0 10 0A5 5 0 0 0 7 8M20 21a8 8 0 0 0-16 0',
+  userPlus: 'M5 8a5 5 0 0 0 10 0A5 5 0 0 0 5 8M2 21a8 8 0 0 1 13.3-6M19 16v6M22 19h-6',
 };
 
 /** Distance of a menu from its button and from the edges of the window, in pixels. */
@@ -42,7 +45,12 @@ export function link(href: string, ...children: Child[]): HTMLElement {
 }
 
 /** Returns an item of a menu that runs an action. The menu stays open until then, and shows a failure. */
-export function command(run: () => unknown, attributes: Record<string, string>, ...children: Child[]): HTMLElement {
+export function command(
+  run: () => unknown,
+  failure: string,
+  attributes: Record<string, string>,
+  ...children: Child[]
+): HTMLElement {
   const item = element('button', { role: 'menuitem', type: 'button', ...attributes }, ...children);
   item.onclick = async () => {
     const panel = item.closest<HTMLElement>('[popover]')!;
@@ -54,7 +62,7 @@ export function command(run: () => unknown, attributes: Record<string, string>, 
       await run();
       if (panel.isConnected) panel.togglePopover(false);
     } catch {
-      alert.textContent = 'That did not work. Try again in a moment.';
+      alert.textContent = failure;
     } finally {
       panel.removeAttribute('aria-busy');
     }

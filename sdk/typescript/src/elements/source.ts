@@ -16,6 +16,8 @@ export interface SignedInView {
   organizations: OrganizationName[] | null;
   /** The user's permissions in the organization of the session. */
   permissions: string[];
+  /** Number of open invitations to the user; 0 if the request for them has failed. */
+  invitationCount: number;
   /** URL of the hosted account page, which links back to the application. */
   accountUrl: string;
 }
@@ -47,6 +49,15 @@ export async function organizationsOf(client: JanuaClient, claims: Claims) {
   }
 }
 
+/** Returns the number of open invitations to a client's user. A restricted session cannot read them. */
+export async function countInvitations(client: JanuaClient, claims: Claims): Promise<number> {
+  try {
+    return claims.restricted ? 0 : (await client.users.me.invitations({ limit: 1 })).totalCount;
+  } catch {
+    return 0;
+  }
+}
+
 type Organizations = Awaited<ReturnType<typeof organizationsOf>>;
 
 /** True if the user has joined a first organization since the token was issued, so the next token will name it. */
@@ -54,7 +65,13 @@ export function lacksOrganization(claims: Claims, organizations: Organizations):
   return !claims.org && organizations?.length === 1;
 }
 
-export function viewOf(user: SessionUser, claims: Claims, all: Organizations, accountUrl: string): SignedInView {
+export function viewOf(
+  user: SessionUser,
+  claims: Claims,
+  all: Organizations,
+  invitationCount: number,
+  accountUrl: string,
+): SignedInView {
   const nameOf = ({ id, name, slug }: OrganizationName) => ({ id, name, slug });
   const current = all?.find(({ id }) => id === claims.org);
   return {
@@ -63,6 +80,7 @@ export function viewOf(user: SessionUser, claims: Claims, all: Organizations, ac
     organizations: all && all.map(nameOf),
     // A token omits a long list of permissions.
     permissions: claims.permissions ?? current?.userPermissions ?? [],
+    invitationCount,
     accountUrl,
   };
 }

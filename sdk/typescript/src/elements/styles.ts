@@ -32,8 +32,12 @@ svg {
   background: var(--_accent) linear-gradient(transparent, rgb(0 0 0 / .18)); color: var(--_on-accent);
   box-shadow: inset 0 0 0 1px rgb(255 255 255 / .12); font-size: .75rem; font-weight: 600;
 }
-.initials::before { content: attr(data-letters); }
+[data-letters]::before { content: attr(data-letters); }
 .square { width: 1.5rem; height: 1.5rem; border-radius: calc(var(--_radius) * .75); }
+.count {
+  flex: none; min-width: 1.25rem; padding: 0 .375rem; border-radius: 1rem; text-align: center;
+  background: var(--_accent); color: var(--_on-accent); font-size: .75rem; font-weight: 600;
+}
 .sign-in { padding: 0 .875rem; background: var(--_accent); color: var(--_on-accent); white-space: nowrap; }
 .sign-in:hover { filter: brightness(1.08); }
 .avatar { border-radius: 50%; transition: box-shadow .15s; }

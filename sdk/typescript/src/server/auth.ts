@@ -1,7 +1,7 @@
 import type { JanuaClient } from '../client.js';
-import { lacksOrganization, organizationsOf, type SessionView, viewOf } from '../elements/source.js';
+import { countInvitations, lacksOrganization, organizationsOf, type SessionView, viewOf } from '../elements/source.js';
 import { JanuaError } from '../errors.js';
-import { codeOf, isPending, LOGIN_LIFETIME, localPath, startLogin, unknownLogin } from '../login.js';
+import { arrivalOf, codeOf, isPending, LOGIN_LIFETIME, localPath, startLogin, unknownLogin } from '../login.js';
 import type { Awaitable } from '../storage.js';
 import type { CallOptions } from '../transport.js';
 import { Cookies } from './cookies.js';
@@ -120,9 +120,13 @@ export class JanuaAuth {
    * - `POST /auth/logout`
    * - `POST /auth/switch?organizationId=…`
    * - `GET /auth/session` and `GET /auth/elements.js`, for the custom elements
+   *
+   * A `GET` of any path with `janua_organization` starts a login for that organization.
    */
   async handle(request: RequestHead, options?: AuthenticateOptions): Promise<Response | undefined> {
     const { origin, basePath } = this.#settings;
+    const arrival = request.method === 'GET' && arrivalOf(request.url);
+    if (arrival) return redirect(`${origin}${basePath}/login?${new URLSearchParams(arrival)}`);
     const { pathname, searchParams } = new URL(request.url);
     const route = pathname.startsWith(`${basePath}/`) ? pathname.slice(basePath.length + 1) : '';
     const method = METHODS.get(route);
@@ -156,11 +160,12 @@ export class JanuaAuth {
 
   async #viewOf(visitor: Visitor): Promise<SessionView> {
     if (!visitor.claims) return { user: null };
+    const invitationCount = countInvitations(visitor.client, visitor.claims);
     const organizations = await organizationsOf(visitor.client, visitor.claims);
     if (lacksOrganization(visitor.claims, organizations)) await visitor.refresh();
     if (!visitor.user) return { user: null };
     const accountUrl = this.client.auth.pageUrl('account', { application: this.#callbackUrl });
-    return viewOf(visitor.user, visitor.claims, organizations, accountUrl);
+    return viewOf(visitor.user, visitor.claims, organizations, await invitationCount, accountUrl);
   }
 
   async #verify(key: string, options?: AuthenticateOptions): Promise<Pick<Authentication, 'accessKey' | 'error'>> {

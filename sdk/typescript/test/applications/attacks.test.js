@@ -199,6 +199,7 @@ async function attack(context, name) {
       user: { ...user, firstName: null, lastName: null },
       organization: { id, name, slug },
       organizations: [{ id, name, slug }],
+      invitationCount: 0,
     });
     assert.ok(permissions.includes('billing:read'));
     assert.ok((await agent.request(accountUrl.replace(proxy.url, baseUrl))).text.includes(`href="${ORIGIN}`));
@@ -206,6 +207,26 @@ async function attack(context, name) {
     intercept = () => ({ status: 429 });
     const limited = await sessionOf(agent).finally(() => (intercept = () => undefined));
     assert.deepEqual(limited, { ...session, organization: null, organizations: null, permissions, accountUrl });
+  });
+
+  await context.test('janua_organization starts a login, and changes no session by itself', async () => {
+    const agent = await signedIn();
+    const ownerId = (await userOf(agent)).id;
+    const acme = await server.organizations.create({ name: 'Acme', ownerId });
+    await agent.request(`${url}/auth/switch?organizationId=${acme.id}`, post());
+    const { id } = await server.organizations.create({ name: 'Globex', ownerId });
+    const arrive = async (target) => {
+      const login = await agent.request(url + target);
+      const { location } = await agent.request(login.location.replace(ORIGIN, url));
+      for (const part of ['state=', 'code_challenge=']) assert.ok(location.includes(part));
+      return `${url}/auth/callback${await agent.signInAt(location)}`;
+    };
+    const callback = await arrive(`/?q=a%20b&janua_organization=${id}&janua%5Forganization=${id}&all`);
+    assert.equal((await sessionOf(agent)).organization.id, acme.id);
+    assert.equal((await agent.request(callback)).location, `${ORIGIN}/?q=a%20b&all`);
+    assert.equal((await sessionOf(agent)).organization.id, id);
+    assert.equal((await agent.request(await arrive(`//evil.example?janua_organization=${id}`))).location, `${ORIGIN}/`);
+    assert.equal((await agent.request(`${url}/?janua_organization=${id}`, post())).location, null);
   });
 
   await context.test('a long token is split, and permissions that it omits are requested', async () => {

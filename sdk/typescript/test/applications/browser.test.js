@@ -93,6 +93,19 @@ test('in a browser', { concurrency: 3 }, async (context) => {
     await page.waitForURL(/\/ui\/sign-in.*state=/);
   });
 
+  inPage('the provider starts one login for janua_organization, and removes it', '/', async (page, account) => {
+    await register(page, account);
+    const create = (name) => page.evaluate((name) => janua.organizations.create({ name }), name);
+    const [, { id }] = [await create('Acme'), await create('Globex')];
+    await page.goto(`${url}/react?code=own&janua_organization=${id}#top`, { waitUntil: 'commit' });
+    await page.locator('[name=email]').fill(account.email);
+    await page.locator('[name=password]').fill(password);
+    await page.keyboard.press('Enter');
+    await page.waitForFunction(() => window.renders?.at(-1)?.organization === 'Globex');
+    const result = await page.evaluate(() => [opened, ...Object.keys(localStorage)]);
+    assert.deepEqual(result, ['/react?code=own#top', 'janua.session']);
+  });
+
   inPage('a passkey is registered and signs in with one call each', '/', async (page, account) => {
     const devtools = await page.context().newCDPSession(page);
     await devtools.send('WebAuthn.enable');

@@ -42,7 +42,7 @@ export async function useElements(page, name, url, server) {
   // Chromium treats a page from a route as public.
   await page.context().grantPermissions(['local-network-access']);
   await page.emulateMedia({ reducedMotion: 'reduce' });
-  await page.setViewportSize({ width: 800, height: 320 });
+  await page.setViewportSize({ width: 800, height: 420 });
 
   const check = async (state) => {
     await page.evaluate(`window.axe ?? (() => { ${AXE} })(); 0`);
@@ -55,6 +55,7 @@ export async function useElements(page, name, url, server) {
     }
   };
   const button = (name) => page.getByRole('button', { name, exact: true });
+  const item = (name) => page.getByRole('menuitem', { name, exact: true });
   /** Presses keys, and checks the label of the element that then has the focus. */
   const press = async (keys, expected) => {
     for (const key of keys.split(' ')) await page.keyboard.press(key);
@@ -67,7 +68,8 @@ export async function useElements(page, name, url, server) {
   };
   const billing = page.getByRole('link', { name: 'Billing' });
   const email = `ada@${name}.example`;
-  const user = await server.users.create({ email, password, firstName: 'Ada', lastName: 'Lovelace' });
+  const names = { firstName: 'Ada', lastName: 'Lovelace' };
+  const user = await server.users.create({ email, emailVerified: true, password, ...names });
 
   await page.goto(`${url}/`);
   await button('Sign in').waitFor();
@@ -86,28 +88,50 @@ export async function useElements(page, name, url, server) {
   await page.locator('[name=name]').fill('Acme');
   await press('Enter');
   await page.waitForURL(/done=created/);
-  await page.locator(`a[href^="${url}"]`).first().click();
+  await page.getByRole('button', { name: /^Back to/ }).click();
+  await page.waitForURL(`${url}/`);
   // The new owner has the organization and its permissions at once.
   await button('Organization: Acme').waitFor();
   await billing.waitFor();
 
+  // Two clicks lead to the form, which links back to the page that a router has opened.
+  await page.evaluate(() => history.pushState(null, '', '/?tab=team'));
+  await button('Organization: Acme').click();
+  await item('Manage organization').waitFor();
+  await item('Invite members').click();
+  await page.locator('#invite:target [name=email]').waitFor();
+  await page.locator(`a[href="${url}/?tab=team"]`).first().waitFor();
+
+  for (const name of ['Initech', 'Hooli']) {
+    await server.organizations.invites.create((await server.organizations.create({ name })).id, { email });
+  }
   for (const name of ['Globex', MARKUP]) {
     const { id } = await server.organizations.create({ name });
     await server.organizations.members.add(id, { userId: user.id, role: 'member' });
   }
-  await page.reload();
+  await page.goto(`${url}/`);
   await billing.waitFor();
   await press('Tab Tab Tab', 'Organization: Acme');
   await press('ArrowUp', 'Create organization');
   await press('ArrowDown ArrowDown', MARKUP);
   await check('organizations');
   await press('Escape', 'Organization: Acme');
-  await press('Space End ArrowUp', 'Globex');
+  await press('Space ArrowDown ArrowDown', 'Globex');
   await press('Tab', 'Account: Ada Lovelace');
   assert.equal(await page.getByRole('menu').count(), 0);
-  await press('Shift+Tab ArrowDown End ArrowUp Enter');
+  await press('Shift+Tab ArrowDown ArrowDown ArrowDown Enter');
   await button('Organization: Globex').waitFor();
   assert.equal(await billing.isVisible(), false);
+
+  const switcher = page.locator('janua-organization-switcher');
+  await switcher.evaluate((one) => one.setAttribute('label-create-organization', '<b>Neues Team'));
+  await page.evaluate(() => (document.documentElement.lang = 'de-AT'));
+  await button('Organisation: Globex').click();
+  // A plain member neither manages nor invites.
+  assert.deepEqual(await page.getByRole('menuitem').allTextContents(), ['Einladungen2', '<b>Neues Team']);
+  await item('Einladungen 2').click();
+  await page.getByRole('list', { name: 'Einladungen' }).getByText('Hooli').waitFor();
+  await page.goto(`${url}/`);
 
   const account = button('Account: Ada Lovelace');
   assert.equal(await account.locator('.initials').getAttribute('data-letters'), 'AL');
@@ -117,7 +141,7 @@ export async function useElements(page, name, url, server) {
   }
   await check('account');
   await press('Home', 'Manage account');
-  assert.match(await page.getByRole('menuitem', { name: 'Manage account' }).getAttribute('href'), /\/ui\/account\?/);
+  assert.match(await item('Manage account').getAttribute('href'), /\/ui\/account\?/);
   await press('ArrowDown Space');
   await button('Sign in').waitFor();
   assert.deepEqual((await server.users.sessions(user.id)).sessions, []);

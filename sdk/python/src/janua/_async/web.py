@@ -31,6 +31,8 @@ from .web_sessions import AsyncWebSessions
 
 SESSION = "session"
 LOGIN = "login-"
+ARRIVAL = "janua_organization"
+"""Parameter with which a hosted page sends a user to the application, for example after an invitation."""
 MAX_LOGINS = 3
 """Logins that a browser can have open. More cookies could exceed a server's limit for headers."""
 RULES = ("mfa_required", "sso_required", "reauthentication_required", "ip_not_allowed")
@@ -171,8 +173,16 @@ class AsyncVisitor:
             "organization": current.model_dump(include=fields) if current else None,
             "organizations": None if found is None else [one.model_dump(include=fields) for one in found],
             "permissions": (listed or []) if self.claims.permissions is None else self.claims.permissions,
+            "invitationCount": 0 if self.claims.restricted else await self._count_invitations(),
             "accountUrl": account_url,
         }
+
+    async def _count_invitations(self) -> int:
+        """Returns the number of open invitations to the user, or 0 if Janua does not list them."""
+        try:
+            return (await self.client.users.me.invitations(limit=1).page()).total_count
+        except JanuaError:
+            return 0
 
     async def _organizations(self) -> Sequence[Organization | OrganizationSummary] | None:
         """Returns the organizations of the user, or `None` if Janua does not list them. The user stays signed in."""
@@ -281,7 +291,13 @@ class AsyncWebAuth:
         - `POST /auth/logout`
         - `POST /auth/switch?organizationId=…`
         - `GET /auth/session` and `GET /auth/elements.js`, for the custom elements
+
+        A `GET` of any path with `janua_organization` starts a login for that organization.
         """
+        # Invariant: anybody can write the parameter, so it only starts a login. It never changes the present session.
+        if request.method == "GET" and (organization := request.parameter(ARRIVAL)):
+            query = urlencode({"returnTo": request.without(ARRIVAL).target, "organization": organization})
+            return redirect(f"{self._settings.origin}{self._settings.base_path}/login?{query}")
         directory, _, route = request.path.rpartition("/")
         if directory != self._settings.base_path or route not in METHODS:
             return None

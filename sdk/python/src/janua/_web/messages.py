@@ -4,10 +4,10 @@ import json
 import logging
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache
 from importlib.resources import files
-from urllib.parse import parse_qsl, quote
+from urllib.parse import parse_qsl, quote, unquote
 
 from ..errors import APIError, JanuaError
 from .cookies import NO_STORE, Cookie
@@ -46,6 +46,11 @@ class RequestHead:
 
     def parameter(self, name: str) -> str:
         return dict(parse_qsl(self.query)).get(name, "")
+
+    def without(self, name: str) -> "RequestHead":
+        """Returns the request without a parameter. The others keep their encoding."""
+        kept = [pair for pair in self.query.split("&") if unquote(pair.partition("=")[0]) != name]
+        return replace(self, query="&".join(kept))
 
 
 @dataclass
