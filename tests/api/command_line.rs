@@ -3,6 +3,7 @@
 use janua_tests::Node;
 use janua_tests::command::{Done, Janua};
 use janua_tests::node::answer;
+use janua_tests::users::PASSWORD;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -31,13 +32,21 @@ async fn a_tenant_is_listed_shown_and_changed_by_its_slug() {
     let secret = node.directory().join("secret");
     std::fs::write(&secret, "the-client-secret\n").unwrap();
     let line = format!(
-        "tenant set acme --name Acme registration=invite settings.tokens.accessTtl=600 \
+        "tenant set acme --name Acme registration=invite settings.tokens.accessTtl=10min \
+         auditRetentionDays=2weeks lockout.window=60 mail.brand=3M \
          redirectUrls=[\"https://app.example/cb\"] oauth.google.clientId=\"42\" \
          oauth.google.clientSecret=@{}",
         secret.display()
     );
     let updated = text(&node, &line).await;
     assert!(has_row(&updated, &["settings.tokens.accessTtl", "600"]), "{updated}");
+    for row in [
+        ["settings.auditRetentionDays", "14"],
+        ["settings.lockout.window", "60"],
+        ["settings.mail.brand", "3M"],
+    ] {
+        assert!(has_row(&updated, &row), "{updated}");
+    }
     assert!(!updated.contains("the-client-secret"), "{updated}");
     let acme = object(&node, "tenant get acme").await;
     assert_eq!([&acme["id"], &acme["name"]], [&id, "Acme"]);
@@ -69,6 +78,7 @@ async fn a_mistaken_change_of_a_tenant_is_named_and_changes_nothing() {
         ("registraton=null", 1, "settings.registraton"),
         ("oauth.google.client=null", 1, "settings.oauth.google.client"),
         ("tokens.accessTtl=long", 1, "settings.tokens.accessTtl"),
+        ("auditRetentionDays=12h", 2, "whole number of days"),
         ("tokens=null tokens.accessTtl=600", 2, "would overwrite settings.tokens"),
         ("redirectUrls=[https://app.example]", 2, "not JSON"),
         ("registration", 2, "KEY=VALUE"),
@@ -90,6 +100,7 @@ async fn every_command_accepts_a_slug_and_names_an_unknown_one() {
         "key create --type publishable --tenant",
         "client create Grafana --redirect-uri https://app.example/cb --tenant",
         "client list --tenant",
+        "application list --tenant",
         "users list --tenant",
         "webhook list --tenant",
         "admin link sam@example.com --tenant",
@@ -122,7 +133,7 @@ async fn a_user_is_suspended_reactivated_and_reset_by_address_or_id() {
     text(&node, "users reactivate ada@example.com").await;
     ada.log_in().await;
 
-    answer(node.server(Method::DELETE, &format!("/users/{}", ada.id))).await.expect_ok(200);
+    text(&node, "users delete ada@example.com").await;
     for user in [&ada.id, &ada.email] {
         let done = run(&node, &format!("users suspend {user}")).await;
         done.expect_failure(1, &format!("has no user {user}"));
@@ -182,14 +193,14 @@ async fn a_list_contains_all_pages_and_no_control_characters() {
 async fn the_list_of_webhooks_shows_their_status_and_no_secret() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
     assert!(text(&node, "webhook list").await.contains("no webhooks"));
-    let body = json!({ "url": "http://127.0.0.1:9/hook", "events": ["user.deleted"] });
-    let created = answer(node.server(Method::POST, "/webhooks").json(&body)).await.expect_ok(201);
-    let (id, list) = (created.text_of("id"), text(&node, "webhook list").await);
-    let row = [id.as_str(), "active", "0", "-", "http://127.0.0.1:9/hook", "user.deleted"];
+    let created =
+        object(&node, "webhook create http://127.0.0.1:9/hook --event user.deleted").await;
+    let (id, list) = (created["id"].as_str().unwrap(), text(&node, "webhook list").await);
+    let row = [id, "active", "0", "-", "http://127.0.0.1:9/hook", "user.deleted"];
     assert!(has_row(&list, &row), "{list}");
     let list = object(&node, "webhook list").await;
     assert_eq!(list["webhooks"][0]["id"], id);
-    assert!(!list.to_string().contains(&created.text_of("secret")));
+    assert!(!list.to_string().contains(created["secret"].as_str().unwrap()));
 }
 
 #[tokio::test]
@@ -271,4 +282,29 @@ async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
     ] {
         assert!(has_row(&text(&node, line).await, &row), "{line}");
     }
+}
+
+#[tokio::test]
+async fn a_created_user_signs_in_and_is_invited_with_a_tenant_role() {
+    let node = Node::start().await;
+    let file = node.directory().join("password");
+    std::fs::write(&file, format!("{PASSWORD}\n")).unwrap();
+    let create = "users create ada@example.com --email-verified --password-file";
+    assert_eq!(object(&node, &format!("{create} {}", file.display())).await["emailVerified"], true);
+    node.api.login("ada@example.com", PASSWORD).await.expect_ok(200);
+
+    text(&node, "tenant set default applicationUrl=https://app.example").await;
+    text(&node, "organization create Acme --slug acme").await;
+    text(&node, "role create clerk --permission billing:read,billing:write").await;
+    text(&node, "role update clerk name=Accountant").await;
+    let list = text(&node, "role list").await;
+    assert!(has_row(&list, &["clerk", "Accountant", "billing:read,billing:write"]), "{list}");
+    let invite = "member invite acme ada@example.com --role clerk --redirect-url";
+    let invited = object(&node, &format!("{invite} https://app.example/a")).await;
+    assert_eq!([&invited["role"], &invited["redirectUrl"]], ["clerk", "https://app.example/a"]);
+
+    run(&node, "role update clerk key=other").await.expect_failure(2, "key cannot be set");
+    run(&node, "role update .. name=Other --json").await.expect_failure(2, "must be a key");
+    text(&node, "role delete clerk").await;
+    assert_eq!(object(&node, "role list").await["roles"], json!([]));
 }

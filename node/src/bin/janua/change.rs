@@ -53,3 +53,13 @@ pub fn merge_patch(changes: &[Change]) -> Result<Value, Failure> {
     }
     Ok(patch)
 }
+
+/// Rejects a misspelled key, which the API would ignore. Spaces separate the known `keys`.
+pub fn require_known(changes: &[Change], keys: &str) -> Result<(), Failure> {
+    match changes.iter().find(|change| !keys.split(' ').any(|known| known == change.key)) {
+        Some(Change { key, .. }) => {
+            Err(Failure::Usage(format!("{key} cannot be set; the keys are: {keys}")))
+        }
+        None => Ok(()),
+    }
+}

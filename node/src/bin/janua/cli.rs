@@ -24,6 +24,7 @@ use crate::commands::member::MemberCommand;
 use crate::commands::operator_token::OperatorTokenCommand;
 use crate::commands::organization::OrganizationCommand;
 use crate::commands::restore::Restore;
+use crate::commands::role::RoleCommand;
 use crate::commands::tenant::TenantCommand;
 use crate::commands::trusted_issuer::TrustedIssuerCommand;
 use crate::commands::users::UsersCommand;
@@ -74,13 +75,13 @@ pub enum Command {
     /// Create and list API keys, and set their rate limits
     #[command(subcommand)]
     Key(KeyCommand),
-    /// Manage the OAuth clients of a tenant
-    #[command(subcommand)]
+    /// Manage the applications (OAuth clients) of a tenant
+    #[command(subcommand, visible_alias = "application")]
     Client(ClientCommand),
     /// Manage the issuers whose workloads authenticate as clients
     #[command(subcommand)]
     TrustedIssuer(TrustedIssuerCommand),
-    /// Find, suspend and import the users of a tenant
+    /// Manage and import the users of a tenant
     #[command(subcommand)]
     Users(UsersCommand),
     /// Manage the groups of a tenant, and their members
@@ -92,6 +93,9 @@ pub enum Command {
     /// Manage the members of an organization
     #[command(subcommand)]
     Member(MemberCommand),
+    /// Manage the tenant roles, which every organization has
+    #[command(subcommand)]
+    Role(RoleCommand),
     /// Manage the access keys of users and organizations
     #[command(subcommand)]
     AccessKey(AccessKeyCommand),
@@ -101,7 +105,7 @@ pub enum Command {
     /// Manage the hooks that decide about registrations and logins
     #[command(subcommand)]
     Hook(HookCommand),
-    /// List the webhooks of a tenant
+    /// Create and list the webhooks of a tenant
     #[command(subcommand)]
     Webhook(WebhookCommand),
     /// Manage the operator token

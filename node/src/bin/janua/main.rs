@@ -58,6 +58,7 @@ fn main() -> ExitCode {
         Command::Organization(organization) => commands::organization::run(&organization),
         Command::AccessKey(key) => commands::access_key::run(&key),
         Command::Member(member) => commands::member::run(&member),
+        Command::Role(role) => commands::role::run(&role),
         Command::Ldap(ldap) => commands::ldap::run(&ldap),
         Command::Hook(hook) => commands::hook::run(&hook),
         Command::Webhook(webhook) => commands::webhook::run(&webhook),

@@ -20,6 +20,11 @@ pub fn text(value: &Value) -> String {
     }
 }
 
+/// Formats the items of an array, separated by commas.
+pub fn joined(array: &Value) -> String {
+    array.as_array().into_iter().flatten().map(text).collect::<Vec<_>>().join(",")
+}
+
 /// Returns a list as a JSON object with the items in the field `name`, and as a table. The sentence `empty` replaces a
 /// table without rows.
 pub fn of_list(name: &str, list: &List, columns: &[Column], empty: &str) -> (Value, String) {

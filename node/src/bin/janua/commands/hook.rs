@@ -77,32 +77,36 @@ pub enum HookCommand {
 /// `janua hook …`
 pub fn run(command: &HookCommand) -> Result<(), Failure> {
     match command {
-HookCommand::List { target } => target.run(async |node| {
-let hooks = node.list("/hooks", &[], None).await?;
-Ok(table::of_list("hooks", &hooks, COLUMNS, "The tenant has no hooks."))
-}),
-HookCommand::Set { point, endpoint, timeout_ms, on_failure, disabled, target } => target.run(async |node| {
-let body = json!({
-                    "url": endpoint, "timeoutMs": timeout_ms, "onFailure": on_failure, "enabled": !disabled,
+        HookCommand::List { target } => target.run(async |node| {
+            let hooks = node.list("/hooks", &[], None).await?;
+            Ok(table::of_list("hooks", &hooks, COLUMNS, "The tenant has no hooks."))
+        }),
+        HookCommand::Set { point, endpoint, timeout_ms, on_failure, disabled, target } => target
+            .run(async |node| {
+                let body = json!({
+                    "url": endpoint,
+                    "timeoutMs": timeout_ms,
+                    "onFailure": on_failure,
+                    "enabled": !disabled,
                 });
-node.call(Method::PUT, &format!("/hooks/{point}"), Some(body)).await.map(describe)
-}),
-HookCommand::Test { point, target } => target.run(async |node| {
-let result = node.call(Method::POST, &format!("/hooks/{point}/test"), None).await?;
-if result["ok"] != true {
-return Err(failed(format!("the hook has failed: {}", text(&result["message"]))));
-}
-Ok(table::of_resource(result))
-}),
-HookCommand::RotateSecret { point, target } => target.run(async |node| {
-let path = format!("/hooks/{point}/rotate-secret");
-node.call(Method::POST, &path, None).await.map(describe)
-}),
-HookCommand::Delete { point, target } => target.run(async |node| {
-node.call(Method::DELETE, &format!("/hooks/{point}"), None).await?;
-Ok(table::of_deletion("hook", point))
-}),
-}
+                node.call(Method::PUT, &format!("/hooks/{point}"), Some(body)).await.map(describe)
+            }),
+        HookCommand::Test { point, target } => target.run(async |node| {
+            let result = node.call(Method::POST, &format!("/hooks/{point}/test"), None).await?;
+            if result["ok"] != true {
+                return Err(failed(format!("the hook has failed: {}", text(&result["message"]))));
+            }
+            Ok(table::of_resource(result))
+        }),
+        HookCommand::RotateSecret { point, target } => target.run(async |node| {
+            let path = format!("/hooks/{point}/rotate-secret");
+            node.call(Method::POST, &path, None).await.map(describe)
+        }),
+        HookCommand::Delete { point, target } => target.run(async |node| {
+            node.call(Method::DELETE, &format!("/hooks/{point}"), None).await?;
+            Ok(table::of_deletion("hook", point))
+        }),
+    }
 }
 
 fn describe(hook: Value) -> (Value, String) {

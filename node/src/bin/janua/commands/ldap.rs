@@ -244,7 +244,7 @@ impl Selected {
 }
 
 /// Reads a password from a file. An argument would be visible to other users of the machine.
-fn read_password(file: &str) -> Result<String, Failure> {
+pub fn read_password(file: &str) -> Result<String, Failure> {
     let read = std::fs::read_to_string(file);
     let text = read.map_err(|error| failed(format!("{file} cannot be read: {error}")))?;
     Ok(text.trim_end_matches(['\r', '\n']).into())

@@ -4,6 +4,7 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::json;
 
+use crate::commands::organization;
 use crate::commands::users::full_name;
 use crate::failure::Failure;
 use crate::lookup;
@@ -28,6 +29,22 @@ pub enum MemberCommand {
         #[command(flatten)]
         target: Target,
     },
+    /// Send an invitation to an organization by email
+    #[command(after_help = "Example:\n  janua member invite acme ada@example.com --role admin")]
+    Invite {
+        /// The organization's slug or id
+        organization: String,
+        /// The email address to invite
+        email: String,
+        /// owner, admin, member, viewer, the key of a tenant role or the id of a custom role
+        #[arg(long, default_value = "member")]
+        role: String,
+        /// The page of your application at which the new member arrives
+        #[arg(long, value_name = "URL")]
+        redirect_url: Option<String>,
+        #[command(flatten)]
+        target: Target,
+    },
     /// Add a user to an organization, without an invitation
     #[command(after_help = "Example:\n  janua member add acme ada@example.com --role admin")]
     Add {
@@ -35,7 +52,7 @@ pub enum MemberCommand {
         organization: String,
         /// The user's email address, username or id
         user: String,
-        /// owner, admin, member, viewer or the id of a custom role
+        /// owner, admin, member, viewer, the key of a tenant role or the id of a custom role
         #[arg(long, default_value = "member")]
         role: String,
         #[command(flatten)]
@@ -47,7 +64,7 @@ pub enum MemberCommand {
         organization: String,
         /// The user's email address, username or id
         user: String,
-        /// owner, admin, member, viewer or the id of a custom role
+        /// owner, admin, member, viewer, the key of a tenant role or the id of a custom role
         role: String,
         #[command(flatten)]
         target: Target,
@@ -70,6 +87,14 @@ pub fn run(command: &MemberCommand) -> Result<(), Failure> {
             let members = node.list(&path(node, organization).await?, &[], None).await?;
             Ok(table::of_list("members", &members, COLUMNS, "The organization has no members."))
         }),
+        MemberCommand::Invite { organization, email, role, redirect_url, target } => {
+            target.run(async |node| {
+                let path = organization::path(node, organization).await? + "/invites";
+                let body = json!({ "email": email, "role": role, "redirectUrl": redirect_url });
+                let invitation = node.call(Method::POST, &path, Some(body)).await?;
+                Ok((invitation, format!("Invited {email} to {organization} as {role}.\n")))
+            })
+        }
         MemberCommand::Add { organization, user, role, target } => target.run(async |node| {
             let body = json!({ "userId": lookup::grantee_id(node, user).await?, "role": role });
             let member =
@@ -95,5 +120,5 @@ pub fn run(command: &MemberCommand) -> Result<(), Failure> {
 }
 
 async fn path(node: &OperatorClient, organization: &str) -> Result<String, Failure> {
-    Ok(crate::commands::organization::path(node, organization).await? + "/members")
+    Ok(organization::path(node, organization).await? + "/members")
 }

@@ -21,6 +21,7 @@ pub mod member;
 pub mod operator_token;
 pub mod organization;
 pub mod restore;
+pub mod role;
 pub mod serve;
 pub mod tenant;
 pub mod trusted_issuer;

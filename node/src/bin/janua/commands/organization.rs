@@ -4,11 +4,16 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::json;
 
-use crate::change::{Change, merge_patch};
+use crate::change::{Change, merge_patch, require_known};
 use crate::failure::Failure;
 use crate::lookup;
 use crate::remote::{OperatorClient, Target};
 use crate::table::{self, Column, text};
+
+/// The fields that `update` changes.
+const KEYS: &str = "name slug domain logo plan subscriptionStatus storageQuota externalId metadata \
+    features maxMembers settings.allowedDomains settings.allowedIpRanges settings.mfaRequired \
+    settings.sessionTimeout settings.ssoRequired";
 
 const COLUMNS: &[Column] = &[
     ("SLUG", |organization| text(&organization["slug"])),
@@ -89,7 +94,7 @@ pub fn run(command: &OrganizationCommand) -> Result<(), Failure> {
             node.call(Method::GET, &path, None).await.map(table::of_resource)
         }),
         OrganizationCommand::Update { organization, changes, target } => target.run(async |node| {
-            changes.iter().try_for_each(require_known)?;
+            require_known(changes, KEYS)?;
             let (patch, path) = (merge_patch(changes)?, path(node, organization).await?);
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
         }),
@@ -104,15 +109,4 @@ pub fn run(command: &OrganizationCommand) -> Result<(), Failure> {
 /// Returns the path of an organization in the API.
 pub async fn path(node: &OperatorClient, organization: &str) -> Result<String, Failure> {
     Ok(format!("/organizations/{}", lookup::organization_id(node, organization).await?))
-}
-
-/// Rejects a misspelled key, which the API would ignore.
-fn require_known(Change { key, .. }: &Change) -> Result<(), Failure> {
-    const KEYS: &str = "name slug domain logo plan subscriptionStatus storageQuota externalId metadata \
-        features maxMembers settings.allowedDomains settings.allowedIpRanges settings.mfaRequired \
-        settings.sessionTimeout settings.ssoRequired";
-    if KEYS.split(' ').any(|known| known == key) {
-        return Ok(());
-    }
-    Err(Failure::Usage(format!("{key} cannot be set; the keys are: {KEYS}")))
 }

@@ -23,6 +23,14 @@ const PATH: &str = "/admin/tenants";
 const POLL: Duration = Duration::from_millis(200);
 const PROGRESS: Duration = Duration::from_secs(2);
 
+/// The settings that are durations: the end of the key, and the unit in seconds and by name.
+const DURATIONS: &[(&str, u64, &str)] = &[
+    ("Ttl", 1, "seconds"),
+    ("lockout.window", 1, "seconds"),
+    ("lockout.duration", 1, "seconds"),
+    ("Days", 24 * 3600, "days"),
+];
+
 const COLUMNS: &[Column] = &[
     ("SLUG", |tenant| text(&tenant["slug"])),
     ("ID", |tenant| text(&tenant["id"])),
@@ -42,12 +50,13 @@ const COLUMNS: &[Column] = &[
 
 const SET_EXAMPLES: &str = "\
 A value is JSON, or else text. `null` restores the default, and @FILE reads text from a file.
+A duration may have a unit, such as 5min, 12h or 30d.
 `janua tenant get` lists the keys. An unknown key is an error, and nothing changes.
 
 Examples:
   janua tenant set acme --name 'Acme Corporation'
   janua tenant set acme storageQuota=1073741824
-  janua tenant set acme registration=invite tokens.accessTtl=600
+  janua tenant set acme registration=invite tokens.accessTtl=5min
   janua tenant set acme 'redirectUrls=[\"https://app.example.com/callback\"]'
   janua tenant set acme oauth.google.clientId=1234.apps oauth.google.clientSecret=@secret.txt";
 
@@ -336,7 +345,16 @@ fn describe_updated(tenant: &Value, changes: &[Change]) -> String {
 
 /// Parses a change. A key that is no field of the tenant names a setting.
 fn setting(argument: &str) -> Result<Change, String> {
-    let Change { key, value } = Change::parse(argument)?;
+    let Change { key, mut value } = Change::parse(argument)?;
+    if let Some((_, unit, name)) = DURATIONS.iter().find(|(end, ..)| key.ends_with(*end))
+        && let Some(Ok(duration)) = value.as_str().map(humantime::parse_duration)
+    {
+        let count = duration.as_secs() / unit;
+        if Duration::from_secs(count * unit) != duration {
+            return Err(format!("must be a whole number of {name}"));
+        }
+        value = count.into();
+    }
     let is_complete =
         ["name", "storageQuota"].contains(&&*key) || key.split('.').next() == Some("settings");
     Ok(Change { key: if is_complete { key } else { format!("settings.{key}") }, value })

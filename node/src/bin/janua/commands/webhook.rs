@@ -1,11 +1,10 @@
-//! `janua webhook list`: the webhooks of a tenant, with their health.
+//! `janua webhook …`: the webhooks of a tenant, with their health.
 
 use clap::Subcommand;
-use serde_json::Value;
+use reqwest::Method;
+use serde_json::{Value, json};
 
 use crate::failure::Failure;
-use crate::offline::block_on;
-use crate::output::print_result;
 use crate::remote::Target;
 use crate::table::{self, Column, text};
 
@@ -15,23 +14,49 @@ const COLUMNS: &[Column] = &[
     ("BACKLOG", |webhook| text(&webhook["backlog"])),
     ("LAST SUCCESS", |webhook| text(&webhook["lastSuccessAt"])),
     ("URL", |webhook| text(&webhook["url"])),
-    ("EVENTS", events),
+    ("EVENTS", |webhook| table::joined(&webhook["events"])),
 ];
 
 /// `janua webhook …`
 #[derive(Debug, Subcommand)]
 pub enum WebhookCommand {
+    /// Create a webhook and print its secret, which is shown only once
+    #[command(after_help = "Example:\n  \
+        janua webhook create https://app.example.com/webhooks --event user.deleted")]
+    Create {
+        /// The URL of your backend that receives the events
+        endpoint: String,
+        /// A type of event, or a wildcard such as 'user.*'; can be repeated
+        #[arg(long = "event", value_name = "TYPE", value_delimiter = ',', required = true)]
+        events: Vec<String>,
+        /// A note for administrators
+        #[arg(long, value_name = "TEXT")]
+        description: Option<String>,
+        #[command(flatten)]
+        target: Target,
+    },
     /// List the webhooks with their status and the number of events before their first attempt
     #[command(after_help = "Example:\n  janua webhook list --tenant acme")]
     List(Target),
 }
 
 /// `janua webhook …`
-pub fn run(WebhookCommand::List(target): &WebhookCommand) -> Result<(), Failure> {
-    let webhooks = block_on(target.node()?.list("/webhooks", &[], None))?;
-    let empty = "The tenant has no webhooks. Create one in the console, or with POST /webhooks.";
-    let (object, text) = table::of_list("webhooks", &webhooks, COLUMNS, empty);
-    print_result(target.json, &object, &text)
+pub fn run(command: &WebhookCommand) -> Result<(), Failure> {
+    match command {
+        WebhookCommand::Create { endpoint, events, description, target } => {
+            target.run(async |node| {
+                let body = json!({ "url": endpoint, "events": events, "description": description });
+                let webhook = node.call(Method::POST, "/webhooks", Some(body)).await?;
+                let fields = table::of_fields(&webhook, &["id", "url", "secret"]);
+                Ok((webhook, fields + "\nStore the secret; it is shown only once.\n"))
+            })
+        }
+        WebhookCommand::List(target) => target.run(async |node| {
+            let webhooks = node.list("/webhooks", &[], None).await?;
+            let empty = "The tenant has no webhooks. `janua webhook create` adds one.";
+            Ok(table::of_list("webhooks", &webhooks, COLUMNS, empty))
+        }),
+    }
 }
 
 fn status(webhook: &Value) -> String {
@@ -42,9 +67,4 @@ fn status(webhook: &Value) -> String {
     } else {
         format!("failing since {}", text(&webhook["failingSince"]))
     }
-}
-
-fn events(webhook: &Value) -> String {
-    let events = webhook["events"].as_array().into_iter().flatten();
-    events.map(text).collect::<Vec<_>>().join(",")
 }

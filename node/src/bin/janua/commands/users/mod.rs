@@ -9,6 +9,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use self::import::Import;
+use crate::commands::ldap::read_password;
 use crate::failure::Failure;
 use crate::lookup;
 use crate::offline::block_on;
@@ -31,6 +32,12 @@ const COLUMNS: &[Column] = &[
 /// `janua users …`
 #[derive(Debug, Subcommand)]
 pub enum UsersCommand {
+    /// Create a user
+    #[command(after_help = "Example:\n  janua users create ada@example.com --email-verified")]
+    Create(Create),
+    /// Delete a user permanently, with all sessions and memberships
+    #[command(after_help = "Example:\n  janua users delete ada@example.com --tenant acme")]
+    Delete(User),
     /// List or search the users, oldest first
     #[command(after_help = "Examples:\n  janua users list --tenant acme --search @example.com\n  \
         janua users list --status suspended --json | jq -r '.users[].email'")]
@@ -63,6 +70,31 @@ pub enum UsersCommand {
     /// Print all users with their password hashes and authenticator secrets, in the format of POST /users/import
     #[command(after_help = "Example:\n  janua users export --tenant acme > users.ndjson")]
     Export(Target),
+}
+
+/// `janua users create`
+#[derive(Debug, Args)]
+pub struct Create {
+    /// The user's email address
+    #[arg(required_unless_present = "username")]
+    email: Option<String>,
+    /// Mark the email address as verified
+    #[arg(long, requires = "email")]
+    email_verified: bool,
+    /// A username with which the user can sign in
+    #[arg(long, value_name = "NAME")]
+    username: Option<String>,
+    /// Given name
+    #[arg(long, value_name = "NAME")]
+    first_name: Option<String>,
+    /// Family name
+    #[arg(long, value_name = "NAME")]
+    last_name: Option<String>,
+    /// The file with the password, such as /dev/stdin; with `password-link`, the user chooses one
+    #[arg(long, value_name = "FILE")]
+    password_file: Option<String>,
+    #[command(flatten)]
+    target: Target,
 }
 
 /// `janua users list`
@@ -109,6 +141,12 @@ pub struct Impersonate {
 /// `janua users …`
 pub fn run(command: &UsersCommand) -> Result<(), Failure> {
     match command {
+UsersCommand::Create(new) => create(new),
+UsersCommand::Delete(User { user, target }) => target.run(async |node| {
+let id = lookup::user_id(node, user).await?;
+node.call(Method::DELETE, &format!("{PATH}/{id}"), None).await?;
+Ok(table::of_deletion("user", &id))
+}),
         UsersCommand::List(list) => list.print(),
         UsersCommand::Get(user) => user.print(),
         UsersCommand::Suspend(user) => user.change(Method::POST, "suspend", |email| {
@@ -132,6 +170,23 @@ pub fn run(command: &UsersCommand) -> Result<(), Failure> {
         UsersCommand::Import(import) => import::run(import),
         UsersCommand::Export(target) => export(target),
     }
+}
+
+fn create(new: &Create) -> Result<(), Failure> {
+    let password = new.password_file.as_deref().map(read_password).transpose()?;
+    let body = json!({
+        "email": new.email,
+        "emailVerified": new.email_verified,
+        "username": new.username,
+        "firstName": new.first_name,
+        "lastName": new.last_name,
+        "password": password,
+    });
+    new.target.run(async |node| {
+        let user = node.call(Method::POST, PATH, Some(body)).await?;
+        let sentence = format!("Created {} as {}.\n", login_name(&user), text(&user["id"]));
+        Ok((user, sentence))
+    })
 }
 
 fn export(target: &Target) -> Result<(), Failure> {
