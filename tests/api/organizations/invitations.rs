@@ -10,6 +10,24 @@ use serde_json::{Value, json};
 const ACCEPT: &str = "/organizations/invites/accept";
 
 #[tokio::test]
+async fn only_a_server_finds_the_organizations_that_have_invited_an_address() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    alice.session.creates_organization("Other").await;
+    let organization = alice.session.creates_organization("Acme").await;
+    let path = format!("/organizations/{organization}/invites");
+    let invited = alice.session.post(&path, json!({ "email": "bob@example.com" })).await;
+    let invitation = format!("{path}/{}", invited.expect_ok(201).text_of("inviteId"));
+
+    let search = "/organizations?invitedEmail=Bob@example.com";
+    let found = answer(node.server(Method::GET, search)).await.expect_ok(200);
+    assert_eq!(found.data()["organizations"][0]["name"], "Acme");
+    alice.session.get(search).await.expect_error(400, "validation_error");
+    answer(node.server(Method::DELETE, &invitation)).await.expect_ok(200);
+    assert_eq!(answer(node.server(Method::GET, search)).await.data()["organizations"], json!([]));
+}
+
+#[tokio::test]
 async fn a_newcomer_registers_by_an_invitation() {
     let node = Node::start().await;
     let alice = node.register("alice").await;

@@ -1,4 +1,4 @@
-//! Lists of organizations. A user, an id or an external id is found without a scan.
+//! Lists of organizations. A user, an invited address, an id or an external id is found without a scan.
 
 use std::ops::ControlFlow;
 
@@ -18,6 +18,8 @@ pub struct OrganizationFilter {
     pub user: Option<UserId>,
     /// Id in the tenant's application.
     pub external_id: Option<String>,
+    /// A normalized address that the organizations have invited. Only a server can name one.
+    pub invited_email: Option<String>,
     /// The role of the member, and a part of the name or slug, or the id.
     pub list: ListFilter,
 }
@@ -47,6 +49,9 @@ impl Organizations<'_> {
         let current = caller.map(SessionCaller::user);
         match (current.or(filter.user), filter.user) {
             (Some(user), Some(named)) if user != named => Err(Rejection::ServerRequired.into()),
+            (Some(_), _) if filter.invited_email.is_some() => {
+                Err(RequestError::field("invitedEmail", "requires a secret key, and no userId"))
+            }
             (Some(user), _) => self.list_of_user(user, &filter, &request).await,
             (None, _) if filter.list.role.is_some() => {
                 Err(RequestError::field("role", "requires userId, because a server has no role"))
@@ -83,7 +88,9 @@ impl Organizations<'_> {
         let read = move || -> Result<Page<OrganizationInfo>, RequestError> {
             let view = tenant.view(&records);
             let matches = |organization: &Organization| filter.matches(organization, None);
-            let page = if is_scan && filter.list.search.as_deref().is_none_or(str::is_empty) {
+            let page = if let Some(email) = &filter.invited_email {
+                view.inviting_organizations(email, &request, matches)?
+            } else if is_scan && filter.list.search.as_deref().is_none_or(str::is_empty) {
                 view.page_of_all(&request, view.totals()?.organizations)?
             } else if is_scan {
                 view.page((), &request, |one: &Organization| ControlFlow::Continue(matches(one)))?

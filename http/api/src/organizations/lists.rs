@@ -2,7 +2,7 @@
 
 use garde::Validate;
 use janua_http::error::Error;
-use janua_http::types::fields::{ExternalId, FieldValue, Role, UserId};
+use janua_http::types::fields::{Email, ExternalId, FieldValue, Role, UserId};
 use janua_identity::organizations::OrganizationFilter;
 use janua_state::identity::organizations::ListFilter;
 use serde::{Deserialize, Serialize};
@@ -41,6 +41,9 @@ pub struct OrganizationQuery {
     /// Id in the tenant's application.
     #[garde(dive)]
     external_id: Option<ExternalId>,
+    /// An email address with an invitation to the organization. Only for a server, and not with `userId`.
+    #[garde(dive)]
+    invited_email: Option<Email>,
     /// Role of the current user or of `userId`: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
     #[garde(dive)]
     role: Option<Role>,
@@ -54,8 +57,9 @@ impl TryFrom<OrganizationQuery> for OrganizationFilter {
     type Error = Error;
 
     fn try_from(query: OrganizationQuery) -> Result<Self, Error> {
-        let OrganizationQuery { user_id, external_id, role, search } = query;
+        let OrganizationQuery { user_id, external_id, invited_email, role, search } = query;
         let list = ListQuery { role, search }.try_into()?;
-        Ok(Self { user: user_id.value()?, external_id: external_id.value()?, list })
+        let invited_email = invited_email.value()?.map(|email| email.as_str().to_owned());
+        Ok(Self { user: user_id.value()?, external_id: external_id.value()?, invited_email, list })
     }
 }

@@ -58,6 +58,22 @@ impl View<'_> {
         Ok(is_open.then_some(invitation))
     }
 
+    /// One page of the selected organizations that have an invitation for a normalized address.
+    pub fn inviting_organizations(
+        &self,
+        email: &str,
+        request: &PageRequest,
+        select: impl Fn(&Organization) -> bool,
+    ) -> Result<Page<Organization>, StorageError> {
+        let range = record::range::<Invitee>(self.tenant, Subject::Invitee(email).to_bytes());
+        self.page_of_range(&range, PageBuilder::new(request, MAX_READ), |value| {
+            let Invitee(organization, id) = record::decode(value)?;
+            let is_open = self.invitation(organization, id)?.is_some();
+            let found = self.get::<Organization>(organization)?;
+            Ok(ControlFlow::Continue(found.filter(|found| is_open && select(found))))
+        })
+    }
+
     /// One page of the invitations that a user can accept without their links.
     pub fn invitations_for(
         &self,
