@@ -39,6 +39,8 @@ pub struct Settings {
     pub check_cache_bytes: usize,
     /// Hash of the token in a trial's sign-in link to the console. `None` unless the node runs a trial.
     pub trial_token: Option<SecretHash>,
+    /// True in a trial with sample data: the statistics of the default tenant have sample figures.
+    pub has_sample_figures: bool,
 }
 
 impl Default for Settings {
@@ -57,6 +59,7 @@ impl Default for Settings {
             connections: Connections::default(),
             check_cache_bytes: 160 << 20,
             trial_token: None,
+            has_sample_figures: false,
         }
     }
 }

@@ -28,6 +28,7 @@ pub struct Builder {
     pub(crate) metrics: Option<RenderMetrics>,
     pub(crate) hooks: Handlers,
     pub(crate) trial_token: Option<SecretHash>,
+    pub(crate) has_sample_figures: bool,
 }
 
 impl Builder {
@@ -120,8 +121,8 @@ impl Builder {
 
     /// Makes the node a trial, whose console opens with the token that has this hash.
     #[doc(hidden)]
-    pub fn trial(self, token: SecretHash) -> Self {
-        Self { trial_token: Some(token), ..self }
+    pub fn trial(self, token: SecretHash, has_sample_figures: bool) -> Self {
+        Self { trial_token: Some(token), has_sample_figures, ..self }
     }
 
     /// First step of `start`. The program sets up its log before the next one.

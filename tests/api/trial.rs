@@ -36,6 +36,17 @@ impl Trial {
         answer(self.api.request(Method::GET, path).header("X-API-Key", self.printed(key))).await
     }
 
+    /// Returns the number of days with a login in the statistics.
+    async fn days_with_logins(&self) -> usize {
+        let stats = self.get("secretKey", "/tenant/stats").await.expect_ok(200);
+        stats.data()["days"]
+            .as_array()
+            .expect("days")
+            .iter()
+            .filter(|day| day["logins"] != 0)
+            .count()
+    }
+
     /// Opens a link to the console, and returns the administrator of the session that it has started.
     async fn open(&self, link: &str) -> Response {
         let request = self.api.request(Method::GET, path_of(link));
@@ -64,6 +75,8 @@ async fn a_trial_has_sample_data_and_a_user_who_can_sign_in() {
     let users = trial.get("secretKey", "/users?limit=100").await.expect_ok(200);
     let users = users.data()["users"].as_array().unwrap();
     assert_eq!(users.len(), 50);
+    // Midnight may have passed since the start.
+    assert!(trial.days_with_logins().await >= 29);
     assert!(users.iter().any(|user| user["status"] == "suspended"));
     assert!(users.iter().any(|user| user["mfaEnabled"] == true));
     for list in ["organizations", "groups"] {
@@ -117,6 +130,7 @@ async fn an_empty_trial_stays_empty() {
         let trial = Trial::start(directory.path(), flags).await;
         assert_eq!(trial.get("secretKey", "/users").await.data()["users"], json!([]));
         assert_eq!(trial.ready["sampleEmail"], Value::Null);
+        assert_eq!(trial.days_with_logins().await, 0);
     }
 }
 

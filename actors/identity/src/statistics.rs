@@ -2,7 +2,10 @@
 
 use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
-use janua_state::identity::statistics::{DayCounts, Totals};
+use janua_state::identity::statistics::{DAY_MS, DayCounts, Totals};
+
+/// Number of days with sample figures in a trial.
+const SAMPLE_DAYS: u64 = 30;
 
 /// The statistics of a tenant.
 #[derive(Clone, Copy)]
@@ -21,5 +24,22 @@ impl<'a> Statistics<'a> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         Ok((view.totals()?, view.last_days(self.tenant.node().clock.now(), days)?))
+    }
+
+    /// Fills the days before the tenant's creation with the sample figures of a trial.
+    ///
+    /// Decision: they are not stored, so the stored counters still follow from the events.
+    pub async fn add_sample_figures(self, days: &mut [DayCounts]) -> Result<(), RequestError> {
+        let created = self.tenant.record().await?.created.unix_ms() / DAY_MS;
+        for day in days {
+            let age = created.saturating_sub(day.start.unix_ms() / DAY_MS);
+            if (1..=SAMPLE_DAYS).contains(&age) {
+                let noise = age * age * age % 11;
+                day.sign_ups = 1 + noise / 5;
+                day.logins = 2 + (SAMPLE_DAYS - age) / 2 + noise;
+                day.failed_logins = noise % 4;
+            }
+        }
+        Ok(())
     }
 }

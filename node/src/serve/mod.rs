@@ -51,6 +51,7 @@ const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) async fn start(builder: Builder, config: Config) -> Result<Node, Error> {
     let mut settings = wiring::http_settings(&config)?;
     settings.trial_token = builder.trial_token;
+    settings.has_sample_figures = builder.has_sample_figures;
     // Bind the ports first: a second process must fail before it touches the data directory.
     let (public, http_address) =
         listen(Some(config.http.listen).filter(|_| builder.listens), "--port or http.listen")

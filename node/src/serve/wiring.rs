@@ -354,6 +354,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
             .unwrap_or(usize::MAX)
             .min(saturate(config.storage.check_cache_bytes)),
         trial_token: None,
+        has_sample_figures: false,
         connections: Connections {
             total: saturate(http.max_connections),
             per_address: saturate(http.max_connections_per_address),

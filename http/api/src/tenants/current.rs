@@ -2,6 +2,7 @@
 
 use garde::Validate;
 use janua_actors::settings::Settings;
+use janua_base::ids::TenantNumber;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, patch, post};
@@ -81,8 +82,11 @@ async fn statistics(
     call: Call,
     Query(query): Query<StatsQuery>,
 ) -> Result<Data<TenantStats>, Error> {
-    let (totals, days) =
-        Statistics::of(call.tenant()?).read(query.days.unwrap_or(USUAL_DAYS)).await?;
+    let tenant = call.tenant()?;
+    let (totals, mut days) = Statistics::of(tenant).read(query.days.unwrap_or(USUAL_DAYS)).await?;
+    if call.app.settings.has_sample_figures && tenant.number() == TenantNumber::DEFAULT {
+        Statistics::of(tenant).add_sample_figures(&mut days).await?;
+    }
     let days = days.into_iter().map(DayStats::from).collect();
     Ok(Data(TenantStats { users: totals.users, organizations: totals.organizations, days }))
 }

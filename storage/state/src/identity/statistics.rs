@@ -22,7 +22,8 @@ pub const CAPABILITY: Capability = Capability {
 /// The number of days whose counts are kept.
 pub const KEPT_DAYS: u64 = 90;
 
-const DAY_MS: u64 = 24 * 3_600_000;
+/// Length of a day.
+pub const DAY_MS: u64 = 24 * 3_600_000;
 
 /// The numbers of a tenant's users and organizations.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -99,7 +99,7 @@ impl Trial {
 
     /// Adds the keys and the link of the trial to a builder.
     pub fn configure(&self, builder: Builder) -> Builder {
-        builder.trial(self.token.hash()).inputs([
+        builder.trial(self.token.hash(), self.stored.sample_password.is_some()).inputs([
             input("http.listen", &self.listen),
             input("bootstrap.publishable_key", &self.stored.publishable_key),
             input("bootstrap.secret_key", &self.stored.secret_key),
