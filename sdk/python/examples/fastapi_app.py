@@ -1,9 +1,11 @@
+import os
 from html import escape
 from typing import Annotated
 
-from fastapi import Depends, FastAPI
+from fastapi import Depends, FastAPI, HTTPException, Request
 from fastapi.responses import HTMLResponse
 
+from janua import InvalidSignatureError, verify_webhook
 from janua.fastapi import JanuaMiddleware, SessionUser, require_auth
 
 HEADER = """<!doctype html>
@@ -47,3 +49,12 @@ async def dashboard(user: Annotated[SessionUser, Depends(require_auth())]) -> st
 @app.get("/billing", dependencies=[Depends(require_auth("billing:read"))])
 async def billing() -> str:
     return page("Billing")
+
+
+@app.post("/webhooks", status_code=204)
+async def webhooks(request: Request) -> None:
+    try:
+        event = verify_webhook(await request.body(), request.headers, os.environ["JANUA_WEBHOOK_SECRET"])
+    except InvalidSignatureError as error:
+        raise HTTPException(400, str(error)) from error
+    print("Received", event.type)

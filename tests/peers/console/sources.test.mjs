@@ -67,6 +67,11 @@ test('each type of event has a sentence, and a heading in the filter', () => {
   );
 });
 
+test('the console prints the webhook route of the example for Next.js', () => {
+  const route = readFileSync(join(ROOT, 'sdk/typescript/examples/nextjs/app/webhooks/route.ts'), 'utf8');
+  assert.ok(read('pages/applications/frameworks.js').includes(route.trim()));
+});
+
 test('the guide has the configuration that the console prints for each proxy', async () => {
   const source = encodeURIComponent(read('pages/applications/proxies.js'));
   const { PROXIES, STANDARD_HEADERS: headers } = await import(`data:text/javascript,${source}`);

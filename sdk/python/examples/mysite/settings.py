@@ -1,4 +1,4 @@
-ALLOWED_HOSTS = ["localhost"]
+ALLOWED_HOSTS = ["localhost", "127.0.0.1"]
 ROOT_URLCONF = "mysite.urls"
 
 MIDDLEWARE = [

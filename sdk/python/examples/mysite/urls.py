@@ -1,7 +1,11 @@
+import os
+
 from django.http import HttpRequest, HttpResponse
 from django.urls import path
 from django.utils.html import escape
+from django.views.decorators.csrf import csrf_exempt
 
+from janua import InvalidSignatureError, verify_webhook
 from janua.django import require_auth
 
 HEADER = """<!doctype html>
@@ -43,4 +47,18 @@ def billing(request: HttpRequest) -> HttpResponse:
     return page("Billing")
 
 
-urlpatterns = [path("", home), path("dashboard", dashboard), path("billing", billing)]
+def webhooks(request: HttpRequest) -> HttpResponse:
+    try:
+        event = verify_webhook(request.body, request.headers, os.environ["JANUA_WEBHOOK_SECRET"])
+    except InvalidSignatureError:
+        return HttpResponse(status=400)
+    print("Received", event.type)
+    return HttpResponse(status=204)
+
+
+urlpatterns = [
+    path("", home),
+    path("dashboard", dashboard),
+    path("billing", billing),
+    path("webhooks", csrf_exempt(webhooks)),
+]

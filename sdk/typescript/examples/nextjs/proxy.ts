@@ -4,7 +4,7 @@ import { auth } from './auth';
 
 export default auth.middleware(async (request, visitor) => {
   const { pathname } = new URL(request.url);
-  if (pathname === '/') return NextResponse.next();
+  if (pathname === '/' || pathname === '/webhooks') return NextResponse.next();
   const permission = pathname.startsWith('/billing') ? 'billing:read' : undefined;
   return (await visitor.guard(permission)) ?? NextResponse.next();
 });

@@ -10,13 +10,15 @@ import { useElements } from '../support/elements.js';
 import { baseUrl, createTenant, newEmail, operator, password } from '../support/node.js';
 
 const SERVERS = ['express', 'nextjs', 'fastapi', 'django'];
+const secret = 'whsec_c2VjcmV0IG9mIHRoZSBleGFtcGxlIHdlYmhvb2s=';
 
 test('the example applications', { concurrency: true }, async (context) => {
   const tenant = await createTenant();
   const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
   const browser = await launchBrowser();
   context.after(() => browser.close());
-  const starts = ['react', ...SERVERS].map(async (name) => [name, await startExample(context, name, tenant)]);
+  const start = (name) => startExample(context, name, tenant, { JANUA_WEBHOOK_SECRET: secret });
+  const starts = ['react', ...SERVERS].map(async (name) => [name, await start(name)]);
   await Promise.allSettled(starts);
   const applications = Object.fromEntries(await Promise.all(starts));
 
@@ -36,6 +38,16 @@ test('the example applications', { concurrency: true }, async (context) => {
     assert.equal(text, id);
     assert.doesNotMatch([...headers.keys()].join(), /x-middleware-request/);
   });
+
+  for (const name of ['nextjs', 'fastapi', 'django']) {
+    await context.test(`${name}: a webhook needs a signature, and no login`, async () => {
+      const url = `${applications[name].url.replace('localhost', '127.0.0.1')}/webhooks`;
+      assert.equal((await fetch(url, { method: 'POST', body: '{}' })).status, 400);
+      await server.webhooks.create({ url, secret, events: ['group.created'] });
+      await server.groups.create({ name });
+      await until(() => applications[name].output.includes('Received group.created'));
+    });
+  }
 
   await operator.admin.tenants.update(tenant.id, { settings: { tokens: { accessTtl: 10 } } });
   const journeys = Object.entries(applications).map(([name, { url }]) =>
@@ -114,7 +126,6 @@ for (const name of ['webhooks.js', 'webhooks.py']) {
   test(`${name} receives the events of a node`, async (context) => {
     const tenant = await createTenant();
     const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
-    const secret = 'whsec_c2VjcmV0IG9mIHRoZSBleGFtcGxlIHdlYmhvb2s=';
     const application = await startExample(context, name, tenant, { JANUA_WEBHOOK_SECRET: secret });
     const url = `${application.url.replace('localhost', '127.0.0.1')}/webhooks`;
     await server.webhooks.create({ url, secret, events: ['user.created', 'user.deleted'] });

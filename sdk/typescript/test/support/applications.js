@@ -98,7 +98,7 @@ export async function startExample(context, name, tenant, variables = {}) {
 /** Copies an example. Next.js receives JavaScript, because its type check is slow; `tests/long/guides` runs that check. */
 async function copyExample(name, outdir) {
   if (name !== 'nextjs') return cp(`examples/${name}`, outdir, { recursive: true });
-  const entryPoints = ['examples/nextjs/*.ts', 'examples/nextjs/app/**/*.tsx'];
+  const entryPoints = ['examples/nextjs/*.ts', 'examples/nextjs/app/**/*.ts', 'examples/nextjs/app/**/*.tsx'];
   await esbuild.build({ entryPoints, outdir, jsx: 'preserve' });
   await cp('examples/nextjs/app/globals.css', join(outdir, 'app/globals.css'));
   await mkdir(join(outdir, 'app/billing/organization'));

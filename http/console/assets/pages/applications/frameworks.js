@@ -28,9 +28,11 @@ export const FRAMEWORKS = [
       'proxy.ts': `import { createAuth } from '@janua/sdk/server';
 import { NextResponse } from 'next/server';
 
-export default createAuth().middleware(
-  async (request, visitor) => (await visitor.guard()) || NextResponse.next(),
-);
+export default createAuth().middleware(async (request, visitor) => {
+  // A webhook has no session. Its route verifies the signature.
+  if (new URL(request.url).pathname === '/webhooks') return NextResponse.next();
+  return (await visitor.guard()) ?? NextResponse.next();
+});
 
 export const config = { matcher: '/((?!_next/static|_next/image|favicon.ico).*)' };`,
       'app/page.tsx': `import type {} from '@janua/sdk/react'; // the types of the elements
@@ -43,6 +45,18 @@ export default function Home() {
       <janua-user-button />
     </header>
   );
+}`,
+      'app/webhooks/route.ts': `import { JanuaError, verifyWebhook } from '@janua/sdk';
+
+export async function POST(request: Request) {
+  try {
+    const event = await verifyWebhook(await request.blob(), request.headers, process.env.JANUA_WEBHOOK_SECRET!);
+    console.log('Received', event.type);
+    return new Response(null, { status: 204 });
+  } catch (error) {
+    if (error instanceof JanuaError) return new Response(error.message, { status: 400 });
+    throw error;
+  }
 }`,
     }),
   },
