@@ -24,7 +24,7 @@ const LOGINS = {
 /** Returns the blocks of code of a guide. The last link to an example before a block names its file. */
 async function blocksOf(guide) {
   const text = await readFile(`${GUIDES}/${guide}.md`, 'utf8');
-  return [...text.matchAll(/^```(js|tsx?|css|python|sh)\n(.*?)^```$/gms)].map(({ 1: language, 2: code, index }) => {
+  return [...text.matchAll(/^```(js|tsx?|css|python|yaml|sh)\n(.*?)^```$/gms)].map(({ 1: language, 2: code, index }) => {
     const link = [...text.slice(0, index).matchAll(/]\((\.\.\/\.\.\/sdk\/\w+\/examples\/[^)]+)\)/g)].at(-1);
     return { language, code, file: link && join(GUIDES, link[1]) };
   });
@@ -32,9 +32,17 @@ async function blocksOf(guide) {
 
 test('the code of the guides is that of the examples', async () => {
   for (const guide of [...Object.keys(LOGINS), 'protect-an-api', 'organizations', 'webhooks', 'hooks']) {
-    const blocks = (await blocksOf(guide)).filter(({ language }) => language !== 'sh');
+    const blocks = (await blocksOf(guide)).filter(({ language }) => !['sh', 'yaml'].includes(language));
     assert.ok(blocks.length > 0);
     for (const { code, file } of blocks) assert.ok((await readFile(file, 'utf8')).includes(code), `${guide}: ${code}`);
+  }
+});
+
+test('the guide of the B2B application shows its server and its configuration completely', async () => {
+  const blocks = await blocksOf('b2b-application');
+  for (const name of ['server.js', 'janua.yaml']) {
+    const shown = blocks.filter(({ language }) => name.endsWith(language)).map(({ code }) => code);
+    assert.equal(shown.join('\n'), await readFile(`examples/b2b/${name}`, 'utf8'));
   }
 });
 

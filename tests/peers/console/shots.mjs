@@ -116,6 +116,7 @@ const INTRODUCTION = {
     return scene.shootWindow();
   },
   elements: shootElements,
+  'b2b-application': shootExample,
 };
 
 /** docs/guides, by the name of the guide. */
@@ -263,8 +264,8 @@ async function createOrganization(scene) {
   return (await scene.api('POST /organizations', { name: 'Acme', slug: 'acme', ownerId: owner.id })).id;
 }
 
-/** Shows the elements of the SDKs in two frames: the user's menu in light, and the organizations in dark. */
-async function shootElements(scene) {
+/** Serves pages beside the elements and the session of an owner. Returns the URL. */
+function serveElements(pages) {
   const organizations = ['Acme', 'Globex', 'Initech'].map((name) => ({ id: name, name }));
   const session = {
     user: ADA,
@@ -273,6 +274,41 @@ async function shootElements(scene) {
     permissions: ['*'],
     accountUrl: '/ui/account',
   };
+  const files = {
+    ...pages,
+    '/auth/session': ['application/json', JSON.stringify(session)],
+    '/auth/elements.js': ['text/javascript', readFileSync(`${ROOT}sdk/python/src/janua/_web/elements.js`)],
+  };
+  return serve((request, response) => {
+    const [type, content] = files[request.url.split('?')[0]] ?? ['text/plain', ''];
+    response.setHeader('Content-Type', type).end(content);
+  });
+}
+
+/** Shows the projects page of the B2B example, with the open organization switcher. */
+async function shootExample(scene) {
+  const example = `${ROOT}sdk/typescript/examples/b2b`;
+  const projects = [
+    ['Website relaunch', 'Ada Quill'],
+    ['Mobile app', 'Omar Haddad'],
+    ['Partner portal', 'Mateo Silva'],
+    ['Spring campaign', 'Amara Okafor'],
+    ['Security audit', 'Zoe Adams'],
+    ['New office', 'Chloe Martin'],
+  ].map(([name, firstName], index) => ({ name, lead: { firstName }, isFinished: index > 3 }));
+  const page = (await import(`${example}/pages.js`)).projects({ name: 'Acme' }, projects, {});
+  const url = await serveElements({
+    '/': ['text/html', page],
+    '/style.css': ['text/css', readFileSync(`${example}/public/style.css`)],
+  });
+  await scene.visit(url, { width: 1100, height: 550 });
+  await scene.page.addStyleTag({ content: 'body { font-family: "Liberation Sans" }' });
+  await scene.page.getByRole('button', { name: 'Organization' }).click();
+  return scene.page.screenshot({ animations: 'disabled' });
+}
+
+/** Shows the elements of the SDKs in two frames: the user's menu in light, and the organizations in dark. */
+async function shootElements(scene) {
   const frame = (scheme) => `<!doctype html><script type="module" src="/auth/elements.js"></script>
     <body style="margin: 0 1rem; font: 1rem 'Liberation Sans'">
     <style>:root { color-scheme: ${scheme}; background: light-dark(#f6f7f9, #121212) }</style>
@@ -281,16 +317,10 @@ async function shootElements(scene) {
       <janua-organization-switcher></janua-organization-switcher><janua-user-button></janua-user-button>
     </header>`;
   const frames = ['light', 'dark'].map((name) => `<iframe src="/${name}" style="flex: 1; border: 0"></iframe>`);
-  const files = {
+  const url = await serveElements({
     '/': ['text/html', `<!doctype html><body style="display: flex; height: 100vh; margin: 0">${frames.join('')}`],
     '/light': ['text/html', frame('light')],
     '/dark': ['text/html', frame('dark')],
-    '/auth/session': ['application/json', JSON.stringify(session)],
-    '/auth/elements.js': ['text/javascript', readFileSync(`${ROOT}sdk/python/src/janua/_web/elements.js`)],
-  };
-  const url = await serve((request, response) => {
-    const [type, content] = files[request.url.split('?')[0]] ?? ['text/plain', ''];
-    response.setHeader('Content-Type', type).end(content);
   });
   await scene.visit(url, { width: 840, height: 360 });
   const [, light, dark] = scene.page.frames();
