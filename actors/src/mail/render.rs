@@ -6,7 +6,7 @@ use askama::Template;
 use janua_base::ids::MessageId;
 use janua_base::timestamp::Timestamp;
 use janua_services::smtp;
-use janua_services::texts::{MailTexts, Texts, count, fill};
+use janua_services::texts::{Catalogue, MailTexts, Texts, count, fill};
 use janua_state::identity::users::User;
 use serde_json::{Value, json};
 
@@ -145,7 +145,15 @@ pub(super) fn render_with_list(
         code: message.code.as_deref(),
         validity: message.valid_ms.map(|valid| validity(&t.mail, valid)),
     };
-    let subject = on_one_line(&part("subject")?);
+    let subject = part("subject")?;
+    let subject = on_one_line(&match mail.organization {
+        Some(name) => fill(&subject, "organization", name),
+        None if invitation.is_some() && subject.contains("{organization}") => {
+            let built_in = Catalogue::default().select([t.tag.as_str()]);
+            fill(built_in.get("mail.invitation.subject").unwrap_or_default(), "brand", &brand)
+        }
+        None => subject,
+    });
     let (logos, colour) = (settings.branding.logos(), settings.branding.colour());
     let colour = colour.unwrap_or(Colour::DEFAULT);
     let html = Html { mail, t, subject: &subject, logos, colour }.render();

@@ -76,7 +76,7 @@ impl<'a> TenantTexts<'a> {
         let english = editable(&Catalogue::default(), "en");
         for (key, text) in texts {
             let checked = match english.get(key) {
-                Some(original) => check_text(text, original),
+                Some(original) => check_text(key, text, original),
                 None => Err("is not known".into()),
             };
             checked.map_err(|rule| RequestError::field(&format!("texts.{key}"), rule))?;
@@ -85,14 +85,16 @@ impl<'a> TenantTexts<'a> {
     }
 }
 
-fn check_text(text: &str, original: &str) -> Result<(), String> {
+fn check_text(key: &str, text: &str, original: &str) -> Result<(), String> {
     if text.trim().is_empty() || text.chars().count() > MAX_TEXT_LENGTH {
         return Err(format!("must have 1 to {MAX_TEXT_LENGTH} characters"));
     }
     if text.matches('{').count() > MAX_PLACEHOLDERS {
         return Err(format!("must have at most {MAX_PLACEHOLDERS} placeholders"));
     }
-    match placeholders(text).difference(&placeholders(original)).next() {
+    let mut known = placeholders(original);
+    known.extend((key == "mail.invitation.subject").then_some("organization"));
+    match placeholders(text).difference(&known).next() {
         Some(name) => Err(format!("cannot have the placeholder {{{name}}}")),
         None => Ok(()),
     }

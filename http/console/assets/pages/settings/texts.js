@@ -154,7 +154,11 @@ const placeholdersOf = (text) => [...new Set(text.match(/{[^{}]*}/g))];
  * @param {{ tenant: Tenant, saved: Saved, name: string, fields: TextField[], preview?: Record<string, string> }} props
  */
 export function TextEditor({ tenant, saved: { language, texts, defaults }, name, fields, preview }) {
-  const entries = fields.map((field, index) => ({ ...field, index, original: defaults[field.key] ?? '' }));
+  const entries = fields.map((field, index) => {
+    const original = defaults[field.key] ?? '';
+    const known = placeholdersOf(original).concat(field.key === 'mail.invitation.subject' ? ['{organization}'] : []);
+    return { ...field, index, original, known };
+  });
   const current = { local: entries.map(({ key, original }) => texts[key] ?? original) };
   const [values, setValues] = useState(current);
   const save = action({
@@ -164,11 +168,11 @@ export function TextEditor({ tenant, saved: { language, texts, defaults }, name,
     label: t('Save'),
     title: fields[0]?.key,
     current,
-    fields: entries.map(({ key, label, type, index, original }) => ({
+    fields: entries.map(({ key, label, type, index, original, known }) => ({
       name: /** @type {const} */ (`local.${index}`),
       label,
       type,
-      hint: original.includes('{') && t('Placeholders: {names}', { names: placeholdersOf(original).join(', ') }),
+      hint: known.length > 0 && t('Placeholders: {names}', { names: known.join(', ') }),
       fallback: key in texts ? { value: original, source: t('Built in'), isReplaced: true } : undefined,
     })),
     body({ local = {} }) {
@@ -181,9 +185,9 @@ export function TextEditor({ tenant, saved: { language, texts, defaults }, name,
   });
 
   // A text with a wrong placeholder shows its default until it is valid.
-  const drafts = entries.map(({ key, index, original }) => {
+  const drafts = entries.map(({ key, index, original, known }) => {
     const draft = values.local[index] || original;
-    const text = placeholdersOf(draft).every((placeholder) => original.includes(placeholder)) ? draft : original;
+    const text = placeholdersOf(draft).every((placeholder) => known.includes(placeholder)) ? draft : original;
     return { key, text, isSaved: text === current.local[index] };
   });
   const unsaved = Object.fromEntries(drafts.filter(({ isSaved }) => !isSaved).map(({ key, text }) => [key, text]));
