@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 const DENIED: &str = "impersonation_not_allowed";
 
 /// The reviewed exceptions from the rule that an impersonated session may send exactly the requests that change nothing.
-const EXCEPTIONS: [&str; 13] = [
+const EXCEPTIONS: [&str; 14] = [
     "GET /users/me/export",
     "GET /ui/data/export",
     "POST /auth/refresh",
@@ -24,6 +24,7 @@ const EXCEPTIONS: [&str; 13] = [
     "POST /organizations/{orgId}/switch",
     "POST /ui/account",
     "POST /ui/organizations",
+    "POST /ui/arrive",
     "POST /ui/continue",
     "POST /ui/authorize",
     "POST /ui/logout",

@@ -62,6 +62,8 @@ async fn an_invitation_names_its_sender_and_leads_to_the_application() {
     let mut visitor = Visitor::open(&node, &link).await;
     visitor.expect_text("Alice Smith (alice@example.com) invited you.");
     visitor.submit("/ui/invitation", &[("action", "register"), ("password", PASSWORD)]).await;
+    assert!(visitor.redirect_target().starts_with("https://app.example/home?janua_organization="));
+    visitor.go_to("/ui/account").await;
     visitor.expect_text(r#"href="https://app.example/home">Continue to app.example"#);
 }
 

@@ -357,7 +357,7 @@ async fn a_login_continues_after_a_mailed_link() {
     visitor.post_form("/ui/sign-up", &fields).await;
     visitor.go_to(&link_to(&node, "/ui/verify", "bob@example.com").await).await;
     visitor.submit("/ui/verify", &[]).await;
-    goes_on(&visitor.link("/ui/sign-in"));
+    goes_on(&visitor.link("/ui/continue"));
 }
 
 #[tokio::test]

@@ -190,6 +190,7 @@ async fn an_invited_person_joins_by_single_sign_on_with_the_role_that_the_page_s
     let (node, dns, acme, issuer) = scene().await;
     acme.publish_and_verify_domain(&dns).await;
     acme.connect(&issuer, json!({ "jitProvisioning": false })).await;
+    node.configure(json!({ "applicationUrl": "https://app.example" })).await;
     let token = node.invites(&acme.id, "alice@acme.example", "admin").await;
     let link = format!("/ui/invitation?token={token}");
     let mut visitor = Visitor::open(&node, &link).await;
@@ -197,7 +198,8 @@ async fn an_invited_person_joins_by_single_sign_on_with_the_role_that_the_page_s
     visitor.submit("/ui/invitation", &[("action", "sign-in")]).await;
     visitor.submit("/ui/sign-in", &[("email", "alice@acme.example"), ("password", "")]).await;
     return_from_provider(&mut visitor, &issuer, &acme.employee("alice")).await;
-    visitor.expect_text("You have joined the organization.");
+    let target = format!("https://app.example/?janua_organization={}", acme.id);
+    assert_eq!(visitor.redirect_target(), target);
     assert_eq!(visitor.cookie("janua-invitation"), None);
     let administrators = acme.send(Method::GET, "/members?role=admin", Value::Null).await;
     assert!(administrators.text.contains("alice@acme.example"), "{}", administrators.text);

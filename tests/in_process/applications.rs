@@ -14,7 +14,7 @@ impl TestServer {
     }
 
     /// Returns the newest mail to an address: its subject and the token in its link.
-    async fn mail_to(&self, email: &str) -> (String, String) {
+    pub async fn mail_to(&self, email: &str) -> (String, String) {
         let answer = self.get("/admin/outbox?limit=100", &self.operator).await;
         let mails = answer.json()["data"]["mails"].clone();
         let mail = mails.as_array().unwrap().iter().find(|mail| mail["to"] == email);

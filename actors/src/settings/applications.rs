@@ -29,6 +29,11 @@ impl Applications {
         self.by_callback.get(url)
     }
 
+    /// Lists the applications whose clients are enabled.
+    pub fn enabled(&self) -> impl Iterator<Item = &Arc<Application>> {
+        self.by_callback.values().filter(|application| application.is_enabled)
+    }
+
     /// True if an application has this origin.
     pub fn has_origin(&self, origin: &str) -> bool {
         self.origins.contains(origin)

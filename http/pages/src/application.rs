@@ -9,6 +9,7 @@ use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::Usage;
 use janua_base::ids::{SessionId, UserId};
+use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -23,6 +24,7 @@ use janua_state::identity::sessions::OrganizationChoice;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use crate::cookies::Cookie;
 use crate::hosted_flow::{HostedFlow, checked_organization};
 use crate::notice::Anchor;
 use crate::page::{Page, see_other};
@@ -55,7 +57,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase", default)]
 #[garde(allow_unvalidated)]
 pub struct ContinueForm {
-    form_token: String,
+    pub(crate) form_token: String,
     /// Id of the selected organization, or `none`.
     organization: String,
     /// Action: `continue`, or `verify` to send a verification mail.
@@ -63,7 +65,20 @@ pub struct ContinueForm {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    render(&Page::of(&call, PATH).await?, &call).await
+    let (page, caller) = (Page::of(&call, PATH).await?, call.session()?);
+    let (Some(code), Some(redirect)) = (page.code_of_ticket(&call).await?, page.redirect_target())
+    else {
+        return render(&page, &call).await;
+    };
+    let session = (caller.user(), caller.session(), caller.cookie());
+    let Raw(mut response) =
+        match page.redirect_with_code(&call, redirect, session, Some(code)).await {
+            // The page explains a rule that rejects the browser's login.
+            Err(error) if error.code().status() == StatusCode::FORBIDDEN => page.go_to_step()?,
+            redirected => redirected?,
+        };
+    Cookie::Arrival.clear(&call.app, &mut response);
+    Ok(Raw(response))
 }
 
 async fn render(page: &Page, call: &Call) -> Result<Raw, Error> {
@@ -159,11 +174,13 @@ async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error>
 
 impl Page {
     /// Redirects to the application with a single-use code for a session of its own, or first to an open step.
+    /// `code` is that of the browser's ticket, if the ticket replaces the form.
     pub async fn redirect_with_code(
         &self,
         call: &Call,
         redirect: &ReturnUrl,
         (user, session, cookie): BrowserSession,
+        code: Option<Secret>,
     ) -> Result<Raw, Error> {
         let is_named = self.frame.flow.organization.is_some();
         let choice = match self.access_step(call, user, session).await? {
@@ -182,7 +199,7 @@ impl Page {
                 _ => return self.go_to_step(),
             },
         };
-        self.leave_with_code(call, redirect, (user, session, cookie), choice).await
+        self.leave_with_code(call, redirect, (user, session, cookie), choice, code).await
     }
 
     /// Issues the code for a selected organization, and redirects to the application, unless that refuses the login.
@@ -192,15 +209,18 @@ impl Page {
         redirect: &ReturnUrl,
         session: BrowserSession,
         choice: OrganizationChoice,
+        code: Option<Secret>,
     ) -> Result<Raw, Error> {
         let (flow, t, application) = (&self.frame.flow, &self.frame.t, redirect.application());
         let (context, id) = (call.context(), application.map(|application| application.id));
         let sessions = Sessions::of(&self.owner);
         let code = match sessions
-            .issue_transfer_code(&context, session, flow.challenge, choice, id)
+            .issue_transfer_code(&context, session, flow.challenge, choice, id, code)
             .await
         {
-            Err(RequestError::Rejected(Rejection::AccessDenied, _)) => return self.go_to_step(),
+            Err(RequestError::Rejected(Rejection::AccessDenied | Rejection::AlreadyExists, _)) => {
+                return self.go_to_step();
+            }
             issued => issued?,
         };
         let end = flow

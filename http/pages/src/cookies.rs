@@ -27,6 +27,8 @@ pub enum Cookie<'a> {
     Invitation,
     /// Token of a verification link, while the visitor signs in.
     Verification,
+    /// Ticket that replaces "Continue as …" once.
+    Arrival,
 }
 
 impl Cookie<'_> {
@@ -43,6 +45,7 @@ impl Cookie<'_> {
             Self::Setup => "janua-setup",
             Self::Invitation => "janua-invitation",
             Self::Verification => "janua-verification",
+            Self::Arrival => "janua-arrival",
         };
         cookies::name(name, is_https)
     }

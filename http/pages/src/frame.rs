@@ -9,6 +9,7 @@ use janua_state::identity::login_policy::LoginMethod;
 use url::Url;
 
 use super::account::navigation::Entry;
+use super::arrival::without_organization;
 use super::assets;
 use super::form_errors::FormErrors;
 use super::hosted_flow::HostedFlow;
@@ -32,8 +33,8 @@ pub struct PageBranding {
     pub terms: Option<String>,
     /// URL of the privacy policy.
     pub privacy: Option<String>,
-    /// URL of the tenant's application.
-    pub application: Option<String>,
+    /// URL and name of the tenant's default application.
+    pub application: Option<(String, String)>,
     /// Path of the style sheet with the tenant's colour.
     pub theme: Option<String>,
     /// Path of the common style sheet.
@@ -93,6 +94,16 @@ fn origin_of(url: &str) -> Option<String> {
     let is_plain =
         text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b":/.-_".contains(&byte));
     (origin.is_tuple() && is_plain).then_some(text)
+}
+
+/// Returns `applicationUrl` with its host, else the home page and the name of the only application with an SDK.
+fn default_application(settings: &Settings) -> Option<(String, String)> {
+    if let Ok(url) = Url::parse(&settings.application_url) {
+        return Some((settings.application_url.clone(), url.host_str()?.to_owned()));
+    }
+    let mut enabled = settings.applications.enabled();
+    let first = enabled.next()?;
+    enabled.next().is_none().then(|| (first.home_url.clone(), first.name.clone()))
 }
 
 /// Data that every page template receives.
@@ -156,7 +167,7 @@ impl PageBranding {
             favicon: given(&branding.favicon_url),
             terms: given(&branding.terms_url),
             privacy: given(&branding.privacy_url),
-            application: given(&settings.application_url),
+            application: default_application(settings),
             theme: branding.colour().map(assets::theme),
             ..Self::plain(settings.brand().into())
         }
@@ -231,15 +242,23 @@ impl Frame {
         images.chain(avatar).chain(&self.images).filter_map(|url| origin_of(url)).collect()
     }
 
-    /// Returns the link to the application from which the visitor came, else to the tenant's. `label` may have the placeholder
-    /// `{host}`.
+    /// Returns the page and the name of the application from which the visitor came, else of the tenant's.
+    pub(crate) fn way_back(&self) -> Option<(Url, String)> {
+        let named = self.flow.application();
+        // The path belongs to the origin of the callback, which `homeUrl` need not have.
+        let callback = self.flow.application.as_ref().filter(|_| named.is_some());
+        let (home, name) = named.or_else(|| self.branding.application.clone())?;
+        let base = Url::parse(callback.map_or(home.as_str(), |url| url.as_str())).ok()?;
+        let page = self.flow.application_path.as_ref().and_then(|path| base.join(path).ok());
+        let page =
+            page.filter(|url| url.origin() == base.origin() && !url.path().starts_with("//"));
+        Some((page.map(without_organization).or_else(|| Url::parse(&home).ok())?, name))
+    }
+
+    /// Returns the link back to the application. `label` may have the placeholder `{host}`.
     pub fn application(&self, label: &str) -> Option<Anchor> {
-        let (address, host) = self.flow.application().or_else(|| {
-            let address = self.branding.application.clone()?;
-            let host = Url::parse(&address).ok()?.host_str()?.to_owned();
-            Some((address, host))
-        })?;
-        Some(Anchor { address, label: fill(label, "host", &host) })
+        let (url, name) = self.way_back()?;
+        Some(Anchor { address: url.into(), label: fill(label, "host", &name) })
     }
 
     /// Returns the line below the heading of a login or registration. It names the application with an SDK, else the product.

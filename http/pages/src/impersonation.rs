@@ -63,7 +63,7 @@ async fn start(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
     let response = match &page.frame.flow.redirect {
         Some(url) => {
             let session = (cookie.user, cookie.session, Some(cookie.hash));
-            page.leave_with_code(&call, url, session, OrganizationChoice::Inherited).await?.0
+            page.leave_with_code(&call, url, session, OrganizationChoice::Inherited, None).await?.0
         }
         None => page.go_to("/ui/account")?,
     };

@@ -9,6 +9,7 @@ use http::StatusCode;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::LoggedIn;
+use janua_base::ids::{OrganizationId, SessionId};
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -17,11 +18,14 @@ use janua_http::request::input::{self, Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{FieldValue, Name, Password, Username};
 use janua_identity::mfa::LoginResult;
+use janua_identity::organizations::arrivals::Arrivals;
 use janua_identity::organizations::{Invitations, NewMember, ReceivedInvitation};
+use janua_identity::sessions::BrowserSession;
 use janua_state::frame::command::Rejection;
+use janua_state::identity::organizations::Invitation;
 use janua_state::identity::roles::{RoleId, SystemRole};
-use janua_state::identity::users::Status;
 use serde::Deserialize;
+use url::Url;
 use utoipa::ToSchema;
 
 use super::cookies::Cookie;
@@ -118,22 +122,43 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
                 InvitationForm { token: token.expose().to_owned(), ..InvitationForm::default() };
             render(&page, &call, StatusCode::OK, &received, &form).await
         }
-        None if has_joined_by_login(&page, &call, &token).await? => {
-            let mut response = page.go_to_with("/ui/account", "done=joined")?;
-            Cookie::Invitation.clear(&call.app, &mut response);
-            Ok(Raw(response))
-        }
         None => ended(&page, &call),
     }
 }
 
-/// True if the visitor returns from a login that has accepted the invitation, as single sign-on does.
-async fn has_joined_by_login(page: &Page, call: &Call, token: &Secret) -> Result<bool, Error> {
-    let is_returning = parameter(&call.query, "token").is_none();
-    match page.session(call).await?.filter(|_| is_returning) {
-        Some(caller) => Ok(Invitations::of(&page.owner).has_accepted(&caller, token).await?),
-        None => Ok(false),
+/// Continues after the login for an invitation. Single sign-on and a registration have accepted it already.
+pub async fn resume(
+    page: &Page,
+    call: &Call,
+    (user, session, _): BrowserSession,
+    token: &str,
+) -> Result<Raw, Error> {
+    let token = Secret::given(token);
+    match Invitations::of(&page.owner).accepted_by(user, &token).await? {
+        Some(used) => {
+            finish(page, call, session, used.organization, used.redirect_url.as_deref()).await
+        }
+        None => page.go_to(PATH).map(Raw),
     }
+}
+
+/// Leads a new member to the target of the invitation, else to the tenant's application, else to the account page.
+async fn finish(
+    page: &Page,
+    call: &Call,
+    session: SessionId,
+    organization: OrganizationId,
+    redirect_url: Option<&str>,
+) -> Result<Raw, Error> {
+    let target = Arrivals::of(&page.owner).target(redirect_url.unwrap_or_default()).await?;
+    let default = page.frame.branding.application.as_ref();
+    let Raw(mut response) =
+        match target.or_else(|| default.and_then(|(url, _)| Url::parse(url).ok())) {
+            Some(target) => page.arrive(call, session, organization, target)?,
+            None => Raw(page.go_to_with("/ui/account", "done=joined")?),
+        };
+    Cookie::Invitation.clear(&call.app, &mut response);
+    Ok(Raw(response))
 }
 
 async fn act(call: Call, Form(form): Form<InvitationForm>) -> Result<Raw, Error> {
@@ -147,17 +172,14 @@ async fn act(call: Call, Form(form): Form<InvitationForm>) -> Result<Raw, Error>
     let Some(received) = find(&page, &token).await? else { return ended(&page, &call) };
     let joined = match form.action.as_str() {
         "accept" => match invited_session(&page, &call, &received).await? {
-            Some(caller) => accept(&page, &call, &caller, &token).await,
+            Some(caller) => accept(&page, &call, &caller, &token, &received.invitation).await,
             None => return sign_in(&page, &call, &token),
         },
         "register" => register(&page, &call, &token, &form).await,
         _ => return sign_in(&page, &call, &token),
     };
     match joined {
-        Ok(Raw(mut response)) => {
-            Cookie::Invitation.clear(&call.app, &mut response);
-            Ok(Raw(response))
-        }
+        Ok(response) => Ok(response),
         Err(error) => {
             let status = page.add_error(error)?;
             render(&page, &call, status, &received, &form).await
@@ -181,11 +203,13 @@ async fn accept(
     call: &Call,
     caller: &SessionCaller,
     token: &Secret,
+    invitation: &Invitation,
 ) -> Result<Raw, Error> {
     match Invitations::of(&page.owner).accept(&call.context(), caller, token).await {
         // A member may have moved to the invited address.
         Ok(_) | Err(RequestError::Rejected(Rejection::MemberAlreadyExists, _)) => {
-            page.go_to_with("/ui/account", "done=joined").map(Raw)
+            let redirect_url = invitation.redirect_url.as_deref();
+            finish(page, call, caller.session(), invitation.organization, redirect_url).await
         }
         Err(error) => Err(error.into()),
     }
@@ -208,16 +232,18 @@ async fn register(
     };
     let accepted =
         Invitations::of(&page.owner).register(&page.login_context(call), token, new).await?;
-    if accepted.status == Status::Pending {
-        return page.go_to("/ui/done/pending").map(Raw);
-    }
-    let response = page.go_to_with("/ui/account", "done=joined")?;
     match accepted.login {
         Some(LoginResult::LoggedIn(LoggedIn { cookie: Some(cookie), .. })) => {
+            let session = (cookie.user, cookie.session, Some(cookie.hash));
+            let Raw(response) = resume(page, call, session, token.expose()).await?;
             Ok(page.keep_session(call, response, &cookie))
         }
-        Some(unfinished) => page.continue_login(call, unfinished).await,
-        None => Ok(Raw(response)),
+        Some(unfinished) => {
+            let Raw(mut response) = page.continue_login(call, unfinished).await?;
+            Cookie::Invitation.set(&call.app, &mut response, token.expose(), COOKIE_TTL);
+            Ok(Raw(response))
+        }
+        None => page.go_to("/ui/done/pending").map(Raw),
     }
 }
 

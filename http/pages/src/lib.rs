@@ -12,10 +12,11 @@
 //!
 //! Invariant: a `GET` of a page changes nothing and consumes no token. Tokens of mailed links are
 //! in hidden fields of forms, and a `POST` consumes them. The page removes them from the address
-//! bar when it has loaded.
+//! bar when it has loaded. The exception is the ticket of an `arrival`, which no link contains.
 
 pub mod account;
 mod application;
+mod arrival;
 pub mod assets;
 pub mod connection;
 pub mod cookies;
@@ -64,6 +65,7 @@ pub fn capability() -> Capability {
     let pages = [
         sign_in::endpoints(),
         application::endpoints(),
+        arrival::endpoints(),
         sign_up::endpoints(),
         magic_link::endpoints(),
         email_code::endpoints(),

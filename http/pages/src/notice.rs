@@ -7,9 +7,11 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Code, Error};
 use janua_http::request::input::Empty;
 use janua_http::response::output::Raw;
+use janua_identity::sessions::Sessions;
 
 use super::frame::Frame;
 use super::page::Page;
+use super::texts::fill;
 
 /// Link to the next step.
 #[derive(Debug)]
@@ -79,14 +81,36 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+/// Returns the link to the application for a visitor who is signed in. A login that still waits comes first.
+async fn offer_application(page: &mut Page, call: &Call) -> Result<Option<Anchor>, Error> {
+    let caller = page.session_at_login(call).await?.filter(|_| page.frame.flow.return_to.is_none());
+    let Some(caller) = caller else { return Ok(None) };
+    let frame = &mut page.frame;
+    if let Some(name) = frame.flow.receiver() {
+        let application = frame.flow.sdk_application().map(|application| application.id);
+        if !Sessions::of(&page.owner).has_entered(&caller, application).await? {
+            let label = fill(&frame.t.account_application, "host", &name);
+            return Ok(Some(Anchor { address: frame.flow.next_page(), label }));
+        }
+        // The application has used its `state`, and would reject another code.
+        frame.flow.application = frame.flow.redirect.take();
+    }
+    Ok(frame.application(&frame.t.account_application))
+}
+
 async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
     let mut page = Page::of(&call, "/ui/sign-in").await?;
     page.frame.path = None;
+    let application = match call.parameters.get("what") {
+        Some("verified" | "address-changed") => offer_application(&mut page, &call).await?,
+        _ => None,
+    };
     let (frame, t) = (&page.frame, &page.frame.t);
     let sign_in = || Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     // Without a session, the account page redirects to the login page.
-    let next = || match frame.flow.redirect {
-        Some(_) => sign_in(),
+    let next = || match application {
+        Some(link) => link,
+        None if frame.flow.redirect.is_some() => sign_in(),
         None => Anchor { address: frame.flow.next_page(), label: t.continue_.clone() },
     };
     let notice = match call.parameters.get("what") {

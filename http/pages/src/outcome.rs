@@ -105,13 +105,13 @@ impl Page {
         session: BrowserSession,
     ) -> Result<Raw, Error> {
         match self.redirect_target() {
-            Some(redirect) => self.redirect_with_code(call, redirect, session).await,
-            None => self.go_to_next_page(call).map(Raw),
+            Some(redirect) => self.redirect_with_code(call, redirect, session, None).await,
+            None => self.go_to_next_page(call, session).await,
         }
     }
 
     /// Returns the application at which the flow continues now; `None` if a hosted page comes first.
-    fn redirect_target(&self) -> Option<&ReturnUrl> {
+    pub(crate) fn redirect_target(&self) -> Option<&ReturnUrl> {
         let flow = &self.frame.flow;
         let has_page = flow.provider.is_some()
             || flow.return_page.as_deref().is_some_and(|path| path != super::application::PATH)
@@ -121,17 +121,21 @@ impl Page {
 
     /// Redirects to the hosted page that follows a login: the page that links a provider, the page that required the
     /// login, `return_to`, the invitation for which the visitor has signed in, else the account.
-    fn go_to_next_page(&self, call: &Call) -> Result<Response, Error> {
+    async fn go_to_next_page(&self, call: &Call, session: BrowserSession) -> Result<Raw, Error> {
         let mut flow = self.frame.flow.clone();
         let return_page = flow.return_page.take();
         let path = match return_page.as_deref() {
             _ if flow.provider.is_some() => "/ui/link",
             Some(path) => path,
-            None if flow.return_to.is_some() => return see_other(&flow.next_page()),
-            None if Cookie::Invitation.of(&call.app, &call.headers).is_some() => invitation::PATH,
-            None => "/ui/account",
+            None if flow.return_to.is_some() => return see_other(&flow.next_page()).map(Raw),
+            None => match Cookie::Invitation.of(&call.app, &call.headers) {
+                Some(token) => {
+                    return Box::pin(invitation::resume(self, call, session, &token)).await;
+                }
+                None => "/ui/account",
+            },
         };
-        see_other(&flow.to(path))
+        see_other(&flow.to(path)).map(Raw)
     }
 
     /// Redirects the browser to another site. The response is a page with an immediate refresh,

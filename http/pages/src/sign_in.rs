@@ -80,6 +80,10 @@ pub struct SignInForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
+    // This page has no rate limit, so another one issues the code.
+    if page.code_of_ticket(&call).await?.is_some() {
+        return page.go_to(super::application::PATH).map(Raw);
+    }
     render(&page, &call, StatusCode::OK, page.frame.flow.hinted_email()).await
 }
 

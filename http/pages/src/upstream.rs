@@ -255,6 +255,7 @@ async fn linked(page: &mut Page, call: &Call) -> Result<Raw, Error> {
                 call,
                 redirect,
                 (caller.user(), caller.session(), caller.cookie()),
+                None,
             )
             .await
         }

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Client, ClientId, MfaRule, SubjectSource};
 
-/// Maximum number of clients that the page of a user's applications considers.
+/// Maximum number of clients whose `homeUrl` is read.
 const MAX_HOMES: usize = 1000;
 
 /// Number of clients that require a factor, from which every user counts as admitted by one.
@@ -169,14 +169,17 @@ impl Client {
         Ok(())
     }
 
+    /// The clients that have a `homeUrl`.
+    pub(crate) fn with_home(view: &View<'_>) -> Result<Vec<Self>, StorageError> {
+        let listed = view.first::<ListedClient>(ListedClient::WITH_HOME, MAX_HOMES)?.into_iter();
+        listed.filter_map(|(_, ListedClient(id))| view.get::<Self>(id).transpose()).collect()
+    }
+
     /// The name and the `homeUrl` of each client that has one and admits a user.
     pub fn homes_of(view: &View<'_>, user: &User) -> Result<Vec<(String, String)>, StorageError> {
         let mut homes = Vec::new();
-        for (_, ListedClient(id)) in
-            view.first::<ListedClient>(ListedClient::WITH_HOME, MAX_HOMES)?
-        {
-            if let Some(client) = view.get::<Self>(id)?
-                && client.diagnose(view, user, None)?.is_listed()
+        for client in Self::with_home(view)? {
+            if client.diagnose(view, user, None)?.is_listed()
                 && let Some(url) = client.settings.home_url
             {
                 homes.push((client.settings.name, url));

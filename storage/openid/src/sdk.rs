@@ -80,6 +80,7 @@ impl Client {
             origin: origin.clone(),
             callback: format!("{origin}{callback_path}"),
             home_url: self.settings.home_url.as_ref().unwrap_or(origin).clone(),
+            is_enabled: self.settings.is_enabled,
         })
     }
 
@@ -180,6 +181,11 @@ impl ApplicationRules for ClientRules {
     ) -> Result<bool, StorageError> {
         let Some(client) = read(view, id)? else { return Ok(false) };
         client.admits_key(view, holder, methods, address)
+    }
+
+    fn home_urls(&self, view: &View<'_>) -> Result<Vec<String>, StorageError> {
+        let enabled = Client::with_home(view)?.into_iter().filter(|it| it.settings.is_enabled);
+        Ok(enabled.filter_map(|client| client.settings.home_url).collect())
     }
 
     fn claims(

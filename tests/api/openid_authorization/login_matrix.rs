@@ -249,8 +249,9 @@ impl<'a> Cell<'a> {
             assert!(shortcut.has_form("/ui/sign-in") && !self.has_session().await, "{step}");
             self.take_step(&mut tab, step).await;
         }
-        // The link of an invitation leads to the account.
+        // The link of an invitation leads to the only application with an SDK.
         if self.method == "invitation" {
+            assert!(tab.0.redirect_target().starts_with(&format!("{SHOP}/?janua_organization=")));
             tab.open(&start).await;
             if ["sdk", "application"].contains(&destination) {
                 tab.submit("/ui/continue", &[]).await;

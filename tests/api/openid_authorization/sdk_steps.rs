@@ -48,7 +48,7 @@ async fn the_page_sends_a_verification_mail_whose_link_leads_to_the_application(
     assert_eq!(node.mails_to("bob@example.com").await.len(), 2);
     tab.open(&node.mail_to("bob@example.com").await.link).await;
     tab.submit("/ui/verify", &[]).await;
-    tab.follow_link("/ui/sign-in").await;
+    tab.follow_link("/ui/continue").await;
     tab.submit("/ui/continue", &[]).await;
     tab.enter_shop(&node).await;
 }

@@ -22,7 +22,7 @@ const DAY_MS: u64 = 24 * 3_600_000;
 #[derive(Clone)]
 pub struct Browser<'a> {
     server: &'a TestServer,
-    cookies: BTreeMap<String, String>,
+    pub cookies: BTreeMap<String, String>,
 }
 
 impl<'a> Browser<'a> {
@@ -44,7 +44,8 @@ impl<'a> Browser<'a> {
 
     pub async fn post(&mut self, path: &str, fields: &str) -> TestResponse {
         let form = Request::post(path).header("content-type", "application/x-www-form-urlencoded");
-        self.send(form, &format!("formToken=f&{fields}")).await
+        let body = format!("formToken={}&{fields}", self.cookies["janua-form"]);
+        self.send(form, &body).await
     }
 
     async fn status(&mut self, path: &str) -> u16 {

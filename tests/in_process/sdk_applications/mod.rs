@@ -1,5 +1,6 @@
 //! Applications with an SDK: their clients, logins, sessions and keys, and the diagnosis of a login.
 
+mod arrivals;
 mod clients;
 mod diagnosis;
 mod keys;

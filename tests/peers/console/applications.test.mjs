@@ -154,7 +154,7 @@ test('a user creates an organization, and opens a page that needs its permission
   await ada.locator('#name').fill('Acme');
   await ada.locator('#name').press('Enter');
   await ada.getByText('Acme').first().waitFor();
-  await ada.getByRole('link', { name: 'Back to' }).click();
+  await ada.getByRole('button', { name: 'Back to' }).click();
   await ada.getByRole('link', { name: 'Billing' }).click();
   await ada.getByRole('heading', { name: 'Billing' }).waitFor();
 });

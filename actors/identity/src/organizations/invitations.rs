@@ -31,8 +31,10 @@ use janua_state::identity::organizations::{
     ListFilter, Organization, RegisterByInvitation, ResendInvitation, RevokeInvitation,
 };
 use janua_state::identity::roles::RoleId;
+use janua_state::identity::sessions::Session;
 use janua_state::identity::users::{Changes, NewUser, Profile, Status, User};
 
+use super::arrivals::Arrivals;
 use crate::mfa::{LoginResult, Mfa};
 use crate::passwords::{Passwords, Rules};
 use crate::users::Users;
@@ -51,6 +53,8 @@ pub struct NewInvitation {
     pub permissions: Permissions,
     /// A message to the invited person.
     pub message: Option<String>,
+    /// The page at which the new member arrives; by default the `homeUrl` of the session's application.
+    pub redirect_url: Option<String>,
 }
 
 /// An invitation, as the invited person sees it.
@@ -160,6 +164,10 @@ impl<'a> Invitations<'a> {
     }
 
     /// Invites an address to the organization of the request.
+    ///
+    /// # Errors
+    ///
+    /// An invalid field if `redirect_url` belongs to no application.
     pub async fn create(
         self,
         context: &Context,
@@ -167,7 +175,8 @@ impl<'a> Invitations<'a> {
         new: NewInvitation,
     ) -> Result<Invitation, RequestError> {
         let invited = self.tenant.propose_with(context, async {
-            let NewInvitation { email, role, permissions, message } = new;
+            let NewInvitation { email, role, permissions, message, redirect_url } = new;
+            let redirect_url = self.redirect_url(context, redirect_url).await?;
             let by = match context.authorization.principal {
                 Principal::User { user, .. } => Some(user),
                 _ => None,
@@ -181,6 +190,7 @@ impl<'a> Invitations<'a> {
                 role,
                 permissions,
                 message,
+                redirect_url,
                 invited_by: None,
                 token: mail.token,
                 created: Timestamp::from_unix_ms(ms),
@@ -190,6 +200,31 @@ impl<'a> Invitations<'a> {
             PreparedCommand::new(&Invite { invitation, mail, limit })
         });
         Ok(invited.await?.reply)
+    }
+
+    /// Checks the target of a new invitation, or returns its default.
+    async fn redirect_url(
+        self,
+        context: &Context,
+        given: Option<String>,
+    ) -> Result<Option<String>, RequestError> {
+        if let Some(given) = given {
+            let rule = "must have the origin of applicationUrl, or of an enabled client's homeUrl or sdk.origin";
+            let target = Arrivals::of(self.tenant).target(&given).await?;
+            return target
+                .map(|_| Some(given))
+                .ok_or_else(|| RequestError::field("redirectUrl", rule));
+        }
+        let Principal::User { user, session } = context.authorization.principal else {
+            return Ok(None);
+        };
+        let settings = self.tenant.settings().await?;
+        let records = self.tenant.read().await?;
+        let session = self.tenant.view(&records).get::<Session>((user, session))?;
+        let id =
+            session.as_ref().and_then(Session::admitted_login).map(|login| login.application.id);
+        let application = settings.applications.enabled().find(|it| Some(it.id) == id);
+        Ok(application.map(|application| application.home_url.clone()))
     }
 
     /// Sends an invitation again. The link in the earlier mail is no longer valid.
@@ -259,17 +294,19 @@ impl<'a> Invitations<'a> {
         found.try_filter_map(|invitation| ReceivedInvitation::new(&view, invitation).map(Some))
     }
 
-    /// True if the invitation of a mailed token was accepted, and was for the caller's address.
-    pub async fn has_accepted(
+    /// Returns the payload of a mailed token, if its invitation was accepted and was for the user's address.
+    pub async fn accepted_by(
         self,
-        caller: &SessionCaller,
+        user: UserId,
         token: &Secret,
-    ) -> Result<bool, RequestError> {
+    ) -> Result<Option<InvitationToken>, RequestError> {
         let records = self.tenant.read().await?;
-        let found = self.tenant.view(&records).get::<OneTimeToken>(token.hash())?;
-        let Some(used) = found.filter(|found| found.used.is_some()) else { return Ok(false) };
-        let payload = used.payload::<InvitationToken>()?;
-        Ok(payload.is_some_and(|payload| caller.active.user.profile.has_email(&payload.email)))
+        let view = self.tenant.view(&records);
+        let used = view.get::<OneTimeToken>(token.hash())?.filter(|found| found.used.is_some());
+        let Some((used, user)) = used.zip(view.get::<User>(user)?) else { return Ok(None) };
+        Ok(used
+            .payload::<InvitationToken>()?
+            .filter(|payload| user.profile.has_email(&payload.email)))
     }
 
     /// Accepts an invitation that `list_received` returns.

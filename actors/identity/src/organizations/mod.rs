@@ -1,5 +1,6 @@
 //! Organizations, their members and invitations.
 
+pub mod arrivals;
 mod features;
 mod invitations;
 mod lifecycle;

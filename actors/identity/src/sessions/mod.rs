@@ -155,12 +155,25 @@ impl<'a> Sessions<'a> {
         Ok(rules.admit(&view, application, &session, Some(address))?.break_value())
     }
 
+    /// True if an application has a session that belongs to the browser's. `None` stands for those without a client.
+    pub async fn has_entered(
+        self,
+        browser: &SessionCaller,
+        application: Option<ApplicationId>,
+    ) -> Result<bool, RequestError> {
+        let records = self.tenant.read().await?;
+        let sessions = browser.active.session.applications(&self.tenant.view(&records))?;
+        Ok(sessions
+            .iter()
+            .any(|it| it.admitted_login().map(|login| login.application.id) == application))
+    }
+
     /// Issues a code with which an application obtains a session that belongs to the browser's. With a challenge, only
-    /// the client with the verifier can redeem the code.
+    /// the client with the verifier can redeem the code. The code is random, unless that of a ticket is given.
     ///
     /// # Errors
     ///
-    /// `AccessDenied` if `application` does not admit the login.
+    /// `AccessDenied` if `application` does not admit the login, and `AlreadyExists` if `code` was issued before.
     pub async fn issue_transfer_code(
         self,
         context: &Context,
@@ -168,9 +181,11 @@ impl<'a> Sessions<'a> {
         challenge: Option<Challenge>,
         organization: OrganizationChoice,
         application: Option<ApplicationId>,
+        code: Option<Secret>,
     ) -> Result<Secret, RequestError> {
-        let code =
-            Secret::new(Purpose::Code, self.tenant.number(), &self.tenant.node().clock.random());
+        let code = code.unwrap_or_else(|| {
+            Secret::new(Purpose::Code, self.tenant.number(), &self.tenant.node().clock.random())
+        });
         let context = context.for_step().in_session(user, session).with_cookie(cookie);
         self.tenant
             .propose(&context, Transfer { code: code.hash(), challenge, organization, application })

@@ -112,6 +112,7 @@ async fn invite(
         role: role.unwrap_or(RoleId::System(SystemRole::Member)),
         permissions: body.permissions.value()?.unwrap_or_default(),
         message: body.message,
+        redirect_url: body.redirect_url,
     };
     let (invitations, context) = (Invitations::of(call.tenant()?), call.context());
     let invited = invitations.create(&context, call.organization()?, new).await?;
@@ -179,6 +180,11 @@ pub struct InviteRequest {
     #[garde(length(chars, max = 1000))]
     #[schema(max_length = 1000, example = "Welcome to the team!")]
     message: Option<String>,
+    /// Page at which the new member arrives. It needs the origin of `applicationUrl`, or of an enabled client's `homeUrl` or
+    /// `sdk.origin`. The default is the `homeUrl` of the session's application.
+    #[garde(length(chars, max = 1024))]
+    #[schema(max_length = 1024, example = "https://app.example.com/projects")]
+    redirect_url: Option<String>,
 }
 
 /// Request to accept an invitation. The names and the password are for a new account.
@@ -239,6 +245,10 @@ pub struct SentInvitation {
     /// Main role of the new member.
     #[schema(example = "member")]
     role: String,
+    /// Page of your application at which the new member arrives; absent for the tenant's default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "https://app.example.com/projects")]
+    redirect_url: Option<String>,
     /// Time at which the invitation expires, seven days after it was last sent.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
@@ -281,6 +291,10 @@ pub struct ShownInvitation {
     /// Display name of the role.
     #[schema(example = "Member")]
     role_name: String,
+    /// Page of your application at which the new member arrives; absent for the tenant's default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "https://app.example.com/projects")]
+    redirect_url: Option<String>,
     /// Message to the invited person; `null` if there is none.
     #[schema(example = "Welcome to the team!")]
     message: Option<String>,
@@ -347,8 +361,8 @@ pub struct JoinedOrganization {
 
 impl From<storage::Invitation> for SentInvitation {
     fn from(invitation: storage::Invitation) -> Self {
-        let storage::Invitation { id, email, role, expires, .. } = invitation;
-        Self { invite_id: id, email, role: role.name(), expires_at: expires }
+        let storage::Invitation { id, email, role, redirect_url, expires, .. } = invitation;
+        Self { invite_id: id, email, role: role.name(), redirect_url, expires_at: expires }
     }
 }
 
@@ -373,6 +387,7 @@ impl From<ReceivedInvitation> for ShownInvitation {
             email: invitation.email,
             role: invitation.role.name(),
             role_name: role,
+            redirect_url: invitation.redirect_url,
             message: invitation.message,
             expires_at: invitation.expires,
         }

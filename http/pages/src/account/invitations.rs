@@ -61,7 +61,10 @@ pub(super) async fn accept(mut page: Page, call: &Call, form: &AccountForm) -> R
         .accept_listed(&context, caller, organization, id)
         .await
     {
-        Ok(()) => return page.go_to_with(PATH, "done=joined").map(Raw),
+        Ok(()) => {
+            page.choose(organization);
+            return page.go_to_with(PATH, "done=joined").map(Raw);
+        }
         Err(error) => Error::from(error),
     };
     let text = match error.code() {

@@ -24,6 +24,9 @@ const MAX_STATE_LENGTH: usize = 512;
 /// Maximum length of `return_to` and of `login_hint`.
 const MAX_TEXT_LENGTH: usize = 512;
 
+/// Maximum length of `application_path`.
+const MAX_PATH_LENGTH: usize = 2048;
+
 /// Maximum length of a host.
 const MAX_RECEIVER_LENGTH: usize = 254;
 
@@ -40,6 +43,10 @@ pub struct HostedFlow {
     /// Application that the visitor can return to by a link. It waits for its response in another
     /// browser, so this browser receives no code for it.
     pub application: Option<ReturnUrl>,
+    /// The page of the application to which "Back to app" leads.
+    pub application_path: Option<String>,
+    /// Mark of the organization that the user has created, joined or selected in this flow. It is valid in one browser.
+    pub chosen: Option<String>,
     /// Opaque value that the application receives back with the code (RFC 6749 §4.1.1).
     pub state: Option<String>,
     /// PKCE code challenge for the exchange of the code (RFC 7636).
@@ -102,6 +109,9 @@ impl HostedFlow {
             redirect,
             organization: checked_organization(organization.unwrap_or_default())?,
             application: listed("application")?,
+            application_path: short("application_path", MAX_PATH_LENGTH)
+                .filter(|path| is_path(path)),
+            chosen: short("chosen", MAX_TEXT_LENGTH),
             state,
             challenge: challenge(query)?,
             language: parameter(query, "lang").and_then(|tags| {
@@ -194,7 +204,9 @@ impl HostedFlow {
     pub fn application(&self) -> Option<(String, String)> {
         let target = self.application.as_ref()?;
         if let Some(application) = target.application() {
-            return Some((application.home_url.clone(), application.name.clone()));
+            return application
+                .is_enabled
+                .then(|| (application.home_url.clone(), application.name.clone()));
         }
         let url = Url::parse(target.as_str()).ok()?;
         Some((url.join("/").ok()?.into(), url.host_str()?.to_owned()))
@@ -257,6 +269,8 @@ impl HostedFlow {
         }
         let texts = [
             ("organization", &self.organization),
+            ("application_path", &self.application_path),
+            ("chosen", &self.chosen),
             ("provider", &self.provider),
             ("return_page", &self.return_page),
             ("return_to", &self.return_to),
@@ -284,6 +298,12 @@ pub(crate) fn checked_organization(text: String) -> Result<Option<String>, Error
 fn is_page(path: &str) -> bool {
     let name = path.strip_prefix(PREFIX).unwrap_or_default();
     !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || b"-/".contains(&byte))
+}
+
+/// True if a text is an absolute path, with any query and fragment, in which no browser finds a host.
+fn is_path(text: &str) -> bool {
+    let is_plain = !text.contains(|it: char| it.is_control() || it == '\\');
+    is_plain && text.starts_with('/') && !text.starts_with("//")
 }
 
 /// Removes the origin of the public URL from the start of an address.

@@ -150,11 +150,15 @@ impl OrganizationForm for MembersForm {
         let sent = match self.action.as_str() {
             "invite" => {
                 let message: String = self.message.trim().chars().take(1000).collect();
+                let callback = selected.page.frame.flow.application.as_ref();
+                let application =
+                    callback.and_then(|url| url.application()).filter(|it| it.is_enabled);
                 let new = NewInvitation {
                     email: self.email.checked("email")?,
                     role: self.role.checked("role")?,
                     permissions: Permissions::default(),
                     message: Some(message).filter(|message| !message.is_empty()),
+                    redirect_url: application.map(|application| application.home_url.clone()),
                 };
                 Invitations::of(tenant).create(&invitations, id, new).await?
             }

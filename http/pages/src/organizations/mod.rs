@@ -124,6 +124,7 @@ async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Err
     if form.action == "create" {
         return match create(&page, &call, &form).await {
             Ok(id) => {
+                page.choose(id);
                 let query = format!("organization={id}&done=created");
                 page.go_to_with(members::PATH, &query).map(Raw)
             }
@@ -145,6 +146,7 @@ async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Err
         };
     }
     Organizations::of(&caller.tenant).switch(&context, caller, organization).await?;
+    page.choose(organization);
     page.go_to_with(PATH, "done=selected").map(Raw)
 }
 

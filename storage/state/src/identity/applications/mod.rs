@@ -155,6 +155,9 @@ pub trait ApplicationRules: Sync {
         address: Option<IpAddr>,
     ) -> Result<bool, StorageError>;
 
+    /// Lists the `homeUrl` of each enabled client of any kind. Only servers set it.
+    fn home_urls(&self, view: &View<'_>) -> Result<Vec<String>, StorageError>;
+
     /// Reads the custom claims of an application.
     fn claims(
         &self,

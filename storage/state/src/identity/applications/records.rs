@@ -28,6 +28,7 @@ pub struct Application {
     pub callback: String,
     /// The page to which the account page leads back.
     pub home_url: String,
+    pub is_enabled: bool,
 }
 
 impl Record for Application {

@@ -190,6 +190,7 @@ fn invitation(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
             .with("role", invitation.role.name())
             .with("permissions", names(&invitation.permissions))
             .with("message", invitation.message)
+            .with_optional("redirectUrl", invitation.redirect_url)
             .with("invitedBy", invitation.invited_by.map(|user| user.to_string()))
             .with("createdAt", invitation.created.to_string())
             .with("expiresAt", invitation.expires.to_string())

@@ -36,6 +36,8 @@ pub struct InvitationToken {
     pub invitation: InvitationId,
     /// The normalized address to which it was sent.
     pub email: String,
+    /// That of the invitation. A login may still have open steps when the invitation ends.
+    pub redirect_url: Option<String>,
 }
 
 impl TokenPayload for InvitationToken {
@@ -123,6 +125,7 @@ impl Invitation {
             organization: self.organization,
             invitation: self.id,
             email: self.email.clone(),
+            redirect_url: self.redirect_url.clone(),
         };
         self.token = mail.token;
         self.expires = context.now.after_ms(mail.mail.ttl_ms);

@@ -324,6 +324,8 @@ pub struct Invitation {
     pub permissions: Permissions,
     /// A message of the inviting person.
     pub message: Option<String>,
+    /// The page of an application at which the new member arrives. Its origin is checked at each use.
+    pub redirect_url: Option<String>,
     /// The member who invites; `None` if a server does.
     pub invited_by: Option<UserId>,
     /// Hash of the mailed token.

@@ -164,7 +164,7 @@ impl Session {
     }
 
     /// Reads the sessions that belong to this one. The limit of sessions per user bounds their number.
-    pub(super) fn applications(&self, view: &View<'_>) -> Result<Vec<Self>, StorageError> {
+    pub fn applications(&self, view: &View<'_>) -> Result<Vec<Self>, StorageError> {
         let ids = self.as_browser().into_iter().flat_map(|browser| &browser.applications);
         ids.filter_map(|id| view.get::<Self>((self.user, *id)).transpose()).collect()
     }

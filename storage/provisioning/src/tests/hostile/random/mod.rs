@@ -211,6 +211,7 @@ impl Model {
             role: RoleId::System(role),
             permissions: Permissions::default(),
             message: None,
+            redirect_url: None,
             invited_by: None,
             token: mail.token,
             created: START,

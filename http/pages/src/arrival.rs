@@ -1,0 +1,116 @@
+//! The way back into an application, in the organization that the user has just created, joined or selected.
+//!
+//! Invariant: only a form or a completed login issues a ticket, and only a cookie carries it. No link therefore replaces
+//! "Continue as …".
+
+use janua_base::ids::{OrganizationId, SessionId};
+use janua_base::secret::Secret;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::error::{Code, Error};
+use janua_http::request::input::Form;
+use janua_http::response::output::Raw;
+use janua_identity::organizations::arrivals::{Arrival, Arrivals, TICKET_TTL};
+use url::Url;
+
+use crate::application::ContinueForm;
+use crate::cookies::Cookie;
+use crate::form;
+use crate::organizations::memberships;
+use crate::page::Page;
+
+/// The parameter for which an SDK starts a login.
+const PARAMETER: &str = "janua_organization";
+
+/// The endpoint of the button "Back to app".
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        post("/ui/arrive", Access::Session, Limit::Api, go_back)
+            .with_impersonation(true)
+            .describes("Hosted page: return to the application, in the chosen organization")
+            .errors(&[Code::InsufficientPermissions]),
+    ]
+}
+
+async fn go_back(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error> {
+    let page = Page::posted(&call, "/ui/account", &form.form_token).await?;
+    let Some((target, _)) = page.frame.way_back() else {
+        return page.go_to("/ui/account").map(Raw);
+    };
+    // The user may have left or deleted the organization since.
+    let mut own = memberships(&call).await?.into_iter().map(|info| info.organization.id);
+    match own.find(|id| page.frame.flow.chosen == Some(marked(*id, &page.frame.form_token))) {
+        Some(organization) => page.arrive(&call, call.session()?.session(), organization, target),
+        None => page.leave_to(&target),
+    }
+}
+
+/// Returns the value of the parameter `chosen` for the browser with this form token. No other site can compute it.
+fn marked(organization: OrganizationId, form_token: &str) -> String {
+    form::mark(&format!("chosen {organization}"), form_token)
+}
+
+/// Removes [`PARAMETER`] from a URL, and leaves the spelling of the other parameters.
+pub(crate) fn without_organization(mut url: Url) -> Url {
+    let is_other = |pair: &&str| {
+        url::form_urlencoded::parse(pair.as_bytes()).all(|(name, _)| name != PARAMETER)
+    };
+    let others: Vec<_> = url.query().unwrap_or_default().split('&').filter(is_other).collect();
+    let query = others.join("&");
+    url.set_query((!query.is_empty()).then_some(query.as_str()));
+    url
+}
+
+impl Page {
+    /// Makes "Back to app" arrive in an organization, on the following pages of the flow.
+    pub(crate) fn choose(&mut self, organization: OrganizationId) {
+        let frame = &mut self.frame;
+        frame.flow.chosen = frame.way_back().map(|_| marked(organization, &frame.form_token));
+    }
+
+    /// Redirects to a page of an application, with a ticket for the login that the application then starts.
+    pub(crate) fn arrive(
+        &self,
+        call: &Call,
+        session: SessionId,
+        organization: OrganizationId,
+        target: Url,
+    ) -> Result<Raw, Error> {
+        let mut target = without_organization(target);
+        target.query_pairs_mut().append_pair(PARAMETER, &organization.to_string());
+        let Raw(mut response) = self.leave_to(&target)?;
+        let arrival = Arrival { session, origin: target.origin(), organization };
+        let ticket = Arrivals::of(&self.owner).issue_ticket(&arrival);
+        Cookie::Arrival.set(&call.app, &mut response, &ticket, TICKET_TTL.as_secs());
+        Ok(Raw(response))
+    }
+
+    /// Returns the code to issue, if the browser has a ticket for the login of this flow.
+    pub(crate) async fn code_of_ticket(&self, call: &Call) -> Result<Option<Secret>, Error> {
+        let flow = &self.frame.flow;
+        if call.is_head || flow.reauthenticate || flow.return_page.is_some() {
+            return Ok(None);
+        }
+        let (Some(ticket), Some(callback), Some(organization)) = (
+            Cookie::Arrival.of(&call.app, &call.headers),
+            self.redirect_target().and_then(|url| Url::parse(url.as_str()).ok()),
+            flow.organization.as_ref().and_then(|id| id.parse::<OrganizationId>().ok()),
+        ) else {
+            return Ok(None);
+        };
+        let Some(caller) = self.session_at_login(call).await? else { return Ok(None) };
+        let arrival =
+            Arrival { session: caller.session(), origin: callback.origin(), organization };
+        Ok(Arrivals::of(&self.owner).code_of(&ticket, &arrival).await?)
+    }
+
+    fn leave_to(&self, target: &Url) -> Result<Raw, Error> {
+        let t = &self.frame.t;
+        self.redirect_to_site(
+            &t.leaving_title,
+            &t.leaving_lead,
+            target.as_str(),
+            target.to_string(),
+        )
+    }
+}
