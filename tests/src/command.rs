@@ -141,6 +141,15 @@ impl Backup {
         command.against(node).with("JANUA_RECOVERY_KEY", &self.key)
     }
 
+    /// Prepares `janua tenant restore` in another cluster, which trusts the signer of `origin`.
+    pub async fn import_tenant(&self, origin: &Node, node: &Node, tenant: &str) -> Janua {
+        let status =
+            Janua::command(["cluster", "status", "--json"]).against(origin).run().await.json();
+        self.restore_tenant(node, tenant)
+            .and("--signer")
+            .and(status["signer"].as_str().expect("a signer"))
+    }
+
     /// Prepares `janua restore` of this backup.
     pub fn restore(&self, data_dir: &Path) -> Janua {
         let command = Janua::command(["restore", "--json"]).and(&self.file).and("--data-dir");

@@ -32,6 +32,7 @@ use utoipa::openapi::schema::{KnownFormat, SchemaFormat, Type};
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
 
 const RECOVERY_KEY: HeaderName = HeaderName::from_static("x-janua-recovery-key");
+const SIGNER: HeaderName = HeaderName::from_static("x-janua-signer");
 
 /// The endpoints for backups.
 pub fn capability() -> Capability {
@@ -213,11 +214,11 @@ async fn back_up(call: Call, _: Empty) -> Result<Raw, Error> {
     let backups = ClusterBackups::of(call.app.runtime()?.node());
     if call.is_head {
         let key = backups.recovery_key().await?.ok_or(Rejection::RecoveryKeyConflict)?;
-        return Ok(backup(Body::stream(stream::empty()), key));
+        return backup(&call, Body::stream(stream::empty()), key);
     }
     let running = backups.start_download(&call.context()).await?;
     let key = running.key;
-    Ok(backup(Body::stream(stream::unfold(Some(running), next_chunk)), key))
+    backup(&call, Body::stream(stream::unfold(Some(running), next_chunk)), key)
 }
 
 /// Returns the next chunk of a download. Its result is recorded before the response ends.
@@ -252,14 +253,21 @@ async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Data<Backups
     Ok(Data(Backups { backups, schedule, page }))
 }
 
-pub(crate) fn backup(body: Body, key: RecoveryPublicKey) -> Raw {
+pub(crate) fn backup(call: &Call, body: Body, key: RecoveryPublicKey) -> Result<Raw, Error> {
     let mut response = Response::new(body);
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
-    if let Ok(fingerprint) = HeaderValue::from_str(&key.fingerprint()) {
-        headers.insert(RECOVERY_KEY, fingerprint);
+    for (name, fingerprint) in [(RECOVERY_KEY, key.fingerprint()), (SIGNER, signer(call)?)] {
+        if let Ok(fingerprint) = HeaderValue::from_str(&fingerprint) {
+            headers.insert(name, fingerprint);
+        }
     }
-    Raw(response)
+    Ok(Raw(response))
+}
+
+/// The fingerprint of the cluster's signer.
+pub(crate) fn signer(call: &Call) -> Result<String, Error> {
+    Ok(ClusterBackups::of(call.app.runtime()?.node()).signer()?.fingerprint())
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<RecoveryKey>, Error> {

@@ -9,12 +9,14 @@ use std::fs::{self, File};
 use std::io::{BufReader, Read, Write};
 use std::path::Path;
 
+use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::ArchiveError;
 use janua_engine::backup::archive::{ClusterHead, Item, Position, Reader, ShardEnd, ShardHead};
 use janua_engine::backup::recovery_key::RecoveryKey;
+use janua_engine::backup::signer::Signer;
 use janua_engine::backup::stream::Decryptor;
 use janua_engine::recovery::{CutOff, RecoveredShard, RecoveringShard, RecoveryTarget};
 use janua_engine::{DATA_VERSION, OpenError, Options};
@@ -33,6 +35,9 @@ pub enum RestoreError {
     /// The archive does not contain the requested position, time or tenant.
     #[error("{0}")]
     OutOfReach(String),
+    /// The signer with this fingerprint is not trusted.
+    #[error("it is signed by another cluster; if you trust its operator, add --signer {0}")]
+    OtherSigner(String),
     /// The directory cannot be used.
     #[error(transparent)]
     DataDirectory(#[from] OpenError),
@@ -50,6 +55,8 @@ pub struct ArchiveSummary {
     pub shards: Vec<ShardRange>,
     /// Size of the file in bytes.
     pub bytes: u64,
+    /// Fingerprint of its signer.
+    pub signer: String,
 }
 
 /// Range of positions to which a shard can be restored.
@@ -146,13 +153,13 @@ pub fn inspect(file: &Path, key: &RecoveryKey) -> Result<ArchiveSummary, Archive
             Item::Cluster(_) | Item::Range(_) | Item::Records(_) => return Err(misplaced()),
         }
     }
-    archive.end()?;
+    let signer = verify_signer(archive, &cluster)?;
     if cluster.data_version > DATA_VERSION {
         let (found, known) = (cluster.data_version, DATA_VERSION);
         return Err(ArchiveError::Newer { found, known });
     }
     if shards.len() == usize::from(cluster.shards) && current.is_none() {
-        Ok(ArchiveSummary { cluster, shards, bytes })
+        Ok(ArchiveSummary { cluster, shards, bytes, signer })
     } else {
         Err(misplaced())
     }
@@ -182,12 +189,19 @@ async fn unpack_shards(
     received: &Path,
 ) -> Result<Vec<RecoveredShard>, RestoreError> {
     let mut archive = open(file, key)?;
-    cluster(&mut archive)?;
+    let head = cluster(&mut archive)?;
     let mut reached = Vec::new();
     while let Some(shard) = next_shard(&mut archive, restore_point, target, received)? {
         reached.push(target.finish(shard).await?);
     }
+    verify_signer(archive, &head)?;
     Ok(reached)
+}
+
+/// Verifies that the cluster in an archive has signed it, and returns the fingerprint.
+fn verify_signer(archive: Reader<impl Read>, head: &ClusterHead) -> Result<String, ArchiveError> {
+    let signer = Signer::of(&Key::new(head.key))?.fingerprint();
+    if archive.end()? == signer { Ok(signer) } else { Err(ArchiveError::Edited) }
 }
 
 /// Loads the snapshot of the next shard, and applies its log.

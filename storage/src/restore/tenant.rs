@@ -19,7 +19,9 @@ use janua_state::frame::residence::{Residence, ResidenceState};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::Tenant;
 
-use super::{RestoreError, RestorePoint, cluster, inspect, misplaced, next_shard, open};
+use super::{
+    RestoreError, RestorePoint, cluster, inspect, misplaced, next_shard, open, verify_signer,
+};
 use crate::replication::StateMachine;
 
 /// Receiver of the key and the value of each record.
@@ -32,6 +34,14 @@ pub struct Selection<'a> {
     pub restore_point: &'a RestorePoint,
     /// An empty directory, into which the backup of a cluster is unpacked.
     pub scratch: &'a Path,
+    /// Fingerprints of the trusted signers.
+    pub signers: &'a [String],
+}
+
+impl Selection<'_> {
+    fn require_trusted(&self, signer: String) -> Result<(), RestoreError> {
+        if self.signers.contains(&signer) { Ok(()) } else { Err(RestoreError::OtherSigner(signer)) }
+    }
 }
 
 /// Visits the records of a tenant. They are complete and authentic only if it succeeds.
@@ -52,11 +62,12 @@ pub fn read_tenant(
     if head.data_version > DATA_VERSION {
         return Err(ArchiveError::Newer { found: head.data_version, known: DATA_VERSION }.into());
     }
-    read_records(archive, visit)?;
+    selection.require_trusted(read_records(archive, visit)?)?;
     Ok(head)
 }
 
-fn read_records(mut archive: Reader<impl Read>, visit: Visit<'_>) -> Result<(), ArchiveError> {
+/// Returns the fingerprint of the signer.
+fn read_records(mut archive: Reader<impl Read>, visit: Visit<'_>) -> Result<String, ArchiveError> {
     let mut key: Option<Vec<u8>> = None;
     loop {
         match archive.item()? {
@@ -80,6 +91,7 @@ fn read_from_cluster(
     visit: Visit<'_>,
 ) -> Result<RangeHead, RestoreError> {
     let summary = inspect(file, key)?;
+    selection.require_trusted(summary.signer.clone())?;
     summary.check(selection.restore_point)?;
     let options = Options { shards: summary.cluster.shards, ..Options::new(selection.scratch) };
     let (target, received) =
@@ -91,6 +103,8 @@ fn read_from_cluster(
         let found = copies_in(&records, selection.name)?;
         copies.extend(found.into_iter().map(|(rank, tenant)| (rank, tenant, records.clone())));
     }
+    // The file may have been replaced since its inspection.
+    selection.require_trusted(verify_signer(archive, &head)?)?;
     let when = if *selection.restore_point == RestorePoint::End { "" } else { " at that time" };
     let missing = || RestoreError::OutOfReach(format!("it has no tenant {}{when}", selection.name));
     let (_, tenant, records) =

@@ -10,6 +10,7 @@ use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
+use janua_engine::backup::signer::Signer;
 use janua_engine::backup::{Archive, BackupOptions};
 use janua_state::cluster::backups::{BackupHistory, Scheduled, StartBackup};
 use janua_state::cluster::tenant_registry::{BackupRecipient, SetRecoveryKey};
@@ -40,6 +41,11 @@ impl<'a> ClusterBackups<'a> {
     /// Returns the handle for a node.
     pub fn of(node: &'a Arc<LocalNode>) -> Self {
         Self { node }
+    }
+
+    /// The key that signs the backups of the cluster and of its tenants.
+    pub fn signer(self) -> Result<Signer, RequestError> {
+        Ok(Signer::of(&self.node.cluster_key)?)
     }
 
     /// The public key to which backups are encrypted, if one is set.

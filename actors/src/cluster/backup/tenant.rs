@@ -41,7 +41,8 @@ impl TenantRef {
         }
         let head = RangeHead { cluster, data_version, key, begun: node.clock.now() };
         let is_included = |key: &[u8]| restoration(key) != Restoration::Omitted;
-        Ok(Archive::of_range(head, walk, is_included, to, &node.clock.random())?)
+        let signer = ClusterBackups::of(node).signer()?;
+        Ok(Archive::of_range(head, walk, is_included, to, signer, &node.clock.random())?)
     }
 }
 

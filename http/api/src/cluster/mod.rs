@@ -24,6 +24,7 @@ use utoipa::ToSchema;
 
 use self::placement::ChangeClusterRequest;
 use self::status::Cluster;
+use crate::backups::signer;
 
 /// `Retry-After` if the cluster has no leader that can decide.
 const ONE_SECOND: Duration = Duration::from_secs(1);
@@ -67,7 +68,7 @@ fn endpoints() -> Vec<Endpoint> {
 
 async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
     let status = call.app.membership()?.status().await.map_err(unavailable)?;
-    Ok(Data(Cluster::of(&status, call.app.runtime()?.deliveries_paused_since())))
+    Ok(Data(Cluster::of(&status, signer(&call)?, call.app.runtime()?.deliveries_paused_since())))
 }
 
 async fn change(
@@ -85,7 +86,7 @@ async fn change(
     let mut status = call.app.membership()?.status().await.map_err(unavailable)?;
     // While the leader changes, this node's replica may not have the change yet.
     status.placement = change.merge(status.placement);
-    Ok(Data(Cluster::of(&status, call.app.runtime()?.deliveries_paused_since())))
+    Ok(Data(Cluster::of(&status, signer(&call)?, call.app.runtime()?.deliveries_paused_since())))
 }
 
 /// Options of the removal of a node.

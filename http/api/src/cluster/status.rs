@@ -22,6 +22,9 @@ pub struct Cluster {
     /// Unique id of the cluster, in hexadecimal.
     #[schema(example = "5b3f0f6e0d1c4a7f9a3b2c1d0e9f8a7b")]
     cluster_id: String,
+    /// Fingerprint of the key that signs the backups of the cluster.
+    #[schema(example = "7d1a54127b222502f5b79b5fb0803061")]
+    signer: String,
     /// Version of commands and records that all nodes have agreed on.
     #[schema(example = 2)]
     agreed_version: u16,
@@ -279,7 +282,11 @@ pub enum ClusterRole {
 }
 
 impl Cluster {
-    pub(super) fn of(status: &Status, deliveries_paused_at: Option<Timestamp>) -> Self {
+    pub(super) fn of(
+        status: &Status,
+        signer: String,
+        deliveries_paused_at: Option<Timestamp>,
+    ) -> Self {
         let node = |(connection, facts): &(Reachability, NodeFacts)| {
             let node = &connection.node;
             let [major, minor, patch] = node.version.program;
@@ -321,6 +328,7 @@ impl Cluster {
         };
         Self {
             cluster_id: hex(&status.cluster),
+            signer,
             agreed_version: status.agreed,
             replicas: status.placement.replicas.map_or(1, usize::from),
             leader_zones: status.placement.leader_zones.clone(),

@@ -45,7 +45,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 async fn back_up(call: Call, Json(body): Json<TenantBackupRequest>) -> Result<Raw, Error> {
     let to = recipient(&body.public_key, &body.authentication_key)?;
     let archive = addressed(&call).await?.back_up(&call.context(), &to).await?;
-    Ok(backup(Body::stream(stream::unfold(archive, next_chunk)), to.public))
+    backup(&call, Body::stream(stream::unfold(archive, next_chunk)), to.public)
 }
 
 async fn next_chunk(mut archive: Archive) -> Option<(Result<Bytes, Broken>, Archive)> {

@@ -11,9 +11,11 @@ use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
+use sha2::Digest;
 use zeroize::Zeroizing;
 
 use super::ArchiveError;
+use super::signer::{self, Signer, TRAILER_BYTES};
 use super::stream::{Decryptor, Encryptor};
 
 /// Maximum length of an item; a greater length means damage.
@@ -32,7 +34,7 @@ pub enum Item {
     /// it.
     Entries(u64),
     ShardEnd(ShardEnd),
-    /// End of the archive.
+    /// End of the archive; its signature follows.
     End,
     /// Description of a range; the first item of its archive.
     Range(RangeHead),
@@ -167,9 +169,11 @@ impl<W: Encryption, F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<W, F> 
 }
 
 impl<F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<Encryptor, F> {
-    /// Writes the end of the archive.
-    pub fn finish(mut self) -> Result<(), StorageError> {
+    /// Writes the end of the archive, and its signature.
+    pub fn finish(mut self, signer: &Signer) -> Result<(), StorageError> {
         self.item(&Item::End)?;
+        let digest: [u8; 32] = self.encryption.digest.clone().finalize().into();
+        self.content(&signer.sign(&digest))?;
         self.encryption.finish(&mut self.buffer)?;
         (self.out)(self.buffer)
     }
@@ -233,9 +237,13 @@ impl<R: Read> Reader<R> {
         Ok(())
     }
 
-    /// Checks that nothing follows the end.
-    pub fn end(self) -> Result<(), ArchiveError> {
-        self.decryptor.end()
+    /// Verifies the signature behind the end, and returns the fingerprint of its signer.
+    pub fn end(mut self) -> Result<String, ArchiveError> {
+        let digest: [u8; 32] = self.decryptor.digest.clone().finalize().into();
+        let mut trailer = [0; TRAILER_BYTES];
+        self.content(&mut trailer)?;
+        self.decryptor.end()?;
+        signer::verify(&digest, &trailer)
     }
 
     fn sized(&mut self, max_length: u32) -> Result<Vec<u8>, ArchiveError> {

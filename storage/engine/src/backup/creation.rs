@@ -18,6 +18,7 @@ use super::archive::{
     ClusterHead, Encryption, Item, Plaintext, Position, RangeHead, ShardEnd, ShardHead, Writer,
 };
 use super::recovery_key::Recipient;
+use super::signer::Signer;
 use super::stream::Encryptor;
 use crate::error::Unavailable;
 use crate::payload::payload_of;
@@ -84,6 +85,7 @@ impl Archive {
         mut records: RangeWalk,
         is_included: fn(&[u8]) -> bool,
         to: &Recipient,
+        signer: Signer,
         random: &[u8; 32],
     ) -> Result<Self, StorageError> {
         let (encryptor, head) = Encryptor::new(to, random)?;
@@ -101,7 +103,7 @@ impl Archive {
                 archive.item(&Item::Records(content.len() as u64))?;
                 archive.content(&content)?;
             }
-            archive.finish()
+            archive.finish(&signer)
         }))
     }
 
@@ -220,7 +222,7 @@ where
             Part::Remote(fetch) => copy(fetch(), &mut archive)?,
         }
     }
-    archive.finish()
+    archive.finish(&Signer::of(&options.key)?)
 }
 
 fn copy<W, F>(

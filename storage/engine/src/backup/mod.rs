@@ -1,4 +1,4 @@
-//! Backups: the archive format (`archive`), its encryption (`stream`) and the recovery key
+//! Backups: the archive format (`archive`), its encryption (`stream`), its signature (`signer`) and the recovery key
 //! (`recovery_key`). A running node writes archives (`creation`), and `recovery`
 //! creates data directories from them.
 //!
@@ -9,6 +9,7 @@
 pub mod archive;
 mod creation;
 pub mod recovery_key;
+pub mod signer;
 pub mod stream;
 
 use janua_base::error::StorageError;
@@ -69,6 +70,9 @@ pub enum ArchiveError {
          beginning was changed; do not use it, restore another backup"
     )]
     NotAuthentic,
+    /// The signature does not match the content.
+    #[error("it was edited: its signature is invalid; do not use it, restore another backup")]
+    Edited,
     /// The archive is incomplete.
     #[error("it is cut short after {at} bytes")]
     CutShort {

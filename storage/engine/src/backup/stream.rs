@@ -36,6 +36,8 @@ const LAST: u32 = 1 << 31;
 pub struct Encryptor {
     chunks: Chunks,
     pending: Vec<u8>,
+    /// Digest of the content so far.
+    pub(super) digest: Sha256,
 }
 
 impl Encryptor {
@@ -44,11 +46,13 @@ impl Encryptor {
         let (key, ephemeral) = to.encrypt(random)?;
         let address = [&MAGIC[..], &VERSION.to_be_bytes(), &to.public.0, &ephemeral].concat();
         let head = [&address[..], &proof(&key, &address)].concat();
-        Ok((Self { chunks: Chunks::new(&key, &head)?, pending: Vec::with_capacity(CHUNK) }, head))
+        let chunks = Chunks::new(&key, &head)?;
+        Ok((Self { chunks, pending: Vec::with_capacity(CHUNK), digest: Sha256::new() }, head))
     }
 
     /// Accepts content, and appends full chunks to `out`.
     pub fn push(&mut self, mut content: &[u8], out: &mut Vec<u8>) -> Result<(), StorageError> {
+        self.digest.update(content);
         while !content.is_empty() {
             // A full chunk is kept until more content arrives, since it may be the last.
             if self.pending.len() == CHUNK {
@@ -76,6 +80,8 @@ pub struct Decryptor<R> {
     content: Vec<u8>,
     used: usize,
     ended: bool,
+    /// Digest of the content that was taken.
+    pub(super) digest: Sha256,
 }
 
 impl<R: Read> Decryptor<R> {
@@ -109,7 +115,15 @@ impl<R: Read> Decryptor<R> {
         verify_slices_are_equal(&proof(&key, address), given_proof)
             .map_err(|_| ArchiveError::NotAuthentic)?;
         let chunks = Chunks::new(&key, &head)?;
-        Ok(Self { source, chunks, at: HEAD as u64, content: Vec::new(), used: 0, ended: false })
+        Ok(Self {
+            source,
+            chunks,
+            at: HEAD as u64,
+            content: Vec::new(),
+            used: 0,
+            ended: false,
+            digest: Sha256::new(),
+        })
     }
 
     /// Fills `buffer`.
@@ -125,6 +139,7 @@ impl<R: Read> Decryptor<R> {
             let length = buffer.len().min(self.content.len() - self.used);
             let (now, later) = buffer.split_at_mut(length);
             now.copy_from_slice(&self.content[self.used..self.used + length]);
+            self.digest.update(&*now);
             self.used += length;
             buffer = later;
         }

@@ -94,10 +94,11 @@ impl KeySource {
     }
 }
 
-/// Size and checksum of a complete backup.
+/// Size, checksum and signer of a complete backup.
 struct BackupSummary {
     bytes: u64,
     sha256: String,
+    signer: String,
 }
 
 /// Takes a backup.
@@ -120,16 +121,17 @@ pub fn run(command: &Backup) -> Result<(), Failure> {
             write_backup(&node, given, command).await?
         };
         let fingerprint = to.fingerprint();
-        let BackupSummary { bytes, sha256 } = summary;
+        let BackupSummary { bytes, sha256, signer } = summary;
         let object = json!({
             "event": "backup",
             "file": file,
             "bytes": bytes,
             "sha256": sha256,
+            "signer": signer,
             "recoveryKeyFingerprint": fingerprint,
         });
         let text = format!(
-            "{}: {bytes} bytes, encrypted to the recovery key {fingerprint}\nSHA-256 {sha256}\n",
+            "{}: {bytes} bytes, encrypted to the recovery key {fingerprint}\nsigner {signer}\nSHA-256 {sha256}\n",
             file.display()
         );
         command.report(&object, &text)
@@ -284,5 +286,6 @@ async fn download(
     }
     out.flush().map_err(write_failure)?;
     print_error(&format!("{bytes} bytes received"));
-    Ok(BackupSummary { bytes, sha256: checksum.hex() })
+    let signer = response.headers().get("x-janua-signer").and_then(|signer| signer.to_str().ok());
+    Ok(BackupSummary { bytes, sha256: checksum.hex(), signer: signer.unwrap_or_default().into() })
 }

@@ -283,10 +283,11 @@ pub fn node_id(remote: &Remote, node: &str) -> Result<u64, Failure> {
 fn table(status: &Value) -> String {
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     let head = format!(
-        "cluster {}, version {}, {}\n",
+        "cluster {}, version {}, {}\nsigner of backups {}\n",
         text(&status["clusterId"]),
         text(&status["agreedVersion"]),
-        placement(status)
+        placement(status),
+        text(&status["signer"])
     );
     let headings = |headings: &[&str]| headings.iter().map(|title| (*title).to_owned()).collect();
     let mut nodes: Vec<Vec<String>> =

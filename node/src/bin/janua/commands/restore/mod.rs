@@ -204,6 +204,7 @@ fn contents_report(contents: &ArchiveSummary, location: &str, json: bool) -> Str
         let all = json!({
             "event": "checked",
             "bytes": contents.bytes,
+            "signer": contents.signer,
             "cluster": hex(&contents.cluster.cluster),
             "program": contents.cluster.program,
             "begun": contents.cluster.begun.to_string(),
@@ -212,8 +213,12 @@ fn contents_report(contents: &ArchiveSummary, location: &str, json: bool) -> Str
         });
         return format!("{all}\n");
     }
-    let mut text =
-        format!("{location}: {}, by janua {}\n", describe(contents), contents.cluster.program);
+    let mut text = format!(
+        "{location}: {}, by janua {}\n  signer {}\n",
+        describe(contents),
+        contents.cluster.program,
+        contents.signer
+    );
     for extent in &contents.shards {
         let first = extent.first.map_or(0, |first| first.index);
         let (shard, last, time) = (extent.shard, extent.last.index, extent.last_time);
@@ -298,7 +303,8 @@ mod tests {
             key: [2; 32],
             begun: Timestamp::MIN,
         };
-        let contents = ArchiveSummary { cluster, shards: Vec::new(), bytes: 1 };
+        let contents =
+            ArchiveSummary { cluster, shards: Vec::new(), bytes: 1, signer: String::new() };
         let text = |removed| {
             let report = ForkReport { removed, ..ForkReport::default() };
             restore_report(&config, &contents, &[], &report, false)

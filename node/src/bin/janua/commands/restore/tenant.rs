@@ -17,12 +17,13 @@ use janua_base::error::StorageError;
 use janua_base::ids::TenantId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::RangeHead;
+use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_state::cluster::moves::CopiedRecord;
 use janua_state::cluster::restores::{check_record, credential_name};
 use janua_state::frame::record::{self, Record, Restoration};
 use janua_state::identity::tenants::Tenant;
-use janua_storage::restore::RestorePoint;
 use janua_storage::restore::tenant::{Selection, read_tenant};
+use janua_storage::restore::{RestoreError, RestorePoint};
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 use tokio::runtime::Handle;
@@ -70,6 +71,9 @@ pub struct RestoreTenant {
     /// Replace the tenant if it exists; it keeps its API keys and its status
     #[arg(long)]
     replace: bool,
+    /// Accept a backup of the cluster with this signer; the file is then trusted like the operator
+    #[arg(long, value_name = "FINGERPRINT")]
+    signer: Option<String>,
     #[command(flatten)]
     key: KeySource,
 }
@@ -124,9 +128,13 @@ impl Spool {
 impl RestoreTenant {
     /// Restores the tenant, and returns the report as JSON and as text.
     pub async fn run(&self, node: &OperatorClient) -> Result<(Value, String), Failure> {
+        let key = self.key.require()?;
+        let status = node.data_with_retries(|| node.request(Method::GET, "/admin/cluster")).await?;
+        let mut signers = vec![text(&status["signer"])];
+        signers.extend(self.signer.clone());
         let scratch = tempfile::tempdir().map_err(temporary)?;
         remove_on_interruption(scratch.path().into())?;
-        let (head, tenant, mut spool) = self.read(scratch.path())?;
+        let (head, tenant, mut spool) = self.read(&key, &signers, scratch.path())?;
         drop(scratch);
         let time = self.at.map(|at| format!(", with its changes up to {at}")).unwrap_or_default();
         print_error(&format!("restoring {} from the backup of {}{time}", self.tenant, head.begun));
@@ -146,26 +154,31 @@ impl RestoreTenant {
         // The new keys appear only here, so a failure of this read must not hide them.
         let restored =
             restored.unwrap_or_else(|_| json!({ "id": result["id"], "slug": result["id"] }));
-        let (restored, mut lines) = report(restored, &result, &spool.credentials);
-        // Only an operator may choose a sender in another domain, and the file has chosen this one.
-        let settings: Value = serde_json::from_str(&tenant.settings).unwrap_or_default();
-        if let Some(from) = settings["mail"].get("from") {
-            lines = format!("{lines}Its emails have the sender {from}.\n");
-        }
+        let (restored, lines) = report(restored, &result, &spool.credentials);
         Ok((restored, lines))
     }
 
-    fn read(&self, scratch: &Path) -> Result<(RangeHead, Tenant, Spool), Failure> {
-        let key = self.key.require()?;
+    fn read(
+        &self,
+        key: &RecoveryKey,
+        signers: &[String],
+        scratch: &Path,
+    ) -> Result<(RangeHead, Tenant, Spool), Failure> {
         let about =
             |error: &dyn std::fmt::Display| failed(format!("{}: {error}", self.file.display()));
         let mut spool = Spool::new().map_err(temporary)?;
         let name = self.tenant.as_str();
         let restore_point = &self.at.map_or(RestorePoint::End, RestorePoint::Time);
-        let selection = Selection { name, restore_point, scratch: &scratch.join("backup") };
+        let selection =
+            Selection { name, restore_point, scratch: &scratch.join("backup"), signers };
         let head =
-            read_tenant(&self.file, &key, &selection, &mut |key, value| spool.add(key, value));
-        let head = head.map_err(|error| about(&error))?;
+            read_tenant(&self.file, key, &selection, &mut |key, value| spool.add(key, value));
+        let head = head.map_err(|error| match error {
+            RestoreError::OtherSigner(_) => {
+                Failure::Usage(format!("{}: {error}", self.file.display()))
+            }
+            _ => about(&error),
+        })?;
         spool.write_request().map_err(temporary)?;
         let tenant = spool.tenant.take().ok_or_else(|| about(&"it has no tenant"))?;
         if ![tenant.id.as_str(), &tenant.slug].contains(&name) {
