@@ -63,10 +63,10 @@ fn end_provider(
         let Some((place, entry)) = oldest.filter(|(_, entry)| ended.covers(entry.1)) else {
             return Ok(true);
         };
-        match context.get::<AccessKey>(entry.0)? {
-            Some(key) => end(context, &key),
-            None => context.delete_key(place),
+        if let Some(key) = context.get::<AccessKey>(entry.0)? {
+            end(context, &key);
         }
+        context.delete_key(place);
     }
     Ok(false)
 }

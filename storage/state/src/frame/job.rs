@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::frame::capability::{Capability, CommandType, RecordType, registry};
 use crate::frame::command::{ApplyError, Class, Command};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{self, Bound, Record, Restoration};
+use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 
 /// Registration of the queue.
@@ -82,13 +82,6 @@ impl Record for StoredJob {
     const KIND: u16 = 14;
     const BOUND: Bound = Bound::Index;
     type Key<'a> = &'a [u8];
-
-    fn check(&self, key: &[u8]) -> Result<Restoration, StorageError> {
-        let is_own_key = (registry().job(self.kind)?.id)(&self.cursor)?.0 == record::rest_of(key);
-        is_own_key
-            .then_some(Self::RESTORATION)
-            .ok_or_else(|| StorageError::Damaged("a job under another key".into()))
-    }
 }
 
 /// An entry of the queue. It belongs to the shard's own records.

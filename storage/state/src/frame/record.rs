@@ -133,12 +133,6 @@ pub trait Record: Serialize + DeserializeOwned {
             .map(|organization| QuotaShare { organization, bytes: key.len() + value.len() }))
     }
 
-    /// Checks the encoded parts of a record from a file, and returns its treatment. A later failure to read these parts
-    /// would stop the shard.
-    fn check(&self, _key: &[u8]) -> Result<Restoration, StorageError> {
-        Ok(Self::RESTORATION)
-    }
-
     /// Time from which the record may be removed.
     fn expires(&self) -> Option<Timestamp> {
         None

@@ -5,8 +5,7 @@
 
 use std::time::Duration;
 
-use janua_base::error::StorageError;
-use janua_base::ids::{OrganizationId, TenantNumber};
+use janua_base::ids::OrganizationId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -17,7 +16,7 @@ use crate::frame::capability::{Capability, RecordType, registry};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record;
-use crate::frame::record::{Bound, Record, Restoration};
+use crate::frame::record::{Bound, Record};
 use crate::identity::api_keys::ApiKey;
 use crate::identity::organizations::{Invitation, authors};
 use crate::identity::sessions::Impersonation;
@@ -68,20 +67,6 @@ impl Record for Authorship {
     // Besides administrators, the holders of their keys and setup links add entries.
     const BOUND: Bound = Bound::Expiry(&["api"]);
     type Key<'a> = (AdministratorId, &'a [u8]);
-
-    fn check(&self, _: &[u8]) -> Result<Restoration, StorageError> {
-        let kind = record::type_of(&record::in_tenant(TenantNumber::CLUSTER, &self.key))
-            .map(|(_, kind)| kind);
-        let is_valid = match self.ending {
-            Ending::Impersonation => kind == Some(Impersonation::KIND),
-            Ending::Invitation => kind == Some(Invitation::KIND),
-            Ending::Credential { kind, .. } => registry().credential(kind).is_ok(),
-            Ending::Listed { .. } | Ending::Token => true,
-        };
-        is_valid
-            .then_some(Self::RESTORATION)
-            .ok_or_else(|| StorageError::Damaged("an invalid authorship".into()))
-    }
 
     fn expires(&self) -> Option<Timestamp> {
         Some(self.next_check)
@@ -175,13 +160,16 @@ impl ApplyContext<'_, '_> {
             _ => return Ok(None),
         };
         let mut after: Option<Vec<u8>> = None;
-        while let Some((_, entry)) = self.view().next::<Authorship>((), after.as_deref(), 1)?.pop()
+        while let Some((place, entry)) =
+            self.view().next::<Authorship>((), after.as_deref(), 1)?.pop()
         {
             let author = entry.administrator;
             if self.contains::<Authorship>((author, record::without_tenant(&key)))? {
                 return Ok(Some(author));
             }
-            after = Some(record::key::<Authorship>(self.tenant, (author, AFTER_ALL_KEYS)));
+            // The position advances even if a damaged entry names another author than its key.
+            after =
+                Some(record::key::<Authorship>(self.tenant, (author, AFTER_ALL_KEYS)).max(place));
         }
         Ok(None)
     }
@@ -194,4 +182,31 @@ pub struct RemainingAccess {
     pub tenant: String,
     pub kind: String,
     pub id: String,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::World;
+
+    #[test]
+    fn an_entry_under_the_key_of_another_author_causes_no_endless_search() {
+        let mut world = World::new();
+        let principal = world.secret_key(&[]);
+        world.change(|context| {
+            let [administrator, other] = [[0; 16], [1; 16]].map(AdministratorId::from_bytes);
+            let (created, next_check) = (context.now, context.now);
+            let entry = Authorship {
+                administrator,
+                key: vec![1],
+                ending: Ending::Token,
+                created,
+                next_check,
+            };
+            context.put::<Authorship>((other, entry.key.as_slice()), &entry)?;
+            context.principal = principal;
+            assert_eq!(context.inherited_author()?, None);
+            Ok(())
+        });
+    }
 }

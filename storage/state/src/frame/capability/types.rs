@@ -10,7 +10,7 @@ use janua_base::timestamp::Timestamp;
 use crate::frame::command::{ApplyError, Class, Command, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::{Define, Definition};
-use crate::frame::job::{Job, JobId};
+use crate::frame::job::Job;
 use crate::frame::one_time_token::TokenPayload;
 use crate::frame::record;
 use crate::frame::record::{Bound, QuotaShare, Record, Restoration};
@@ -91,7 +91,6 @@ pub struct RecordType {
     /// True if its records belong to an organization, with which their keys begin.
     pub of_organization: bool,
     expires: fn(&[u8]) -> Result<Option<Timestamp>, StorageError>,
-    check: fn(&[u8], &[u8]) -> Result<Restoration, StorageError>,
     remove: RemoveRecord,
     #[cfg(any(test, debug_assertions))]
     pub(crate) format: Format,
@@ -118,7 +117,6 @@ impl RecordType {
             define: if R::DEFINE.is_some() { Some(define::<R> as Define<[u8]>) } else { None },
             single_use: R::SINGLE_USE,
             restoration: R::RESTORATION,
-            check: |key, value| record::decode::<R>(value)?.check(key),
             of_organization: R::OF_ORGANIZATION,
             expires: |value| Ok(record::decode::<R>(value)?.expires()),
             remove: |context, key, value| record::decode::<R>(value)?.remove(context, key),
@@ -130,12 +128,6 @@ impl RecordType {
     /// Time from which an encoded record may be removed.
     pub(crate) fn expires(&self, value: &[u8]) -> Result<Option<Timestamp>, StorageError> {
         (self.expires)(value)
-    }
-
-    /// Checks that a record from a file can be read, and returns its treatment.
-    pub(crate) fn check(&self, key: &[u8], value: &[u8]) -> Result<Restoration, StorageError> {
-        self.define.map(|define| define(value, record::rest_of(key))).transpose()?;
-        (self.check)(key, value)
     }
 
     /// Removes an encoded record and what depends on it.
@@ -155,8 +147,6 @@ pub struct JobType {
     pub kind: u8,
     /// Runs the next step of an encoded job.
     pub(crate) resume: fn(&mut ApplyContext<'_, '_>, &[u8]) -> Result<(), ApplyError>,
-    /// Reads the id of an encoded job.
-    pub(crate) id: fn(&[u8]) -> Result<JobId, StorageError>,
     #[cfg(any(test, debug_assertions))]
     pub(crate) format: Format,
 }
@@ -167,7 +157,6 @@ impl JobType {
         Self {
             kind: J::KIND,
             resume: |context, cursor| context.run_job(codec::decode::<J>(cursor)?),
-            id: |cursor| Ok(JobId::of::<J>(codec::decode::<J>(cursor)?.key())),
             #[cfg(any(test, debug_assertions))]
             format: Format::of_value::<J>(),
         }

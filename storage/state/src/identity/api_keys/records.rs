@@ -60,11 +60,6 @@ impl Record for ApiKey {
         Ok(Vec::from_iter(key.is_configurable.then_some(definition)))
     });
     type Key<'a> = SecretHash;
-
-    /// The key of an application is the secret of its client, and must stay equal to it.
-    fn check(&self, _: &[u8]) -> Result<Restoration, StorageError> {
-        Ok(self.application.map_or(Restoration::ApiKey, |_| Restoration::Restored))
-    }
 }
 
 /// Hash of the current secret of a key, by the id of the key.

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::frame::context::ApplyContext;
 use crate::frame::effect::Topic;
 use crate::frame::event::{ACTOR, Detail, Event, Personal};
-use crate::frame::record::{self, Bound, Record, Restoration};
+use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 
 /// A property that events have in common.
@@ -86,10 +86,6 @@ impl Record for ListTail {
     const KIND: u16 = 83;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = [u8; 17];
-
-    fn check(&self, _: &[u8]) -> Result<Restoration, StorageError> {
-        super::check_sequence(self.bounds.end, self.bounds.first <= self.bounds.end)
-    }
 }
 
 /// Index entry of an event that contains an address. The key contains the digest of the address and the sequence.

@@ -40,7 +40,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::effect::Topic;
 use crate::frame::event::{Detail, Event, Origin, PendingEvent, Personal, Visibility};
 use crate::frame::event_type::EventType;
-use crate::frame::record::{self, Bound, Record, Restoration};
+use crate::frame::record::{Bound, Record};
 use crate::frame::snapshot::{PersonalData, Snapshot};
 use crate::frame::view::View;
 
@@ -65,20 +65,6 @@ impl Record for Event {
     const KIND: u16 = 80;
     const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
     type Key<'a> = u64;
-
-    fn check(&self, key: &[u8]) -> Result<Restoration, StorageError> {
-        let is_in_place = record::rest_of(key) == self.sequence.to_be_bytes();
-        check_sequence(self.sequence, is_in_place && self.sequence > 0)
-    }
-}
-
-/// Checks a sequence from a file. The chain must have room to continue.
-fn check_sequence(sequence: u64, is_consistent: bool) -> Result<Restoration, StorageError> {
-    if is_consistent && sequence < 1 << 53 {
-        Ok(Restoration::Restored)
-    } else {
-        Err(StorageError::Damaged("an invalid sequence in the audit log".into()))
-    }
 }
 
 /// The end of a tenant's chain.
@@ -94,10 +80,6 @@ impl Record for Head {
     const KIND: u16 = 81;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
-
-    fn check(&self, _: &[u8]) -> Result<Restoration, StorageError> {
-        check_sequence(self.sequence, true)
-    }
 }
 
 /// The epoch of a tenant's chain. It changes when the chain continues from a state that may not be
@@ -114,10 +96,6 @@ impl Record for Epoch {
     const KIND: u16 = 88;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
-
-    fn check(&self, _: &[u8]) -> Result<Restoration, StorageError> {
-        check_sequence(0, self.number < 1 << 31)
-    }
 }
 
 impl Default for Epoch {

@@ -13,7 +13,7 @@ use super::{index, tree};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::Event;
-use crate::frame::record::{Bound, Record, Restoration};
+use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 
 /// Default of the setting `auditRetentionDays`.
@@ -43,10 +43,6 @@ impl Record for Checkpoint {
     const KIND: u16 = 86;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
-
-    fn check(&self, _: &[u8]) -> Result<Restoration, StorageError> {
-        super::check_sequence(self.sequence, self.block.len() as u64 == self.sequence % BLOCK)
-    }
 }
 
 impl Checkpoint {

@@ -42,7 +42,7 @@ pub(super) fn add_nodes(
     sequence: u64,
 ) -> Result<(), StorageError> {
     let mut size = BLOCK;
-    while sequence.is_multiple_of(size) {
+    while size <= sequence && sequence.is_multiple_of(size) {
         // A restored file may lack events. That fails its proofs, and must not stop the shard.
         let Some(root) = context.view().find_subtree(sequence - size, sequence)? else { break };
         context.put::<MerkleNode>((size, sequence / size - 1), &MerkleNode(root))?;
@@ -54,7 +54,7 @@ pub(super) fn add_nodes(
 /// Removes both halves of each subtree that ends with a removed event. Later proofs need only its root.
 pub(super) fn remove_nodes(context: &mut ApplyContext<'_, '_>, sequence: u64) {
     let mut half = BLOCK;
-    while sequence.is_multiple_of(2 * half) {
+    while half < sequence && sequence.is_multiple_of(2 * half) {
         context.delete::<MerkleNode>((half, sequence / half - 2));
         context.delete::<MerkleNode>((half, sequence / half - 1));
         half *= 2;

@@ -51,6 +51,7 @@ impl Job for Remapping {
             self.position = Position::End;
         }
         loop {
+            context.reads += 1;
             self.position = match self.position {
                 Position::End => return Ok(true),
                 _ if !context.has_room() => return Ok(false),

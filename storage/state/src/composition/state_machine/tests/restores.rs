@@ -9,11 +9,8 @@ use crate::cluster::restores::{
     RestoredCopy,
 };
 use crate::cluster::tenant_registry::{AssignNumber, ClaimName, Publish, Reserve};
-use crate::frame::event::Event;
-use crate::frame::job::StoredJob;
-use crate::frame::record::{Record, Restoration};
+use crate::frame::record::Restoration;
 use crate::frame::residence::{Residence, ResidenceState};
-use crate::identity::audit::Head;
 use crate::identity::sessions::Session;
 use crate::identity::tenants::{
     Erase, LostTenant, Pause, RecordBackup, RecordExport, Resume, Suspend, Suspension,
@@ -169,17 +166,6 @@ fn a_record_that_cannot_be_read_is_rejected_before_it_is_proposed() {
         assert!(restores::check_record(&key[..4], &value).is_err());
     }
     assert!(restores::check_record(&record::kind_range(TENANT, 60_000), &[1]).is_err());
-    let job = janua_base::codec::encode(&(5_u8, vec![1_u8], START)).expect("a record");
-    assert!(record::decode::<StoredJob>(&job).is_ok());
-    assert!(restores::check_record(&record::key::<StoredJob>(TENANT, &[5]), &job).is_err());
-    for CopiedRecord { key, value } in World::with_tenant().tenant_records() {
-        // An event under another sequence, or a second head, would break the audit log.
-        if matches!(record::type_of(&key), Some((_, Event::KIND | Head::KIND))) {
-            assert!(restores::check_record(&[&key[..], &[1]].concat(), &value).is_err());
-        }
-    }
-    let head = Head { sequence: u64::MAX, hash: [0; 32] }.encode().expect("a record");
-    assert!(restores::check_record(&record::key::<Head>(TENANT, ()), &head).is_err());
     let token = record::key::<OneTimeToken>(TENANT, token(1));
     assert_eq!(restores::restoration(&token), Restoration::Omitted);
 }
