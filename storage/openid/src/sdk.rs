@@ -1,12 +1,16 @@
 //! Applications with an SDK. The core issues their codes and sessions, and applies their rules through [`ClientRules`].
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
+use janua_base::secret::SecretHash;
 use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
+use janua_state::frame::ended_secret::EndedSecret;
 use janua_state::frame::view::View;
+use janua_state::identity::api_keys::ApiKey;
 use janua_state::identity::applications::{
     AccessStep, AdmittedLogin, Application, ApplicationBlocker, ApplicationId, ApplicationRef,
     ApplicationRules, ApplicationSecret, DenialCause, KeyHolder,
@@ -91,6 +95,31 @@ impl Client {
         current.into_iter().chain(previous).filter(|_| self.settings.is_enabled).collect()
     }
 
+    /// Takes the secrets of a restored application from its kept keys. Without any, the secret of the backup stays
+    /// unless it has ended. The application then has no usable secret until the next rotation.
+    fn adopt_keys(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+        mut kept: Vec<ApplicationSecret>,
+    ) -> Result<(), ApplyError> {
+        let before = (self.secret, self.previous_secret);
+        kept.sort_by_key(|(_, expires)| *expires);
+        self.previous_secret = kept.iter().find_map(|&(hash, end)| Some((hash, end?)));
+        if let Some(&(current, None)) = kept.first() {
+            self.secret = Some(current);
+        } else if let Some(hash) = self.secret
+            && (context.contains::<EndedSecret>(hash)? || context.contains::<ApiKey>(hash)?)
+        {
+            let mut unusable = hash.0;
+            unusable[..8].copy_from_slice(&context.now.unix_ms().to_be_bytes());
+            self.secret = Some(SecretHash(unusable));
+        }
+        if (self.secret, self.previous_secret) != before {
+            context.put::<Self>(self.id, &self)?;
+        }
+        ApplicationId::from(self.id).replace_keys(context, &kept, &self.keys())
+    }
+
     /// False if a restricted session would open an application with an SDK that does not admit its organization.
     ///
     /// Invariant: the identity provider of an organization gains nothing from the groups of its guests.
@@ -137,6 +166,21 @@ impl ApplicationRules for ClientRules {
                 return Ok(ControlFlow::Continue(login));
             }
         }))
+    }
+
+    fn adopt_keys(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let mut kept = BTreeMap::<ApplicationId, Vec<ApplicationSecret>>::new();
+        for key in context.list::<ApiKey>(())? {
+            if let Some(id) = key.application {
+                kept.entry(id).or_default().push((key.hash, key.expires));
+            }
+        }
+        let clients = Client::of_servers(&context.view())?;
+        for client in clients.into_iter().filter(|client| client.settings.sdk.is_some()) {
+            let keys = kept.remove(&ApplicationId::from(client.id)).unwrap_or_default();
+            client.adopt_keys(context, keys)?;
+        }
+        kept.into_iter().try_for_each(|(id, keys)| id.replace_keys(context, &keys, &[]))
     }
 
     fn record_denial(

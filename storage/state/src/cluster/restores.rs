@@ -20,6 +20,7 @@ use crate::frame::record::{self, Record, Restoration};
 use crate::frame::residence::{Residence, ResidenceState};
 use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKey, CurrentSecret, Usage};
+use crate::identity::hooks::application_rules;
 use crate::identity::sessions;
 use crate::identity::tenants::{Cause, LostTenant, Pause, SigningKey, Suspension, Tenant};
 
@@ -296,6 +297,9 @@ impl Command for FinishRestore {
         context.tenant = tenant;
         Tenant::announce_epoch(context, &self.signing_key, Cause::Restored)?;
         self.api_keys.iter().try_for_each(|key| key.create(context))?;
+        if let Some(rules) = application_rules() {
+            rules.adopt_keys(context)?;
+        }
         if context.contains::<Suspension>(())? {
             context.put((), &Suspension::default())?;
         }

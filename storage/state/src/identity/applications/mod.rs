@@ -126,6 +126,9 @@ pub trait ApplicationRules: Sync {
         address: Option<IpAddr>,
     ) -> Result<ControlFlow<AccessStep, AdmittedLogin>, StorageError>;
 
+    /// Makes the keys that a restored tenant has kept the secrets of their applications, and removes those without one.
+    fn adopt_keys(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError>;
+
     /// Writes the event of a login that [`Self::admit`] refuses.
     fn record_denial(
         &self,
