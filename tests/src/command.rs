@@ -135,9 +135,10 @@ impl Backup {
         Self { file, key }
     }
 
-    /// Prepares `janua tenant restore` of this backup.
+    /// Prepares `janua tenant restore` of this backup, in the node's directory.
     pub fn restore_tenant(&self, node: &Node, tenant: &str) -> Janua {
-        let command = Janua::command(["tenant", "restore", "--json", tenant]).and(&self.file);
+        let mut command = Janua::command(["tenant", "restore", "--json", tenant]).and(&self.file);
+        command.0.current_dir(node.directory());
         command.against(node).with("JANUA_RECOVERY_KEY", &self.key)
     }
 

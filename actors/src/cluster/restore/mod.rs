@@ -16,7 +16,7 @@ use janua_base::secret::{Purpose, Secret};
 use janua_base::version::required_by;
 use janua_state::cluster::moves::{CopiedRecord, CopyRecords};
 use janua_state::cluster::restores::{
-    self, CLEARED, ClearCopy, EndAccess, FinishRestore, HandOver, Present, RestoredCopy,
+    self, CLEARED, ClearCopy, EndAccess, FinishRestore, HandOver, Original, Present, RestoredCopy,
 };
 use janua_state::cluster::tenant_registry::{ClaimName, Publish, Rename, TenantRegistryEntry};
 use janua_state::frame::command::{Command, Rejection};
@@ -103,6 +103,10 @@ impl Restore {
                 return Ok(false);
             }
             self.plan.steps = CLEARED;
+            if let Some(original) = &self.plan.original {
+                let key = record::key::<Original>(self.plan.copy.tenant, ());
+                accepted.push(CopiedRecord { key, value: original.encode()? });
+            }
             let key = record::key::<Tenant>(self.plan.copy.tenant, ());
             let value = self.within_agreed_version(|| self.plan.tenant.encode())?;
             accepted.push(CopiedRecord { key, value: value? });

@@ -6,7 +6,7 @@ use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_state::cluster::moves::Advance;
-use janua_state::cluster::restores::{BeginRestore, Present, RestoredCopy};
+use janua_state::cluster::restores::{BeginRestore, Original, Present, RestoredCopy};
 use janua_state::cluster::tenant_registry::{
     AssignNumber, Location, Reserve, SlugOwner, TenantRegistryEntry,
 };
@@ -50,6 +50,8 @@ pub(super) struct Plan {
     pub tenant: Tenant,
     pub copy: RestoredCopy,
     pub shard: ShardId,
+    /// The tenant of the backup, if this one has another id.
+    pub original: Option<Original>,
     /// The steps that the copy has received; 0 until it is cleared.
     pub steps: u64,
     /// An epoch of the audit log behind those of the backup and of the replaced tenant.
@@ -77,6 +79,7 @@ impl Plan {
                 let next = record::decode::<Epoch>(value)?.number.saturating_add(1);
                 self.epoch.number = self.epoch.number.max(next);
             }
+            Some(Original::KIND) if self.original.is_some() => {}
             Some(Tenant::KIND | TenantStorage::KIND) => {}
             _ => return Ok(false),
         }
@@ -89,7 +92,8 @@ impl Restore {
     ///
     /// # Errors
     ///
-    /// `SlugTaken` if the tenant exists and must not be replaced, and `MoveInProgress` if it moves.
+    /// `SlugTaken` if the tenant exists and must not be replaced, and `MoveInProgress` if it moves. The field
+    /// `target` is invalid if it names neither the tenant of the backup nor a copy of it.
     pub async fn begin(
         node: &Arc<LocalNode>,
         context: &Context,
@@ -122,6 +126,14 @@ impl Restore {
             Some(_) => Replaced::read(node, number, home).await?,
             None => None,
         };
+        let original = (id != source.id).then(|| Original(source.id.clone()));
+        let copied_from = replaced.as_ref().and_then(|replaced| replaced.original.as_ref());
+        if registered.is_some() && id != source.id && copied_from != Some(&source.id) {
+            return Err(RequestError::field(
+                "target",
+                "is neither the tenant of the backup nor a copy of it",
+            ));
+        }
         let present = match (&registered, &replaced) {
             (None, _) => Present::Absent,
             (Some(_), None) => Present::Lost,
@@ -151,6 +163,7 @@ impl Restore {
             tenant,
             copy,
             shard,
+            original,
             steps: 0,
             epoch: Epoch { number: epoch.saturating_add(1), opened: node.clock.now() },
             storage: TenantStorage { used: 0, quota },
@@ -166,6 +179,7 @@ impl Restore {
 /// The values of a present tenant that its replacement continues.
 struct Replaced {
     tenant: Tenant,
+    original: Option<TenantId>,
     epoch: u32,
     quota: Option<u64>,
 }
@@ -184,7 +198,8 @@ impl Replaced {
         let tenant = node.get_anywhere(number, ()).await?.ok_or(Rejection::SlugTaken)?;
         let epoch = node.get_anywhere::<Epoch>(number, ()).await?.unwrap_or_default();
         let storage = node.get_anywhere::<TenantStorage>(number, ()).await?.unwrap_or_default();
-        Ok(Some(Self { tenant, epoch: epoch.number, quota: storage.quota }))
+        let original = node.get_anywhere::<Original>(number, ()).await?.map(|Original(id)| id);
+        Ok(Some(Self { tenant, original, epoch: epoch.number, quota: storage.quota }))
     }
 }
 

@@ -123,6 +123,12 @@ pub struct TenantBackupRequest {
 /// Request to start the restore of a tenant.
 #[derive(Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schema(examples(json!({
+    "target": "acme", "id": "acme", "slug": "acme", "name": "Acme", "replace": true,
+    "record": "AQRhY21lAgRBY21lBGFjbWUAAnt9AAAAAAAAAAAAAAAAAAAB",
+    "key": "n4bQgYhMfWWaL+qgxVrQFaO/TxsrC4Is0V1sFbDwCgg=",
+    "cluster": "Wz8PbpodTHuK4vEGxNk3UQ==", "dataVersion": 1,
+})))]
 pub struct BeginRestoreRequest {
     /// Id or slug of the tenant that the restore replaces, if one exists.
     #[garde(dive)]

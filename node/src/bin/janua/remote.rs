@@ -66,12 +66,9 @@ impl Target {
 
     /// The flags with which another command reaches the same tenant, each after a space.
     pub fn flags(&self) -> String {
-        let usual = std::env::var("JANUA_URL").unwrap_or_else(|_| DEFAULT_URL.into());
-        let url = Some(&self.remote.url).filter(|url| **url != usual);
         let tenant = Some(&self.tenant).filter(|id| **id != TenantId::default_tenant());
-        let flags =
-            [tenant.map(|id| format!(" --tenant {id}")), url.map(|it| format!(" --url {it}"))];
-        flags.into_iter().flatten().collect()
+        let tenant = tenant.map(|id| format!(" --tenant {id}")).unwrap_or_default();
+        format!("{tenant}{}", self.remote.flags())
     }
 
     /// Runs the requests of a command, and prints its result: a JSON object, or the text.
@@ -106,6 +103,17 @@ pub struct OperatorClient {
 }
 
 impl Remote {
+    /// The flags with which another command reaches the same node, each after a space.
+    pub fn flags(&self) -> String {
+        let usual = std::env::var("JANUA_URL").unwrap_or_else(|_| DEFAULT_URL.into());
+        let url = (self.url != usual).then(|| format!(" --url {}", self.url));
+        let authority = self
+            .ca_certificate
+            .as_ref()
+            .map(|file| format!(" --ca-certificate {}", file.display()));
+        url.into_iter().chain(authority).collect()
+    }
+
     /// Creates a client without sending a request.
     pub fn node(&self) -> Result<OperatorClient, Failure> {
         let token = std::env::var(TOKEN).unwrap_or_default();
@@ -194,12 +202,18 @@ impl OperatorClient {
         self.require_success(sent.map_err(|error| self.failure(&error))?).await
     }
 
-    async fn require_success(&self, response: Response) -> Result<Response, Failure> {
+    /// Turns an error response into a failure.
+    pub async fn require_success(&self, response: Response) -> Result<Response, Failure> {
         if response.status().is_success() {
             return Ok(response);
         }
         let status = response.status();
         let body: Value = response.json().await.unwrap_or_default();
+        Err(self.rejection(status, &body))
+    }
+
+    /// Describes an error response.
+    pub fn rejection(&self, status: StatusCode, body: &Value) -> Failure {
         let text = |name: &str| body["error"][name].as_str().map(str::to_owned);
         let (code, message) = (text("code"), text("message").unwrap_or_default());
         let details = body["error"]["details"].as_array().into_iter().flatten();
@@ -211,7 +225,7 @@ impl OperatorClient {
         let what = code.unwrap_or_else(|| status.to_string());
         let details =
             if details.is_empty() { String::new() } else { format!(" ({})", details.join(", ")) };
-        Err(failed(printable(&format!("{} returned {what}: {message}{details}", self.base))))
+        failed(printable(&format!("{} returned {what}: {message}{details}", self.base)))
     }
 
     /// Sends a request, and returns `data` of the response, or the whole response if it has none.

@@ -6,7 +6,7 @@
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
-use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::records::Records;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -16,7 +16,7 @@ use crate::frame::capability::{Capability, CommandType, RecordType, registry};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::expiry::PartialErasure;
-use crate::frame::record::{self, Record, Restoration};
+use crate::frame::record::{self, Bound, Record, Restoration};
 use crate::frame::residence::{Residence, ResidenceState};
 use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKey, CurrentSecret, Usage};
@@ -33,6 +33,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<FinishRestore>(),
         CommandType::of::<HandOver>(),
     ],
+    records: &[RecordType::of::<Original>()],
     ..Capability::EMPTY
 };
 
@@ -42,6 +43,16 @@ pub const CLEARED: u64 = 2;
 
 /// Maximum number of sessions or credentials that one command ends.
 const ENDED_AT_ONCE: usize = 250;
+
+/// The tenant from whose backup this one was copied. Its other backups may replace the copy.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Original(pub TenantId);
+
+impl Record for Original {
+    const KIND: u16 = 198;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
 
 /// The tenant that a restore finds in the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -65,7 +65,7 @@ impl Backup {
 pub struct KeySource {
     /// A file with the recovery key, jrk_…; without it, JANUA_RECOVERY_KEY
     #[arg(long, value_name = "FILE", env = "JANUA_RECOVERY_KEY_FILE")]
-    recovery_key_file: Option<PathBuf>,
+    pub recovery_key_file: Option<PathBuf>,
 }
 
 impl KeySource {
@@ -109,8 +109,8 @@ pub fn run(command: &Backup) -> Result<(), Failure> {
             "standard output is a terminal: redirect it, or name a file".into(),
         ));
     }
-    if !command.is_piped() && file.exists() {
-        return Err(failed(format!("{} exists already", file.display())));
+    if !command.is_piped() {
+        require_new(file)?;
     }
     let given = command.key.read()?;
     let node = command.remote.node()?;
@@ -118,7 +118,7 @@ pub fn run(command: &Backup) -> Result<(), Failure> {
         let (to, summary) = if command.is_piped() {
             pipe_backup(&node, given, command).await?
         } else {
-            write_backup(&node, given, command).await?
+            write_backup(&node, file, request_backup(&node, given, command)).await?
         };
         let fingerprint = to.fingerprint();
         let BackupSummary { bytes, sha256, signer } = summary;
@@ -152,11 +152,39 @@ async fn request_backup(
         print_error("The given recovery key is not used: the backup of a tenant has a new one.");
     }
     let (key, to) = create_recovery_key()?;
-    let body = json!({ "publicKey": to.public.to_string(), "authenticationKey": *to.authentication_text() });
-    let request = node.request(Method::POST, &format!("/admin/tenants/{tenant}/backup"));
-    let response = node.send(request.json(&body)).await?;
+    let response = request_tenant_backup(node, tenant, &to).await?;
     print_recovery_key(command, &key, "this backup. Store it apart from the file")?;
     Ok((to.public, response))
+}
+
+async fn request_tenant_backup(
+    node: &OperatorClient,
+    tenant: &TenantId,
+    to: &Recipient,
+) -> Result<Response, Failure> {
+    let body = json!({ "publicKey": to.public.to_string(), "authenticationKey": *to.authentication_text() });
+    let path = format!("/admin/tenants/{tenant}/backup");
+    let response = node.send_with_retries(|| node.request(Method::POST, &path).json(&body)).await?;
+    node.require_success(response).await
+}
+
+/// Writes the backup of a tenant to a new file, under a given recovery key.
+pub async fn save_tenant(
+    node: &OperatorClient,
+    tenant: &TenantId,
+    key: &RecoveryKey,
+    file: &Path,
+) -> Result<(), Failure> {
+    require_new(file)?;
+    let to = key.recipient().map_err(failed)?;
+    let request = async {
+        request_tenant_backup(node, tenant, &to).await.map(|response| (to.public, response))
+    };
+    write_backup(node, file, request).await.map(drop)
+}
+
+fn require_new(file: &Path) -> Result<(), Failure> {
+    if file.exists() { Err(failed(format!("{} exists already", file.display()))) } else { Ok(()) }
 }
 
 /// Returns the recovery key of the cluster, and creates one for the first backup.
@@ -232,10 +260,9 @@ async fn pipe_backup(
 /// The file is created first: a backup that cannot be written does not change the recovery key.
 async fn write_backup(
     node: &OperatorClient,
-    given: Option<RecoveryKey>,
-    command: &Backup,
+    file: &Path,
+    request: impl Future<Output = Result<(RecoveryPublicKey, Response), Failure>>,
 ) -> Result<(RecoveryPublicKey, BackupSummary), Failure> {
-    let file = &command.file;
     let mut partial = file.as_os_str().to_owned();
     partial.push(".partial");
     let partial = PathBuf::from(partial);
@@ -245,7 +272,7 @@ async fn write_backup(
     let out = options.write(true).create(true).truncate(true).mode(0o600).open(&partial);
     let mut out = out.map_err(write_failure)?;
     let written = async {
-        let (to, response) = request_backup(node, given, command).await?;
+        let (to, response) = request.await?;
         let summary = download(node, response, &mut out, write_failure).await?;
         out.sync_all().map_err(write_failure)?;
         Ok::<_, Failure>((to, summary))

@@ -247,7 +247,7 @@ pub fn run(command: &TenantCommand) -> Result<(), Failure> {
                     node.call(Method::POST, &format!("{PATH}/{tenant}/reactivate"), None).await?;
                 (active, format!("Reactivated {tenant}.\n"))
             }
-            TenantCommand::Restore { restore, .. } => restore.run(&node).await?,
+            TenantCommand::Restore { restore, .. } => restore.run(&node, &options.remote).await?,
             TenantCommand::Resume(Named { tenant, .. }) => {
                 let resumed =
                     node.call(Method::POST, &format!("{PATH}/{tenant}/resume"), None).await?;

@@ -18,6 +18,7 @@ use janua_base::ids::TenantId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::RangeHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
+use janua_services::clock::{Clock, SystemClock};
 use janua_state::cluster::moves::CopiedRecord;
 use janua_state::cluster::restores::{check_record, credential_name};
 use janua_state::frame::record::{self, Record, Restoration};
@@ -30,10 +31,10 @@ use tokio::runtime::Handle;
 use tokio::signal::unix::SignalKind;
 use tokio::time::{Instant, sleep};
 
-use crate::commands::backup::KeySource;
+use crate::commands::backup::{KeySource, save_tenant};
 use crate::failure::{Failure, failed};
 use crate::output::print_error;
-use crate::remote::{OperatorClient, tenant_name};
+use crate::remote::{OperatorClient, Remote, tenant_name};
 use crate::shutdown::Signals;
 use crate::table::text;
 
@@ -68,9 +69,15 @@ pub struct RestoreTenant {
     /// Restore the state at this time (RFC 3339); it needs a backup of the cluster
     #[arg(long, value_name = "TIME")]
     at: Option<Timestamp>,
-    /// Replace the tenant if it exists; it keeps its API keys and its status
+    /// Replace the tenant of the backup, or an earlier copy of it; it keeps its API keys and its status
     #[arg(long)]
     replace: bool,
+    /// The new file that first receives the replaced tenant; by default, one in the working directory
+    #[arg(long, value_name = "FILE", requires = "replace")]
+    save: Option<PathBuf>,
+    /// Do not back up the replaced tenant; the restore then cannot be undone
+    #[arg(long, requires = "replace", conflicts_with = "save")]
+    no_save: bool,
     /// Accept a backup of the cluster with this signer; the file is then trusted like the operator
     #[arg(long, value_name = "FINGERPRINT")]
     signer: Option<String>,
@@ -127,7 +134,11 @@ impl Spool {
 
 impl RestoreTenant {
     /// Restores the tenant, and returns the report as JSON and as text.
-    pub async fn run(&self, node: &OperatorClient) -> Result<(Value, String), Failure> {
+    pub async fn run(
+        &self,
+        node: &OperatorClient,
+        remote: &Remote,
+    ) -> Result<(Value, String), Failure> {
         let key = self.key.require()?;
         let status = node.data_with_retries(|| node.request(Method::GET, "/admin/cluster")).await?;
         let mut signers = vec![text(&status["signer"])];
@@ -138,7 +149,17 @@ impl RestoreTenant {
         drop(scratch);
         let time = self.at.map(|at| format!(", with its changes up to {at}")).unwrap_or_default();
         print_error(&format!("restoring {} from the backup of {}{time}", self.tenant, head.begun));
-        let mut ticket = self.begin(node, &head, &tenant).await?;
+        let mut request = self.request(&head, &tenant)?;
+        let mut saved = None;
+        let mut ticket = if let Some(ticket) = self.begin_unless_present(node, &request).await? {
+            ticket
+        } else {
+            if !self.no_save {
+                saved = Some(self.save_present(node, &key).await?);
+            }
+            request["replace"] = true.into();
+            node.data_with_retries(|| node.request(Method::POST, PATH).json(&request)).await?["ticket"].take()
+        };
         let (requests, mut shown) = (spool.requests, Instant::now());
         for (sent, records) in spool.lines().map_err(temporary)?.enumerate() {
             if shown.elapsed() >= PROGRESS {
@@ -154,7 +175,13 @@ impl RestoreTenant {
         // The new keys appear only here, so a failure of this read must not hide them.
         let restored =
             restored.unwrap_or_else(|_| json!({ "id": result["id"], "slug": result["id"] }));
-        let (restored, lines) = report(restored, &result, &spool.credentials);
+        let (mut restored, mut lines) = report(restored, &result, &spool.credentials);
+        if let Some(file) = saved {
+            let undo = self.undo_command(&file, remote);
+            lines = format!("{lines}To undo this restore, run:\n\n  {undo}\n");
+            restored["saved"] = file.display().to_string().into();
+            restored["undo"] = undo.into();
+        }
         Ok((restored, lines))
     }
 
@@ -194,37 +221,99 @@ impl RestoreTenant {
         Ok((head, tenant, spool))
     }
 
-    /// Starts the restore, and returns its ticket.
-    async fn begin(
-        &self,
-        node: &OperatorClient,
-        head: &RangeHead,
-        tenant: &Tenant,
-    ) -> Result<Value, Failure> {
+    /// The name of the tenant in the cluster.
+    fn target(&self) -> &TenantId {
+        self.copy.as_ref().unwrap_or(&self.tenant)
+    }
+
+    /// The body of the first request.
+    fn request(&self, head: &RangeHead, tenant: &Tenant) -> Result<Value, Failure> {
         let own = [tenant.id.as_str(), &tenant.slug];
         let [id, slug] = self.copy.as_ref().map_or(own, |name| [name.as_str(); 2]);
-        let target = self.copy.as_ref().unwrap_or(&self.tenant).as_str();
-        let body = json!({
-            "target": target,
+        Ok(json!({
+            "target": self.target().as_str(),
             "id": id,
             "slug": slug,
             "name": if self.copy.is_some() { slug } else { &tenant.name },
-            "replace": self.replace,
+            "replace": false,
             "record": STANDARD.encode(tenant.encode().map_err(failed)?),
             "key": STANDARD.encode(head.key),
             "cluster": STANDARD.encode(head.cluster),
             "dataVersion": head.data_version,
-        });
+        }))
+    }
+
+    /// Starts a restore that replaces nothing, and returns its ticket. Returns `None` if the target has to be replaced.
+    async fn begin_unless_present(
+        &self,
+        node: &OperatorClient,
+        request: &Value,
+    ) -> Result<Option<Value>, Failure> {
+        let target = self.target();
         let response =
-            node.send_with_retries(|| node.request(Method::POST, PATH).json(&body)).await?;
-        if response.status() == StatusCode::CONFLICT && !self.replace {
+            node.send_with_retries(|| node.request(Method::POST, PATH).json(request)).await?;
+        let status = response.status();
+        if status.is_success() {
+            return Ok(Some(node.data_of(response).await?["ticket"].take()));
+        }
+        let body: Value = response.json().await.unwrap_or_default();
+        if body["error"]["details"][0]["field"] == "target" {
+            let problem = format!(
+                "{target} exists, and is neither the tenant of the backup nor a copy of it, which \
+                --replace needs: choose a free name with --as, or purge {target} first"
+            );
+            return Err(if self.replace { Failure::Usage(problem) } else { failed(problem) });
+        }
+        if status != StatusCode::CONFLICT {
+            return Err(node.rejection(status, &body));
+        }
+        let path = format!("/admin/tenants/{target}");
+        let present = node.send_with_retries(|| node.request(Method::GET, &path)).await?;
+        if present.status() == StatusCode::NOT_FOUND {
             return Err(failed(format!(
-                "a tenant has the id {id} or the slug {slug}, or is still being erased: \
-                replace {target} with --replace, or choose a free name with --as"
+                "the id or slug of {target} is taken, or its tenant is still being erased: \
+                choose a free name with --as"
             )));
         }
-        Ok(node.data_of(response).await?["ticket"].take())
+        if !self.replace {
+            return Err(failed(format!(
+                "{target} exists: replace it with --replace, or choose a free name with --as"
+            )));
+        }
+        Ok(None)
     }
+
+    /// Backs up the target, and returns the file.
+    async fn save_present(
+        &self,
+        node: &OperatorClient,
+        key: &RecoveryKey,
+    ) -> Result<PathBuf, Failure> {
+        let (target, now) = (self.target(), SystemClock::default().now().unix_ms());
+        let file =
+            self.save.clone().unwrap_or_else(|| format!("{target}-replaced-{now}.backup").into());
+        let file = std::path::absolute(file).map_err(failed)?;
+        save_tenant(node, target, key, &file).await.inspect_err(|_| {
+            print_error("Nothing was replaced. Choose another file with --save, or use --no-save.");
+        })?;
+        print_error(&format!("saved the present {target} in {}", file.display()));
+        Ok(file)
+    }
+
+    fn undo_command(&self, saved: &Path, remote: &Remote) -> String {
+        let (target, saved, flags) = (self.target(), shell_word(saved), remote.flags());
+        let key = self.key.recovery_key_file.as_deref().map(shell_word);
+        let key = key.map(|file| format!(" --recovery-key-file {file}")).unwrap_or_default();
+        format!("janua tenant restore {target} {saved} --replace{key}{flags}")
+    }
+}
+
+fn shell_word(path: &Path) -> String {
+    let path = path.display().to_string();
+    if path.chars().all(|one| one.is_alphanumeric() || "/._-".contains(one)) {
+        return path;
+    }
+    format!("'{}'", path.replace('\'', r"'\''"))
 }
 
 fn new_slug(text: &str) -> Result<TenantId, &'static str> {
