@@ -120,15 +120,41 @@ impl Restore {
         self.send(accepted).await.map(|()| true)
     }
 
-    /// Ends the sessions of the copy, and lets it serve. Repeated until it returns the tenant.
+    /// Ends the sessions of the copy. Repeated, each time with the new ticket, until it returns true.
+    ///
+    /// Invariant: the client's ticket has the digest of the kept records before the copy receives any of them. Each
+    /// attempt at the handover therefore sends the same ones.
+    pub async fn prepare(&mut self) -> Result<bool, RequestError> {
+        if self.plan.kept.is_some() {
+            return Ok(true);
+        }
+        let in_target = residence(&self.node, self.plan.shard, self.plan.copy.tenant).await?;
+        if in_target.state != (ResidenceState::Incoming { steps: self.plan.steps }) {
+            return Err(ended(Rejection::Stale.into()));
+        }
+        let ends_credentials = !self.plan.keeps_credentials;
+        if self.repeat(&EndAccess { copy: self.plan.copy, ends_credentials }).await? {
+            self.plan.kept = Some(restores::digest(&self.kept_records().await?));
+        }
+        Ok(false)
+    }
+
+    /// Reads the records that the copy takes from another shard.
+    async fn kept_records(&self) -> Result<Vec<CopiedRecord>, RequestError> {
+        let RestoredCopy { tenant, present: Present::Elsewhere(_), .. } = self.plan.copy else {
+            return Ok(Vec::new());
+        };
+        Ok(restores::kept_records(&self.node.shards.read(tenant).await?, tenant)?)
+    }
+
+    /// Lets a prepared copy serve. Repeated until it returns the tenant.
     pub async fn complete(
         mut self,
         context: &Context,
     ) -> Result<Option<RestoredTenant>, RequestError> {
         let RestoredCopy { tenant, generation, present } = self.plan.copy;
         let in_target = residence(&self.node, self.plan.shard, tenant).await?;
-        let is_active =
-            in_target.serves() && in_target.generation == generation && self.plan.steps > 0;
+        let is_active = in_target.serves() && in_target.generation == generation;
         if !is_active {
             if let Present::Elsewhere(source) = present {
                 let in_source = residence(&self.node, source, tenant).await?;
@@ -136,12 +162,10 @@ impl Restore {
                     return Ok(None);
                 }
             }
-            if in_target.state != (ResidenceState::Incoming { steps: self.plan.steps }) {
+            if in_target.generation != generation
+                || !matches!(in_target.state, ResidenceState::Incoming { .. })
+            {
                 return Err(ended(Rejection::Stale.into()));
-            }
-            let ends_credentials = !self.plan.keeps_credentials;
-            if !self.repeat(&EndAccess { copy: self.plan.copy, ends_credentials }).await? {
-                return Ok(None);
             }
         }
         let context = context.for_step();
@@ -164,20 +188,16 @@ impl Restore {
         let generate =
             move || Ok(tokens::generate(algorithm, copy.tenant, signing_key + 1, &key, &*clock)?);
         let signing_key = node.signatures.run(Payer::of_backend(copy.tenant), generate).await?;
-        let mut kept = [0; 32];
-        match copy.present {
-            Present::Absent => {
-                let claim =
-                    ClaimName { name: reservation(&node, &id, &slug), number: copy.tenant, shard };
-                node.propose_anywhere(TenantNumber::CLUSTER, context, &claim).await?;
-            }
-            Present::Elsewhere(_) => {
-                let records =
-                    restores::kept_records(&node.shards.read(copy.tenant).await?, copy.tenant)?;
-                kept = restores::digest(&records);
-                self.send(records).await?;
-            }
-            Present::Lost | Present::InTarget => {}
+        let records = self.kept_records().await?;
+        let kept = restores::digest(&records);
+        if self.plan.kept != Some(kept) {
+            return Err(ended(Rejection::Stale.into()));
+        }
+        self.send(records).await?;
+        if copy.present == Present::Absent {
+            let claim =
+                ClaimName { name: reservation(&node, &id, &slug), number: copy.tenant, shard };
+            node.propose_anywhere(TenantNumber::CLUSTER, context, &claim).await?;
         }
         let new_keys = self
             .new_keys()

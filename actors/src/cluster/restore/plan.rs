@@ -54,6 +54,8 @@ pub(super) struct Plan {
     pub original: Option<Original>,
     /// The steps that the copy has received; 0 until it is cleared.
     pub steps: u64,
+    /// The digest of the records that the tenant keeps; `None` until the sessions of the copy have ended.
+    pub kept: Option<[u8; 32]>,
     /// An epoch of the audit log behind those of the backup and of the replaced tenant.
     pub epoch: Epoch,
     /// The size of the records so far, and the quota.
@@ -165,6 +167,7 @@ impl Restore {
             shard,
             original,
             steps: 0,
+            kept: None,
             epoch: Epoch { number: epoch.saturating_add(1), opened: node.clock.now() },
             storage: TenantStorage { used: 0, quota },
             takes_quota: !is_copy && replaced.is_none(),

@@ -77,12 +77,14 @@ async fn proceed(
 ) -> Result<Data<TenantRestore>, Error> {
     let ticket = decode("ticket", &body.ticket, Some)?;
     let mut restore = Restore::resume(call.app.runtime()?.node(), &ticket)?;
-    let Some(records) = body.records else {
+    let done = if let Some(records) = body.records {
+        restore.add(decode("records", &records, |bytes| codec::decode(&bytes).ok())?).await?
+    } else if restore.prepare().await? {
         let tenant = restore.complete(&call.context()).await?.map(RestoreResult::from);
         return Ok(Data(TenantRestore { ticket: body.ticket, done: tenant.is_some(), tenant }));
+    } else {
+        false
     };
-    let done =
-        restore.add(decode("records", &records, |bytes| codec::decode(&bytes).ok())?).await?;
     Ok(Data(TenantRestore { ticket: STANDARD.encode(restore.ticket()?), done, tenant: None }))
 }
 
@@ -183,7 +185,7 @@ pub struct TenantRestore {
     /// Value for the next request, which must follow within a minute.
     #[schema(example = "AZ9x…")]
     ticket: String,
-    /// False if the request must be repeated.
+    /// False if the request must be repeated, with the new ticket.
     done: bool,
     /// The result, once the restore is complete.
     #[serde(skip_serializing_if = "Option::is_none")]

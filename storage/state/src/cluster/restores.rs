@@ -142,7 +142,8 @@ pub fn credential_name(key: &[u8]) -> Option<&'static str> {
     }
 }
 
-/// Reads the records that a replaced tenant keeps.
+/// Reads the records that a replaced tenant keeps. Those outside the [`digest`] come last, so that they move no other
+/// record to another step.
 pub fn kept_records(
     records: &dyn Records,
     tenant: TenantNumber,
@@ -155,14 +156,19 @@ pub fn kept_records(
             ControlFlow::Continue(())
         })?;
     }
+    kept.sort_by_key(|one| is_usage(&one.key));
     Ok(kept)
+}
+
+fn is_usage(key: &[u8]) -> bool {
+    record::type_of(key).is_some_and(|(_, kind)| kind == Usage::KIND)
 }
 
 /// Hashes kept records. It omits the last use of keys, which changes all the time.
 pub fn digest(kept: &[CopiedRecord]) -> [u8; 32] {
     let mut digest = Sha256::new();
     for CopiedRecord { key, value } in kept {
-        if record::type_of(key).is_some_and(|(_, kind)| kind != Usage::KIND) {
+        if !is_usage(key) {
             digest.update(Sha256::digest(key));
             digest.update(Sha256::digest(value));
         }

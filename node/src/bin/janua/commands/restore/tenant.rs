@@ -167,9 +167,9 @@ impl RestoreTenant {
                 print_error(&format!("{}% sent", sent * 100 / requests));
             }
             let body = json!({ "ticket": ticket, "records": records.map_err(temporary)? });
-            ticket = proceed(node, &body).await?["ticket"].take();
+            ticket = proceed(node, body).await?["ticket"].take();
         }
-        let result = proceed(node, &json!({ "ticket": ticket })).await?["tenant"].take();
+        let result = proceed(node, json!({ "ticket": ticket })).await?["tenant"].take();
         let path = format!("/admin/tenants/{}", text(&result["id"]));
         let restored = node.data_with_retries(|| node.request(Method::GET, &path)).await;
         // The new keys appear only here, so a failure of this read must not hide them.
@@ -334,13 +334,15 @@ fn remove_on_interruption(directory: PathBuf) -> Result<(), Failure> {
 }
 
 /// Repeats a request of the restore until it is done.
-async fn proceed(node: &OperatorClient, body: &Value) -> Result<Value, Failure> {
+async fn proceed(node: &OperatorClient, mut body: Value) -> Result<Value, Failure> {
     let (path, mut shown) = (format!("{PATH}/continue"), Instant::now());
     loop {
-        let state = node.data_with_retries(|| node.request(Method::POST, &path).json(body)).await?;
+        let state =
+            node.data_with_retries(|| node.request(Method::POST, &path).json(&body)).await?;
         if state["done"] == true {
             return Ok(state);
         }
+        body["ticket"] = state["ticket"].clone();
         if shown.elapsed() >= PROGRESS {
             shown = Instant::now();
             let is_last = body.get("records").is_none();
