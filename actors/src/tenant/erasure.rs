@@ -6,6 +6,8 @@ use std::time::Duration;
 use janua_base::ids::TenantNumber;
 use janua_state::cluster::recovery::PendingReindex;
 use janua_state::cluster::tenant_registry::{IncompleteTenant, RemoveIncomplete, Unpublish};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::{Erase, Suspension, Tenant};
 
@@ -65,20 +67,52 @@ pub(crate) async fn purge(node: Arc<LocalNode>, number: TenantNumber) {
 
 /// Erases a tenant's records, and releases its id and slug.
 pub async fn remove(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
-    erase(node, number).await?;
-    let (cluster, context) = (TenantNumber::CLUSTER, Context::system());
-    node.propose_anywhere(cluster, &context, &RemoveIncomplete { number }).await
-}
-
-/// Erases a tenant's records in its shard.
-pub async fn erase(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
-    while !erase_part(node, number).await? {}
+    while !remove_part(node, number).await? {}
     Ok(())
 }
 
+/// Does a request's share of [`remove`]. Returns true if nothing remains to do.
+///
+/// Invariant: the generation is read before the registry. A restore that starts after that has a higher one.
+pub async fn remove_part(
+    node: &Arc<LocalNode>,
+    number: TenantNumber,
+) -> Result<bool, RequestError> {
+    let generation = generation_of(node, number).await?;
+    let entry = node.get_anywhere::<IncompleteTenant>(TenantNumber::CLUSTER, number).await?;
+    if !entry
+        .is_some_and(|one| one.leaving || node.clock.now().since(one.since) >= CREATION_TIMEOUT)
+    {
+        return Ok(true);
+    }
+    match erase_part(node, number, generation).await {
+        Ok(true) => {}
+        Ok(false) | Err(RequestError::Rejected(Rejection::Stale, _)) => return Ok(false),
+        Err(error) => return Err(error),
+    }
+    let (cluster, context) = (TenantNumber::CLUSTER, Context::system());
+    node.propose_anywhere(cluster, &context, &RemoveIncomplete { number }).await.map(|()| true)
+}
+
+/// Erases the present generation of a tenant in its shard.
+pub async fn erase(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
+    let generation = generation_of(node, number).await?;
+    while !erase_part(node, number, generation).await? {}
+    Ok(())
+}
+
+async fn generation_of(node: &LocalNode, number: TenantNumber) -> Result<u32, RequestError> {
+    let residence = node.get_in_shard::<Residence>(node.shards.of(number), number).await?;
+    Ok(residence.map_or(0, |residence| residence.generation))
+}
+
 /// Erases the first records of a tenant. Returns true if none remains.
-pub async fn erase_part(node: &Arc<LocalNode>, number: TenantNumber) -> Result<bool, RequestError> {
-    let erase = Erase { max: AT_ONCE };
+async fn erase_part(
+    node: &Arc<LocalNode>,
+    number: TenantNumber,
+    generation: u32,
+) -> Result<bool, RequestError> {
+    let erase = Erase { max: AT_ONCE, generation };
     for _ in 0..STEPS_IN_REQUEST {
         if node.propose_anywhere(number, &Context::system(), &erase).await? < AT_ONCE {
             return Ok(true);

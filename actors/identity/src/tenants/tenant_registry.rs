@@ -12,7 +12,7 @@ use janua_actors::proposal::idempotency_keys;
 use janua_actors::runtime::LocalNode;
 use janua_actors::settings::{Settings, encrypt_settings, merge};
 use janua_actors::tenant::TenantRef;
-use janua_actors::tenant::erasure::{erase, erase_part, remove};
+use janua_actors::tenant::erasure::{erase, remove, remove_part};
 use janua_actors::tokens;
 use janua_base::encryption::Key;
 use janua_base::ids::{ShardId, TenantId, TenantNumber};
@@ -246,10 +246,10 @@ impl Tenants<'_> {
     ) -> Result<(), RequestError> {
         let number = self.runtime.cluster(&context.for_step(), &unpublish).await?;
         self.runtime.forget_tenant(number);
-        let is_erased = erase_part(self.runtime.node(), number).await?;
+        let is_erased = remove_part(self.runtime.node(), number).await?;
         self.runtime.forget_tenant(number);
         if is_erased {
-            return self.remove_incomplete(number).await;
+            return Ok(());
         }
         let node = self.runtime.node().clone();
         // The sweeper continues after a failure.

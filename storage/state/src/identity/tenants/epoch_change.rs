@@ -49,6 +49,8 @@ pub struct ChangeEpoch {
 pub struct Erase {
     /// Maximum number of records that one command erases.
     pub max: u32,
+    /// The generation of the tenant. A later one may be restored, and is not erased.
+    pub generation: u32,
 }
 
 impl PendingEpochChange {
@@ -155,6 +157,9 @@ impl Command for Erase {
             return Err(Rejection::NotFound.into());
         }
         let residence = context.residence(context.tenant)?;
+        if residence.generation > self.generation {
+            return Err(Rejection::Stale.into());
+        }
         if residence.moving_to().is_some() {
             context.set_residence(Residence { state: ResidenceState::Active, ..residence })?;
         }

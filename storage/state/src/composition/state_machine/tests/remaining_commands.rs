@@ -124,12 +124,12 @@ fn changes_of_tenants_have_events() {
         request(Principal::Operator, &tenants::RemoveLogo { scheme: "dark".into() }),
         request(Principal::Operator, &RotateSigningKey { key: key(2), max_ttl_ms: 1 }),
         request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
-        request(Principal::System, &tenants::Erase { max: 1 }),
+        request(Principal::System, &tenants::Erase { max: 1, generation: 0 }),
     ]);
     // After a restore, a new tenant can receive the number of a completely erased one.
     assert_eq!(world.propose(create.clone()), Err(Rejection::NotFound));
     world.must_all([
-        request(Principal::System, &tenants::Erase { max: 1000 }),
+        request(Principal::System, &tenants::Erase { max: 1000, generation: 0 }),
         request(Principal::System, &create),
         request(Principal::Operator, &configure),
         request(

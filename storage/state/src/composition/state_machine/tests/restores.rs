@@ -50,11 +50,11 @@ impl World {
 }
 
 #[test]
-fn an_erased_tenant_returns_without_sessions() {
+fn an_erased_tenant_returns_without_sessions_and_survives_a_late_erasure() {
     let mut world = World::with_tenant();
     world.must(request(Principal::Operator, &RecordBackup { fingerprint: "0".into() }));
     let (records, copy) = (world.tenant_records(), copy(1, Present::Absent));
-    world.must(request(Principal::System, &Erase { max: 1000 }));
+    world.must(request(Principal::System, &Erase { max: 1000, generation: 0 }));
     world.receive(copy, &records);
     assert_eq!(world.guess_wrong(1), Err(Rejection::TenantMoving));
     assert_eq!([(); 2].map(|()| world.propose_for(CLUSTER, finish(copy))), [Ok(()), Ok(())]);
@@ -63,6 +63,7 @@ fn an_erased_tenant_returns_without_sessions() {
     assert_eq!(audit::verify(&world.records, TENANT).expect("a walk").first_invalid, None);
     assert_eq!(world.propose_for(CLUSTER, BeginRestore(copy)), Err(Rejection::Stale));
 
+    assert_eq!(world.propose(Erase { max: 1000, generation: 0 }), Err(Rejection::Stale));
     assert_eq!(world.count::<Pause>(), 1);
     world.must(request(Principal::Operator, &Resume));
     assert_eq!((world.count::<Pause>(), world.count_events("tenant.resumed")), (0, 1));

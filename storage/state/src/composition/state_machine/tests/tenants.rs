@@ -177,7 +177,7 @@ fn the_erasure_of_a_tenant_removes_all_its_records_and_no_others() {
     let kept = world.count_under(&record::all_of(other));
     assert!(kept > 0);
     let mut rounds = 0;
-    while world.propose(Erase { max: 3 }) == Ok(3) {
+    while world.propose(Erase { max: 3, generation: 0 }) == Ok(3) {
         rounds += 1;
         // Records that grant access are removed first.
         let has_session = world.count::<Session>() > 0;
@@ -185,7 +185,7 @@ fn the_erasure_of_a_tenant_removes_all_its_records_and_no_others() {
     }
     assert_eq!(world.count_under(&record::all_of(TENANT)), 0);
     assert_eq!(world.count_under(&record::all_of(other)), kept);
-    let all = world.propose_for(CLUSTER, Erase { max: 3 });
+    let all = world.propose_for(CLUSTER, Erase { max: 3, generation: 0 });
     assert_eq!(all, Err(Rejection::NotFound), "the records of the cluster belong to no tenant");
 }
 
@@ -196,7 +196,7 @@ fn no_login_and_no_expiry_changes_a_partly_erased_tenant() {
     let records = |world: &World| world.count_under(&record::all_of(TENANT));
     world.pass(Duration::from_secs(400 * 24 * 3600));
     for left in (0..records(&world)).rev() {
-        assert_eq!(world.propose(Erase { max: 1 }), Ok(1));
+        assert_eq!(world.propose(Erase { max: 1, generation: 0 }), Ok(1));
         let failed =
             RecordFailedLogin { name: email(2), user: None, device_token: None, policy: POLICY };
         assert_eq!(world.propose(failed), Err(Rejection::NotFound));
@@ -209,7 +209,7 @@ fn no_login_and_no_expiry_changes_a_partly_erased_tenant() {
 fn a_failed_login_after_the_erasure_leaves_no_record() {
     let mut world = World::new();
     world.register(1).expect("a user");
-    assert!(world.propose(Erase { max: 1000 }).is_ok_and(|erased| erased < 1000));
+    assert!(world.propose(Erase { max: 1000, generation: 0 }).is_ok_and(|erased| erased < 1000));
     assert_eq!(world.guess_wrong(1), Err(Rejection::NotFound));
     assert_eq!(world.count_under(&record::all_of(TENANT)), 0);
 }
@@ -300,7 +300,7 @@ fn a_recovered_registry_marks_lost_tenants_and_indexes_those_of_the_shards() {
         Some(unpublished)
     );
     assert!(view.contains::<LostTenant>(lost).expect("no fault"));
-    assert_eq!(world.propose_for(lost, Erase { max: 1 }), Ok(0));
+    assert_eq!(world.propose_for(lost, Erase { max: 1, generation: 0 }), Ok(0));
     assert!(!View::new(&world.records, CLUSTER).contains::<LostTenant>(lost).expect("no fault"));
 }
 
