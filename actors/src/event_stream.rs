@@ -46,6 +46,8 @@ pub struct StreamRequest {
     pub types: Vec<String>,
     /// Sequence number of the last event that the client has.
     pub after: u64,
+    /// The present epoch of the audit log. The stream ends with it.
+    pub epoch: u64,
     /// Number of the key that has signed the access token, if the request has one.
     pub signing_key: Option<u32>,
     /// Index of the leader's next log entry when it accepted the request.
@@ -57,8 +59,6 @@ pub struct EventStream {
     node: Arc<LocalNode>,
     request: StreamRequest,
     filter: EventFilter,
-    /// Epoch of the audit log at the first read.
-    epoch: Option<u32>,
     changes: Subscription,
     replica_leaves: BoxFuture<'static, ()>,
     _permit: StreamPermit,
@@ -97,15 +97,7 @@ impl Runtime {
             self.node().event_notifier.subscribe_stream(request.tenant, organization, user);
         let replica_leaves = self.node().shards.of(request.tenant).clone().replica_leaves().boxed();
         let node = self.node().clone();
-        Ok(EventStream {
-            node,
-            request,
-            filter,
-            epoch: None,
-            changes,
-            replica_leaves,
-            _permit: permit,
-        })
+        Ok(EventStream { node, request, filter, changes, replica_leaves, _permit: permit })
     }
 
     /// Ends all event streams of this node, because it stops. Their clients continue on another node.
@@ -118,6 +110,11 @@ impl EventStream {
     /// Returns the sequence number of the last event that the stream has passed.
     pub fn position(&self) -> u64 {
         self.request.after
+    }
+
+    /// Returns the epoch to which the positions of the stream belong.
+    pub fn epoch(&self) -> u64 {
+        self.request.epoch
     }
 
     /// Waits for the next events. Returns none after a time without events, and `None` at the end of the stream.
@@ -166,11 +163,11 @@ impl EventStream {
     }
 
     /// True if a restore has replaced the tenant in its shard. The position of the stream is then of another epoch.
-    fn is_replaced(&mut self) -> Result<bool, RequestError> {
+    fn is_replaced(&self) -> Result<bool, RequestError> {
         let records = self.node.shards.of(self.request.tenant).follow()?;
         let residence = Residence::load(&records, self.request.tenant)?;
         let epoch = View::new(&records, self.request.tenant).audit_epoch()?.number;
-        Ok(!residence.serves() || *self.epoch.get_or_insert(epoch) != epoch)
+        Ok(!residence.serves() || self.request.epoch != epoch)
     }
 
     /// Waits until the replica has the state in which the leader accepted the request. An earlier state may lack the

@@ -190,7 +190,8 @@ async fn a_restored_copy_sends_nothing_until_it_is_resumed_and_has_a_new_epoch()
     // This reader has passed `tenant.restored`, because the original had continued.
     let position = before.data()["next"].as_u64().unwrap() + 1;
     let page = as_server(Method::GET, &format!("/events?after={position}")).await;
-    assert_eq!((&page.data()["epoch"], &page.data()["events"][0]["epoch"]), (&json!(2), &json!(2)));
+    assert!(page.data()["epoch"].as_u64() > Some(1));
+    assert_eq!(page.data()["epoch"], page.data()["events"][0]["epoch"]);
     assert_eq!(as_server(Method::GET, "/events").await.data()["events"][0]["epoch"], 1);
     // The original sends later than the copy would have.
     let bob = original.register("bob").await;

@@ -187,5 +187,5 @@ async fn a_destroyed_cluster_is_restored_from_its_bucket_as_the_guide_says() {
     }
     assert!(receiver.received().is_empty());
     run(first, &format!("{shell}{resume}")).await.unwrap();
-    assert_eq!(receiver.call(0).await.body["epoch"], 2);
+    assert!(receiver.call(0).await.body["epoch"].as_u64() > Some(1));
 }

@@ -148,8 +148,10 @@ async fn of_tenant_operations() -> Vec<(u16, String)> {
         answers.into_iter().find(|answer| answer.status == 409)
     })
     .await;
+    let stream =
+        answer(node.server(Method::GET, "/events/stream").header("Last-Event-ID", "2-1")).await;
     post("suspend", json!({})).await.expect_ok(200);
-    vec![met(moving), met(node.api.registration("alice@example.com", PASSWORD).await)]
+    vec![met(moving), met(stream), met(node.api.registration("alice@example.com", PASSWORD).await)]
 }
 
 async fn of_sign_up() -> Vec<(u16, String)> {

@@ -121,7 +121,7 @@ impl TestServer {
             Messages { headers: head.headers, body, text: String::new(), position: String::new() };
         let opening = messages.next().await.expect("an opening");
         let position =
-            opening.strip_prefix("id: ").and_then(|rest| rest.strip_suffix("\nretry: 1000"));
+            opening.strip_prefix("id: 1-").and_then(|rest| rest.strip_suffix("\nretry: 1000"));
         messages.position = position.expect("a position and a delay").to_owned();
         messages
     }
@@ -155,7 +155,7 @@ impl Messages {
     async fn event(&mut self) -> (u64, Value) {
         let message = self.next().await.expect("an event");
         let (id, data) = message.split_once('\n').expect("two lines");
-        let id = id.strip_prefix("id: ").expect("an id").parse().unwrap();
+        let id = id.strip_prefix("id: 1-").expect("an id").parse().unwrap();
         (id, serde_json::from_str(data.strip_prefix("data: ").expect("data")).unwrap())
     }
 }

@@ -112,7 +112,7 @@ async fn a_restored_cluster_is_another_one_with_keys_of_its_own() {
     let lines = export(&new.data_dir()).await;
     let restored = lines.iter().find(|line| line.contains("tenant.restored")).expect("an event");
     let event: Value = serde_json::from_str(restored).unwrap();
-    assert_eq!(event["details"]["epoch"], 2, "the chain goes on in another epoch");
+    assert!(event["details"]["epoch"].as_u64() > Some(1), "the chain goes on in another epoch");
     alice.session.expect_active().await;
 }
 

@@ -180,7 +180,7 @@ pub struct AuditHead {
     tenant_id: String,
     /// Number of the epoch. A restored log continues in a new epoch.
     #[schema(example = 1)]
-    epoch: u32,
+    epoch: u64,
     /// Sequence number of the last event; 0 if there is none.
     #[schema(example = 1042)]
     sequence: u64,

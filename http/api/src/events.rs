@@ -9,7 +9,7 @@ use janua_http::call::Call;
 use janua_http::caller;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
-use janua_http::error::{Detail, Error};
+use janua_http::error::{Code, Detail, Error};
 use janua_http::openapi::Tag;
 use janua_http::request::input::Schemas;
 use janua_http::request::query::Query;
@@ -46,7 +46,8 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("List events after a sequence number, oldest first"),
         get("/events/stream", READ, Limit::Api, stream)
             .describes("Receive events as they happen (server-sent events)")
-            .sends(StatusCode::OK, event_stream::MEDIA_TYPE, messages),
+            .sends(StatusCode::OK, event_stream::MEDIA_TYPE, messages)
+            .errors(&[Code::EpochChanged]),
     ]
 }
 
@@ -66,20 +67,30 @@ async fn list(call: Call, Query(query): Query<EventsQuery>) -> Result<Data<Event
 async fn stream(call: Call, Query(query): Query<StreamQuery>) -> Result<Raw, Error> {
     let types = parse_types("types", query.types.as_deref(), |one| one.name)?;
     // Some clients send an empty header before the first event.
-    let (field, position) = match call.headers.get(LAST_EVENT_ID).filter(|last| !last.is_empty()) {
-        Some(last) => {
-            let field = "Last-Event-ID";
-            let last = last.to_str().ok().and_then(|last| last.parse().ok());
-            let invalid = || Detail::new(field, "must be the id of an event of the stream");
-            (field, Some(last.ok_or_else(|| Error::invalid(vec![invalid()]))?))
-        }
-        None => ("after", query.after),
-    };
+    let (field, epoch, position) =
+        match call.headers.get(LAST_EVENT_ID).filter(|last| !last.is_empty()) {
+            Some(last) => {
+                let field = "Last-Event-ID";
+                let last = last.to_str().ok().and_then(parse_event_id);
+                let invalid = || Detail::new(field, "must be the id of an event of the stream");
+                let (epoch, sequence) = last.ok_or_else(|| Error::invalid(vec![invalid()]))?;
+                (field, epoch, Some(sequence))
+            }
+            None => ("after", None, query.after),
+        };
     let key = caller::access_token(&call.headers).and_then(key_of).map(|key| key.number);
     let accepted =
-        Audit::of(call.tenant()?).accept_stream(&call.context(), types, position, key).await;
+        Audit::of(call.tenant()?).accept_stream(&call.context(), types, epoch, position, key).await;
     let accepted = accepted.map_err(|error| Error::from(error).rename_field("after", field))?;
     event_stream::accept(&accepted).map(Raw)
+}
+
+/// Parses `EPOCH-SEQUENCE`, or a sequence number alone.
+fn parse_event_id(id: &str) -> Option<(Option<u64>, u64)> {
+    Some(match id.split_once('-') {
+        Some((epoch, sequence)) => (Some(epoch.parse().ok()?), sequence.parse().ok()?),
+        None => (None, id.parse().ok()?),
+    })
 }
 
 /// Position and types of events.
@@ -127,7 +138,7 @@ pub struct Events {
     has_more: bool,
     /// Present epoch of the log. It increases with a restore; a copy must then be loaded again.
     #[schema(example = 1)]
-    epoch: u32,
+    epoch: u64,
 }
 
 fn payloads() -> Array {
@@ -139,7 +150,7 @@ fn payloads() -> Array {
 
 fn messages(_: &mut Schemas) -> RefOr<Schema> {
     let text = ObjectBuilder::new().schema_type(Type::String);
-    text.description(Some("Messages with the event as `data`, and its sequence number as `id`"))
+    text.description(Some("Messages with the event as `data`, and `EPOCH-SEQUENCE` as `id`"))
         .build()
         .into()
 }

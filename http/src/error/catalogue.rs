@@ -167,6 +167,9 @@ catalogue! {
     /// The tenant is already on its way to another shard.
     MoveInProgress(MoveInProgress) = row(S::CONFLICT, "move_in_progress",
         "The tenant is being moved; wait, or cancel that with a move to its present shard");
+    /// `Last-Event-ID` is from before a restore or a recovery of the tenant.
+    EpochChanged(EpochChanged) = row(S::BAD_REQUEST, "epoch_changed",
+        "The tenant was restored to an earlier state; load your copy again, and start a new stream");
     /// The user is a member of the organization already.
     MemberAlreadyExists(MemberAlreadyExists) = row(S::CONFLICT, "member_already_exists",
         "The user is a member of the organization already")

@@ -115,7 +115,9 @@ async fn next(
     }
     let messages = match stream.next().await {
         Ok(Some(events)) if events.is_empty() => KEEP_ALIVE.into(),
-        Ok(Some(events)) => events.iter().map(message).collect::<String>().into(),
+        Ok(Some(events)) => {
+            events.iter().map(|event| message(stream.epoch(), event)).collect::<String>().into()
+        }
         Ok(None) => return None,
         Err(error) => {
             tracing::debug!(%error, "an event stream ends");
@@ -128,11 +130,11 @@ async fn next(
 /// Returns the first message. It opens the stream at once, and sets the delay before the client reconnects. Its id is the
 /// position of the stream, so a client that reconnects before the first event misses none.
 fn opening(stream: &EventStream) -> String {
-    format!("id: {}\nretry: 1000\n\n", stream.position())
+    format!("id: {}-{}\nretry: 1000\n\n", stream.epoch(), stream.position())
 }
 
-fn message(event: &Event) -> String {
-    format!("id: {}\ndata: {}\n\n", event.sequence, audit::to_payload(event))
+fn message(epoch: u64, event: &Event) -> String {
+    format!("id: {epoch}-{}\ndata: {}\n\n", event.sequence, audit::to_payload(event))
 }
 
 /// Returns the schema of an event as lists and streams deliver it.

@@ -10,7 +10,7 @@ import httpx
 import pytest
 from conftest import API_KEY, URLS, asynchronous, new_address
 
-from janua import InvalidSignatureError, JanuaClient, verify_webhook
+from janua import InvalidRequestError, InvalidSignatureError, JanuaClient, verify_webhook
 
 Delivery = tuple[bytes, dict[str, str]]
 
@@ -51,6 +51,21 @@ def test_an_interrupted_stream_omits_and_repeats_no_event(janua: JanuaClient, mo
             # U+2028 ends a line for Python, but not in an event stream.
             created.append(janua.users.create(email=new_address(), first_name="Ada\u2028Lovelace").id)
             assert next(stream).data.object["id"] == created[-1]
+
+
+def test_a_stream_reports_that_its_epoch_has_ended(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("janua._sync.events.RECONNECTION_DELAY", 0.01)
+
+    class EarlierEpoch(httpx.HTTPTransport):
+        def handle_request(self, request: httpx.Request) -> httpx.Response:
+            if "Last-Event-ID" in request.headers:
+                return super().handle_request(request)
+            return httpx.Response(200, text="id: 2-1\n\n")
+
+    with JanuaClient(api_key=API_KEY, base_url=URLS, http_client=httpx.Client(transport=EarlierEpoch())) as client:
+        with pytest.raises(InvalidRequestError) as raised:
+            next(client.events.stream())
+        assert raised.value.code == "epoch_changed"
 
 
 def test_an_asynchronous_stream_delivers_events() -> None:

@@ -38,7 +38,7 @@ test('an event stream ends with an invalid key or a signal', async () => {
 });
 
 test('an event of which only a part has arrived is requested again', async () => {
-  const messages = ['id: 7\nretry: 1000\n\nid: 8\n', 'id: 8\ndata: {"sequence":8}\n\n'];
+  const messages = ['id: 1-7\nretry: 1000\n\nid: 1-8\n', 'id: 1-8\ndata: {"sequence":8}\n\n'];
   const positions = [];
   const janua = new JanuaClient({
     baseUrl: 'http://janua.test',
@@ -49,5 +49,16 @@ test('an event of which only a part has arrived is requested again', async () =>
   });
   const { value } = await janua.events.stream().next();
   assert.equal(value.sequence, 8);
-  assert.deepEqual(positions, [null, '7']);
+  assert.deepEqual(positions, [null, '1-7']);
+});
+
+test('an event stream reports that its epoch has ended', async () => {
+  const { secretKey } = await createTenant();
+  const earlier = [new Response('id: 2-1\n\n')];
+  const janua = new JanuaClient({
+    baseUrl: process.env.JANUA_URL,
+    apiKey: secretKey,
+    fetch: async (url, request) => earlier.shift() ?? fetch(url, request),
+  });
+  await assert.rejects(janua.events.stream().next(), { code: 'epoch_changed' });
 });

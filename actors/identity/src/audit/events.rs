@@ -6,6 +6,7 @@ use janua_actors::event_stream::StreamRequest;
 use janua_engine::View as ShardView;
 use janua_state::features::audit::{EventBatch, EventFilter};
 use janua_state::frame::authorization::Authorization;
+use janua_state::frame::command::Rejection;
 use janua_state::frame::event::EventType;
 
 use super::Audit;
@@ -31,14 +32,23 @@ impl Audit<'_> {
     }
 
     /// Accepts a request for an event stream. It starts behind a sequence, or with the next event.
+    ///
+    /// # Errors
+    ///
+    /// `EpochChanged` if the sequence is of another epoch than the present one.
     pub async fn accept_stream(
         self,
         context: &Context,
         types: Vec<EventType>,
+        epoch: Option<u64>,
         after: Option<u64>,
         signing_key: Option<u32>,
     ) -> Result<StreamRequest, RequestError> {
         let records = self.tenant.read().await?;
+        let present = self.tenant.view(&records).audit_epoch()?.number;
+        if epoch.is_some_and(|epoch| epoch != present) {
+            return Err(Rejection::EpochChanged.into());
+        }
         let after = match after {
             Some(after) => self.check_position(&records, after)?,
             None => self.tenant.view(&records).audit_head()?.sequence,
@@ -50,6 +60,7 @@ impl Audit<'_> {
             address: context.ip,
             types: types.iter().map(|one| one.audit_name.to_owned()).collect(),
             after,
+            epoch: present,
             signing_key,
             next_index: records.next_index(),
         })

@@ -159,7 +159,7 @@ impl Restore {
             name,
             ..source
         };
-        let epoch = replaced.as_ref().map_or(Epoch::default().number, |replaced| replaced.epoch);
+        let epoch = replaced.as_ref().map(|replaced| replaced.epoch.clone()).unwrap_or_default();
         let quota = replaced.as_ref().map_or(node.default_storage_quota, |replaced| replaced.quota);
         let plan = Plan {
             tenant,
@@ -168,7 +168,7 @@ impl Restore {
             original,
             steps: 0,
             kept: None,
-            epoch: Epoch { number: epoch.saturating_add(1), opened: node.clock.now() },
+            epoch: epoch.next(node.clock.now()),
             storage: TenantStorage { used: 0, quota },
             takes_quota: !is_copy && replaced.is_none(),
             is_copy,
@@ -183,7 +183,7 @@ impl Restore {
 struct Replaced {
     tenant: Tenant,
     original: Option<TenantId>,
-    epoch: u32,
+    epoch: Epoch,
     quota: Option<u64>,
 }
 
@@ -202,7 +202,7 @@ impl Replaced {
         let epoch = node.get_anywhere::<Epoch>(number, ()).await?.unwrap_or_default();
         let storage = node.get_anywhere::<TenantStorage>(number, ()).await?.unwrap_or_default();
         let original = node.get_anywhere::<Original>(number, ()).await?.map(|Original(id)| id);
-        Ok(Some(Self { tenant, original, epoch: epoch.number, quota: storage.quota }))
+        Ok(Some(Self { tenant, original, epoch, quota: storage.quota }))
     }
 }
 

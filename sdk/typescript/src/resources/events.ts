@@ -16,6 +16,7 @@ export class Events extends Resource {
   /**
    * Receives events as they happen. After a failure, the stream continues behind the last event: it misses none, and
    * returns none twice. To continue in a new process, store `sequence` of the last event and pass it as `after`.
+   * After a restore of the tenant, it throws `epoch_changed`: load your copy again, and start a new stream.
    */
   async *stream(query: Query<'GET /events/stream'> = {}, options: CallOptions = {}): AsyncGenerator<JanuaEvent> {
     let position = query.after?.toString();

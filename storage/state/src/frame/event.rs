@@ -95,7 +95,7 @@ pub struct Event {
     /// Sequence number in the tenant: 1, 2, 3 …, without a gap.
     pub sequence: u64,
     /// Epoch of the audit log in which it was written. The chain covers it through `tenant.restored`.
-    pub epoch: u32,
+    pub epoch: u64,
     /// Name of its type in the audit log.
     pub name: String,
     /// The user whom it is about.

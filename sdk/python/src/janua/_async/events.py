@@ -26,7 +26,8 @@ class AsyncEvents(AsyncResource):
         """Receive events as they happen.
 
         The stream has no end. After an interruption it continues, at another node if necessary. It omits no event and
-        repeats none.
+        repeats none. After a restore of the tenant, it raises the error `epoch_changed`: load your copy again, and
+        start a new stream.
         """
         parameters = encode(params.StreamQuery, query)
         position: str | None = None

@@ -42,7 +42,7 @@ pub struct EventBatch {
     /// True if there may be more events now.
     pub has_more: bool,
     /// The present epoch of the audit log.
-    pub epoch: u32,
+    pub epoch: u64,
 }
 
 impl EventFilter {

@@ -213,6 +213,8 @@ pub enum Rejection {
     TenantMoving,
     /// The tenant is already on its way to another shard.
     MoveInProgress,
+    /// The position of an event stream is of another epoch.
+    EpochChanged,
     /// The application does not admit the login.
     AccessDenied,
 }

@@ -23,7 +23,7 @@ pub struct AuditKey(Ed25519KeyPair);
 pub struct SignedHead {
     pub tenant_id: String,
     /// Number of the epoch.
-    pub epoch: u32,
+    pub epoch: u64,
     /// Sequence of the last event.
     pub sequence: u64,
     /// Hash of the last event.

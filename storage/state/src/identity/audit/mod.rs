@@ -86,8 +86,8 @@ impl Record for Head {
 /// the last one. Two heads with the same sequence number can thus be distinguished.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Epoch {
-    /// Number of the epoch: 1, 2, 3 …
-    pub number: u32,
+    /// Number of the epoch. The first is 1.
+    pub number: u64,
     /// Time at which the epoch started.
     pub opened: Timestamp,
 }
@@ -96,6 +96,13 @@ impl Record for Epoch {
     const KIND: u16 = 88;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
+}
+
+impl Epoch {
+    /// The epoch that follows this one. Its number comes from the clock, so two restores of one backup differ.
+    pub fn next(&self, now: Timestamp) -> Self {
+        Self { number: self.number.saturating_add(1).max(now.unix_ms()), opened: now }
+    }
 }
 
 impl Default for Epoch {

@@ -12,7 +12,7 @@ use super::{Cause, Create, LostTenant, PendingEpochChange, SigningKey, TENANT_ID
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::event::EventType;
+use crate::frame::event::{Detail, EventType};
 use crate::frame::event_type::DetailType;
 use crate::frame::expiry::PartialErasure;
 use crate::frame::record;
@@ -92,8 +92,8 @@ impl Command for ChangeEpoch {
         if ended > 0 {
             return Ok(ended);
         }
-        let number = context.view().audit_epoch()?.number.saturating_add(1);
-        context.put::<Epoch>((), &Epoch { number, opened: context.now })?;
+        let epoch = context.view().audit_epoch()?.next(context.now);
+        context.put::<Epoch>((), &epoch)?;
         Tenant::announce_epoch(context, &self.key, cause)?;
         let next = context.view().tenant_after(context.tenant)?;
         PendingEpochChange::continue_at(context, next, cause)?;
@@ -109,7 +109,7 @@ impl Tenant {
         cause: Cause,
     ) -> Result<(), ApplyError> {
         let tenant = Self::replace_keys(context, key)?;
-        let number = context.view().audit_epoch()?.number;
+        let number = Detail::Number(context.view().audit_epoch()?.number);
         context.record(tenant.event(RESTORED).with("cause", cause.as_str()).with("epoch", number));
         Ok(())
     }
