@@ -2,6 +2,8 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use janua_engine::backup::recovery_key::RecoveryKey;
+use janua_engine::backup::stream::{Decryptor, Encryptor};
 use janua_tests::command::{Backup, Janua};
 use janua_tests::node::answer;
 use janua_tests::restored_tenant::{Customer, expect_valid_audit_log};
@@ -114,7 +116,12 @@ async fn a_tenant_goes_to_another_cluster_in_a_file_that_restores_no_cluster() {
     other.operator(Method::GET, "/admin/tenants/acme", None).await.expect_http(404);
     std::fs::write(&backup.file, whole).unwrap();
 
-    let restored = backup.restore_tenant(&other, "acme").run().await.expect_success().json();
+    let status = run(&node, "cluster status").await;
+    let signer = status["signer"].as_str().unwrap();
+    backup.restore_tenant(&other, "acme").run().await.expect_failure(2, signer);
+    backup.restore_tenant(&other, "acme").and("--signer=00").run().await.expect_failure(2, signer);
+    let restored =
+        backup.import_tenant(&node, &other, "acme").await.run().await.expect_success().json();
     customer.expect_logins(&other.api.for_tenant("acme")).await;
     expect_valid_audit_log(&other, "acme").await;
     users_by(&other, &restored["secretKey"]).await.expect_ok(200);
@@ -131,7 +138,13 @@ async fn a_replaced_tenant_keeps_its_present_keys_and_status_with_or_without_a_s
         let mut customer = Customer::of(&node.api).await;
         let shop =
             run(&node, "client create Shop --client-id shop --sdk https://shop.example").await;
+        let blog =
+            run(&node, "client create Blog --client-id blog --sdk https://blog.example").await;
         let backup = Backup::of_tenant(&node, "default").await;
+        answer(node.server(Method::DELETE, "/clients/blog")).await.expect_ok(200);
+        let wiki =
+            run(&node, "client create Wiki --client-id wiki --sdk https://wiki.example").await;
+        let in_grace = run(&node, "client rotate-secret shop").await;
         let rotated = run(&node, "client rotate-secret shop").await;
         let late = node.register("late").await;
         let created = run(&node, "key create --type secret --name new --scope users:read").await;
@@ -156,9 +169,19 @@ async fn a_replaced_tenant_keeps_its_present_keys_and_status_with_or_without_a_s
         node.api.login(&late.email, PASSWORD).await.expect_http(401);
         users_by(&node, &created["key"]).await.expect_ok(200);
         users_by(&node, &revoked["key"]).await.expect_http(401);
-        // The key of an application returns with its client.
-        users_by(&node, &shop["secretKey"]).await.expect_http(403);
-        users_by(&node, &rotated["secretKey"]).await.expect_http(401);
+        // A valid key of an application lacks the scope of this request.
+        for (application, status) in
+            [(&shop, 401), (&in_grace, 403), (&rotated, 403), (&blog, 401), (&wiki, 401)]
+        {
+            users_by(&node, &application["secretKey"]).await.expect_http(status);
+        }
+        for id in ["shop", "blog"] {
+            let next = run(&node, &format!("client rotate-secret {id}")).await;
+            users_by(&node, &next["secretKey"]).await.expect_http(403);
+        }
+        for ended in [&shop, &in_grace, &blog] {
+            users_by(&node, &ended["secretKey"]).await.expect_http(401);
+        }
         expect_valid_audit_log(&node, "default").await;
         let revoked =
             answer(node.server(Method::GET, "/events?after=0&types=session.revoked")).await;
@@ -177,19 +200,123 @@ async fn a_replaced_tenant_keeps_its_present_keys_and_status_with_or_without_a_s
 }
 
 #[tokio::test]
-async fn only_the_name_in_the_command_selects_the_tenant_that_a_file_replaces() {
-    let (other, node) = (start(4).await, start(4).await);
-    let misleading = json!({ "id": "victim", "slug": "acme", "name": "Acme" });
-    other.operator(Method::POST, "/admin/tenants", Some(misleading)).await.expect_ok(201);
-    let backup = Backup::of_tenant(&other, "acme").await;
-    run(&node, "tenant create victim").await;
-    let user = User::register(node.api.for_tenant("victim"), "ada").await;
+async fn a_file_replaces_its_copy_but_no_unrelated_tenant() {
+    let node = start(4).await;
+    let backup = Backup::of_tenant(&node, "default").await;
+    run(&node, "tenant create globex").await;
+    let user = User::register(node.api.for_tenant("globex"), "ada").await;
+    let replace =
+        |name| backup.restore_tenant(&node, "default").and("--replace").and("--as").and(name);
 
-    let replace = || backup.restore_tenant(&node, "acme").and("--replace").run();
-    replace().await.expect_failure(1, "taken");
-    let id = run(&node, "tenant create acme").await["id"].take();
-    assert_eq!(replace().await.expect_success().json()["id"], id);
+    replace("globex").run().await.expect_failure(2, "choose a free name with --as");
     user.session.expect_active().await;
+    assert_eq!(replace("staging").run().await.expect_success().json().get("saved"), None);
+    assert!(replace("staging").run().await.expect_success().json()["saved"].is_string());
+    let unsaved = replace("staging").and("--no-save").run().await.expect_success();
+    assert_eq!(unsaved.json().get("saved"), None);
+}
+
+#[tokio::test]
+async fn a_replaced_tenant_is_saved_first_and_the_printed_command_brings_it_back() {
+    let node = start(1).await;
+    let backup = Backup::of_tenant(&node, "default").await;
+    let late = node.register("late").await;
+    let shop = run(&node, "client create Shop --sdk https://shop.example").await;
+    let replace = || backup.restore_tenant(&node, "default").and("--replace");
+    replace().and("--save").and(&backup.file).run().await.expect_failure(1, "exists already");
+    replace().and("--save=missing/file").run().await.expect_failure(1, "cannot be written");
+    late.session.expect_active().await;
+
+    let restored = replace().run().await.expect_success().json();
+    node.api.login(&late.email, PASSWORD).await.expect_http(401);
+    let undo = Janua::command(restored["undo"].as_str().unwrap().split(' ').skip(1));
+    undo.and("--no-save")
+        .against(&node)
+        .with("JANUA_RECOVERY_KEY", &backup.key)
+        .run()
+        .await
+        .expect_success();
+    node.api.login(&late.email, PASSWORD).await.expect_ok(200);
+    users_by(&node, &shop["secretKey"]).await.expect_http(403);
+}
+
+/// Changes one letter of a text in a backup, as the holder of its recovery key can.
+fn edit(backup: &Backup, text: &str) {
+    let key: RecoveryKey = backup.key.parse().expect("a key");
+    let file = std::fs::read(&backup.file).expect("a file");
+    let mut decryptor = Decryptor::new(file.as_slice(), &key).expect("a backup");
+    let (mut content, mut byte) = (Vec::new(), [0_u8]);
+    while decryptor.take(&mut byte).is_ok() {
+        content.push(byte[0]);
+    }
+    let at =
+        content.windows(text.len()).position(|part| part == text.as_bytes()).expect("the text");
+    content[at] ^= 1;
+    let (mut encryptor, mut edited) =
+        Encryptor::new(&key.recipient().expect("a key"), &[7; 32]).expect("a head");
+    encryptor.push(&content, &mut edited).expect("encryption");
+    encryptor.finish(&mut edited).expect("encryption");
+    std::fs::write(&backup.file, edited).expect("a file");
+}
+
+#[tokio::test]
+async fn both_restores_refuse_an_edited_file() {
+    let node = start(4).await;
+    let user = node.register("brigitte").await;
+    let (whole, own) =
+        (Backup::of(&node, node.directory()).await, Backup::of_tenant(&node, "default").await);
+    for backup in [&whole, &own] {
+        edit(backup, "brigitte");
+        backup
+            .restore_tenant(&node, "default")
+            .and("--replace")
+            .run()
+            .await
+            .expect_failure(1, "it was edited");
+    }
+    whole.restore(&node.directory().join("new")).run().await.expect_failure(1, "it was edited");
+    user.session.expect_active().await;
+}
+
+#[tokio::test]
+async fn two_clusters_from_one_backup_keep_its_signer_and_differ_in_their_epochs() {
+    let node = Node::start().await;
+    let signer = run(&node, "cluster status").await["signer"].take();
+    let backup = Backup::of(&node, node.directory()).await;
+    let second = node.directory().join("second");
+    assert_eq!(run(&node, &format!("backup {}", second.display())).await["signer"], signer);
+    let checked = backup.restore(&second).and("--check").run().await.expect_success();
+    assert_eq!(checked.json()["signer"], signer);
+    let mut epochs = Vec::new();
+    for setup in [Node::prepare(), Node::prepare()] {
+        backup.restore(&setup.data_dir()).run().await.expect_success();
+        let restored = setup.start().await;
+        let get = |path| restored.api.request(Method::GET, path).bearer_auth(node.keys().operator);
+        assert_eq!(answer(get("/admin/cluster")).await.data()["signer"], signer);
+        let events = answer(get("/events").header("X-Tenant-ID", "default")).await;
+        epochs.push(events.data()["epoch"].as_u64().unwrap());
+    }
+    assert!(epochs[0] < epochs[1], "{epochs:?}");
+}
+
+#[tokio::test]
+async fn a_stream_does_not_continue_across_a_restore() {
+    let node = start(4).await;
+    let backup = Backup::of_tenant(&node, "default").await;
+    backup.restore_tenant(&node, "default").and("--replace").run().await.expect_success();
+    let stream =
+        |last: &str| node.server(Method::GET, "/events/stream").header("Last-Event-ID", last);
+    for last in ["1-1", "1-1000"] {
+        answer(stream(last)).await.expect_error(400, "epoch_changed");
+    }
+    let epoch = answer(node.server(Method::GET, "/events")).await.data()["epoch"].clone();
+    for last in [format!("{epoch}-1"), "1".into()] {
+        let (mut response, mut text) = (stream(&last).send().await.unwrap(), String::new());
+        while !text.contains("tenant.restored") {
+            text += &String::from_utf8_lossy(&response.chunk().await.unwrap().unwrap());
+        }
+        assert!(text.contains(&format!("id: {epoch}-2\n")), "also an earlier event: {text}");
+    }
 }
 
 #[tokio::test]
