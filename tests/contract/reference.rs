@@ -142,6 +142,7 @@ const SERVED: &[(&str, &str)] = &[
     ("GET", "/.well-known/audit-keys.json"),
     ("GET", "/events"),
     ("GET", "/events/stream"),
+    ("GET", "/sessions/current"),
     ("GET", "/sessions/current/stream"),
     ("GET", "/webhooks"),
     ("POST", "/webhooks"),

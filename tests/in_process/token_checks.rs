@@ -11,6 +11,7 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_http::app::Listener;
 use janua_http::pipeline;
+use janua_services::jwt::Jwt;
 use janua_state::frame::view::View;
 use janua_state::identity::users::User;
 use serde_json::{Value, json};
@@ -265,6 +266,89 @@ async fn the_check_of_an_application_s_session_costs_at_most_a_tenth_more() {
     }
     println!("allocations from the cache and without it: {costs:?}");
     assert!(costs[1].0 * 10 <= costs[0].0 * 11, "{costs:?}");
+}
+
+/// Returns the check that the middleware of an application sends for a visitor.
+fn check_of_rights(server: &TestServer, session: &Check) -> Check {
+    let check = Check { path: "/sessions/current".into(), ..session.clone() };
+    check.with("x-api-key", &server.secret).with("x-forwarded-for", "203.0.113.7")
+}
+
+/// Sends a check of rights, and adopts its new token. Returns the claims of that token.
+async fn replace_token(server: &TestServer, check: &mut Check) -> Value {
+    let token = text(&check.send(server).await.json()["data"]["accessToken"]);
+    *check = check.with("authorization", &format!("Bearer {token}"));
+    Jwt::new(&token).claims().unwrap()
+}
+
+#[tokio::test]
+async fn unchanged_checks_of_rights_write_nothing_and_cost_their_session_an_ordinary_check() {
+    let Scene { machine, server, checks: [session, ..], .. } = Scene::new().await;
+    let client = json!({ "name": "Shop", "sdk": { "origin": "https://shop.example" } });
+    let key = text(&manage(&server, "POST", "/clients", client).await["secretKey"]);
+    let claims = json!([{ "name": "failing", "value": "user.appMetadata.absent" }]);
+    manage(&server, "PATCH", "/tenant", json!({ "settings": { "tokens": { "claims": claims } } }))
+        .await;
+    let mut check = check_of_rights(&server, &session).with("x-api-key", &key);
+    replace_token(&server, &mut check).await;
+    // The use of the tenant's key is written in the background.
+    janua_tests::wait::until("the use of the key is recorded", async || {
+        let keys = manage(&server, "GET", "/api-keys", json!({})).await;
+        keys.to_string().contains(r#""lastUsedAt":"2"#).then_some(())
+    })
+    .await;
+
+    let entries = || server.shards.iter().map(|shard| shard.applied_position()).sum::<u64>();
+    let before = entries();
+    for _ in 0..100 {
+        machine.pass(500);
+        let data = check.send(&server).await.json()["data"].take();
+        assert!(data["organization"]["slug"] == "acme" && data["accessToken"].is_null(), "{data}");
+    }
+    assert_eq!(entries(), before);
+    machine.pass(1);
+    check.allocations(&server);
+    assert!(check.allocations(&server) <= ALLOCATIONS[0].1);
+
+    let remaining = async |check: &Check| {
+        check.send(&server).await.header("x-ratelimit-remaining").parse::<u32>().unwrap()
+    };
+    let first = remaining(&check).await;
+    assert_eq!(remaining(&session).await, first - 1);
+}
+
+#[tokio::test]
+async fn a_check_gives_the_claims_of_a_refresh_but_no_later_expiry() {
+    let Scene { machine, server, user, checks: [session, ..] } = Scene::new().await;
+    let first: Value = Jwt::new(&session.headers["authorization"]).claims().unwrap();
+    let mut check = check_of_rights(&server, &session);
+    let organization = text(&replace_token(&server, &mut check).await["org"]);
+    let mut change = async |method: &str, path: &str, body: Value| {
+        machine.pass(1000);
+        check.warm(&server).await;
+        manage(&server, method, path, body).await;
+        let claims = replace_token(&server, &mut check).await;
+        assert_eq!(claims["exp"], first["exp"]);
+        claims
+    };
+    let claims = json!([{ "name": "verified", "value": "user.emailVerified" }]);
+    let settings = json!({ "settings": { "tokens": { "claims": claims } } });
+    assert_eq!(change("PATCH", "/tenant", settings).await["verified"], false);
+    let verified = json!({ "emailVerified": true });
+    assert_eq!(change("PATCH", &format!("/users/{user}"), verified).await["verified"], true);
+
+    // The first range contains the application's server, and the second one its visitor.
+    let path = format!("/organizations/{organization}");
+    for (range, org) in [("192.0.2.0/24", Value::Null), ("203.0.113.0/24", json!(organization))] {
+        let settings = json!({ "settings": { "allowedIpRanges": [range] } });
+        assert_eq!(change("PUT", &path, settings).await["org"], org);
+    }
+    let forged = check.with("x-api-key", &server.publishable).send(&server).await;
+    assert_eq!(forged.json()["data"].get("organization"), Some(&Value::Null));
+
+    manage(&server, "PATCH", "/tenant", json!({ "settings": { "login": { "mfa": "required" } } }))
+        .await;
+    check.send(&server).await.expect_error(403, "mfa_required");
 }
 
 #[tokio::test]

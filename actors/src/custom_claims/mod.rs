@@ -54,6 +54,13 @@ impl ClaimResults {
         }
     }
 
+    /// Returns all claims that have a value.
+    pub(crate) fn values(&self) -> Map<String, Json> {
+        let mut values = Map::new();
+        self.add_to(&mut values, None);
+        values
+    }
+
     /// The names of the claims that have failed, with their messages.
     pub fn errors(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().filter_map(|(claim, result)| {
@@ -74,8 +81,8 @@ impl<'a> CustomClaims<'a> {
         Self { tenant }
     }
 
-    /// Evaluates saved claims, and records their failures. A later list replaces the names of an earlier one.
-    pub async fn build(
+    /// Evaluates saved claims, and records nothing. A later list replaces the names of an earlier one.
+    pub(crate) async fn compute(
         self,
         lists: &[(ClaimOwner, &[ClaimDefinition])],
         inputs: &ClaimInputs<'_>,
@@ -86,8 +93,23 @@ impl<'a> CustomClaims<'a> {
                 .extend_from_slice(&node.compiled_claims.get((self.tenant.number(), *owner), list));
         }
         claims.retain(|claim| claim.definition.scope.iter().all(|it| inputs.scopes.contains(it)));
-        let results = self.evaluate(claims, inputs).await?;
-        let mut failures = Vec::new();
+        self.evaluate(claims, inputs).await
+    }
+
+    /// Evaluates saved claims, and records their failures.
+    pub async fn build(
+        self,
+        lists: &[(ClaimOwner, &[ClaimDefinition])],
+        inputs: &ClaimInputs<'_>,
+    ) -> Result<ClaimResults, RequestError> {
+        let results = self.compute(lists, inputs).await?;
+        self.record_failures(&results).await;
+        Ok(results)
+    }
+
+    /// Records the failures of claims that a client receives.
+    pub(crate) async fn record_failures(self, results: &ClaimResults) {
+        let (node, mut failures) = (self.tenant.node(), Vec::new());
         for (claim, result) in &results.0 {
             let Err(message) = result else { continue };
             dependencies::forbid_reuse();
@@ -100,7 +122,6 @@ impl<'a> CustomClaims<'a> {
             // The token does not depend on this record.
             let _ = self.tenant.propose(&Context::system(), RecordClaimFailures(failures)).await;
         }
-        Ok(results)
     }
 
     /// Validates and evaluates claims, whatever their scopes. It records nothing.

@@ -33,7 +33,6 @@ pub(super) struct RefreshRequest {
 /// and a new access token. A deterministic signature would make every refresh slower.
 pub(super) struct LastResponse {
     idempotency_key: [u8; 32],
-    claims: Claims,
     tokens: Tokens,
 }
 
@@ -87,10 +86,10 @@ impl TenantRef {
         last: &mut Option<LastResponse>,
     ) -> Result<Tokens, RequestError> {
         let (claims, refresh_token) = self.rotate(&request).await?;
-        if let Some(LastResponse { idempotency_key, claims: issued, tokens }) = last
+        if let Some(LastResponse { idempotency_key, tokens }) = last
             && request.idempotency_key == Some(*idempotency_key)
             && tokens.refresh_token.hash() == refresh_token.hash()
-            && (issued.organization, &issued.grants) == (claims.organization, &claims.grants)
+            && self.has_claims(&tokens.access_token, &claims).await?
             && self.is_usable(tokens).await?
         {
             return Ok(tokens.clone());
@@ -98,7 +97,7 @@ impl TenantRef {
         let access_token = self.access_token(&claims, false).await?;
         let tokens = Tokens { access_token, refresh_token, expires: claims.expires };
         if let Some(idempotency_key) = request.idempotency_key {
-            *last = Some(LastResponse { idempotency_key, claims, tokens: tokens.clone() });
+            *last = Some(LastResponse { idempotency_key, tokens: tokens.clone() });
         }
         Ok(tokens)
     }

@@ -1,5 +1,7 @@
 //! Tokens of a session, and the response to a login.
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use futures::future::BoxFuture;
 use janua_base::encryption;
 use janua_base::ids::{DeviceId, SessionId};
@@ -17,11 +19,11 @@ use sha2::{Digest, Sha256};
 
 use super::SessionCookie;
 use crate::context::{Context, DeviceInfo};
-use crate::custom_claims::{ClaimInputs, CustomClaims};
+use crate::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
 use crate::error::RequestError;
 use crate::runtime::Runtime;
 use crate::tenant::TenantRef;
-use crate::tokens::{OrganizationClaims, TokenDigest};
+use crate::tokens::{OrganizationClaims, TokenDigest, with_issue_of};
 
 /// Tokens of a session, as its client receives them.
 #[derive(Debug, Clone)]
@@ -146,17 +148,51 @@ impl TenantRef {
         repeatable: bool,
     ) -> Result<String, RequestError> {
         let cached = self.cached().await?;
+        let settings = &cached.settings.tokens;
+        let (organization, custom) = self.derived_claims(claims, &settings.claims).await?;
+        if custom.errors().next().is_some() {
+            Box::pin(CustomClaims::of(self).record_failures(&custom)).await;
+        }
+        let token = cached.keys.sign(
+            claims,
+            &settings.audience,
+            organization,
+            custom.values(),
+            repeatable,
+        )?;
+        self.0.node.tokens.add(TokenDigest::of(&token), claims.expires, claims.issued);
+        Ok(token)
+    }
+
+    /// True if an authentic token differs from a new one for these claims only in `iat`, `exp` and `jti`.
+    pub(super) async fn has_claims(
+        &self,
+        token: &str,
+        claims: &Claims,
+    ) -> Result<bool, RequestError> {
+        let Some(claims) = with_issue_of(token, claims) else { return Ok(false) };
+        let cached = self.cached().await?;
+        let settings = &cached.settings.tokens;
+        let (organization, custom) = self.derived_claims(&claims, &settings.claims).await?;
+        let payload =
+            cached.keys.payload(&claims, &settings.audience, organization, custom.values())?;
+        Ok(token.split('.').nth(1) == Some(URL_SAFE_NO_PAD.encode(payload).as_str()))
+    }
+
+    /// Reads the claims about the organization, and the custom ones. `shared` is the setting `tokens.claims`.
+    async fn derived_claims(
+        &self,
+        claims: &Claims,
+        shared: &[ClaimDefinition],
+    ) -> Result<(Option<OrganizationClaims>, ClaimResults), RequestError> {
         let records = self.read().await?;
         let organization = OrganizationClaims::read(&self.0.view(&records), claims)?;
-        let audience = &cached.settings.tokens.audience;
-        let (shared, mut custom) = (&cached.settings.tokens.claims, serde_json::Map::new());
+        let mut custom = ClaimResults::default();
         if !shared.is_empty() || claims.application.is_some() {
             let has_groups = organization.as_ref().is_none_or(|it| !it.is_restricted);
             custom = Box::pin(self.custom_claims(claims, shared, has_groups)).await?;
         }
-        let token = cached.keys.sign(claims, audience, organization, custom, repeatable)?;
-        self.0.node.tokens.add(TokenDigest::of(&token), claims.expires, claims.issued);
-        Ok(token)
+        Ok((organization, custom))
     }
 
     /// Evaluates the claims of the setting `tokens.claims`, and then those of the application, which replace them.
@@ -165,7 +201,7 @@ impl TenantRef {
         claims: &Claims,
         shared: &[ClaimDefinition],
         has_groups: bool,
-    ) -> Result<serde_json::Map<String, serde_json::Value>, RequestError> {
+    ) -> Result<ClaimResults, RequestError> {
         let (application, records) = (claims.application.as_deref(), self.read().await?);
         let (owner, own) = match application.zip(application_rules()) {
             Some((it, rules)) => (*it.id.as_bytes(), rules.claims(&self.0.view(&records), it.id)?),
@@ -180,12 +216,11 @@ impl TenantRef {
             client_id: application.map(|it| it.client_id.clone()),
             ..ClaimInputs::default()
         };
-        let (lists, mut custom) =
-            ([(SESSION_TOKENS, shared), (owner, own.as_slice())], serde_json::Map::new());
-        if lists.iter().any(|(_, list)| !list.is_empty()) {
-            CustomClaims::of(self).build(&lists, &inputs).await?.add_to(&mut custom, None);
+        if shared.is_empty() && own.is_empty() {
+            return Ok(ClaimResults::default());
         }
-        Ok(custom)
+        let lists = [(SESSION_TOKENS, shared), (owner, own.as_slice())];
+        CustomClaims::of(self).compute(&lists, &inputs).await
     }
 
     /// The id and the lifetime of a new access token.

@@ -183,17 +183,28 @@ impl Keys {
         custom: Map<String, Value>,
         repeatable: bool,
     ) -> Result<String, KeyError> {
-        let audience = if audience.is_empty() { &self.issuer } else { audience };
-        let parties = [&self.issuer, &self.tenant, audience];
-        let claims = TokenClaims::new(parties, claims, organization, custom);
+        let payload = self.payload(claims, audience, organization, custom)?;
         let mut token = self.header.clone();
         token.push('.');
-        URL_SAFE_NO_PAD
-            .encode_string(serde_json::to_vec(&claims).map_err(KeyError::new)?, &mut token);
+        URL_SAFE_NO_PAD.encode_string(payload, &mut token);
         let signature = self.signer.sign(token.as_bytes(), repeatable)?;
         token.push('.');
         URL_SAFE_NO_PAD.encode_string(signature, &mut token);
         Ok(token)
+    }
+
+    /// Returns the JSON that [`Self::sign`] signs.
+    pub(crate) fn payload(
+        &self,
+        claims: &Claims,
+        audience: &str,
+        organization: Option<OrganizationClaims>,
+        custom: Map<String, Value>,
+    ) -> Result<Vec<u8>, KeyError> {
+        let audience = if audience.is_empty() { &self.issuer } else { audience };
+        let parties = [&self.issuer, &self.tenant, audience];
+        let claims = TokenClaims::new(parties, claims, organization, custom);
+        serde_json::to_vec(&claims).map_err(KeyError::new)
     }
 
     /// Verifies the signature of a token and returns its claims. The caller checks the expiry.

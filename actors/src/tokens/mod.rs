@@ -154,6 +154,20 @@ struct ReadClaims {
     exp: u64,
 }
 
+/// Returns the claims with the `iat`, `exp` and `jti` of a token.
+pub(crate) fn with_issue_of(token: &str, claims: &Claims) -> Option<Claims> {
+    #[derive(Deserialize)]
+    struct Issue {
+        iat: u64,
+        exp: u64,
+        jti: String,
+    }
+    let Issue { iat, exp, jti } = Jwt::new(token).claims()?;
+    let [issued, expires] = [iat, exp].map(|it| Timestamp::from_unix_ms(it.saturating_mul(1000)));
+    let token_id = URL_SAFE_NO_PAD.decode(jti).ok()?.try_into().ok()?;
+    Some(Claims { issued, expires, token_id, ..claims.clone() })
+}
+
 /// Id of a signing key: `tenant.number.tag`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyId {

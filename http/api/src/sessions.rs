@@ -1,4 +1,4 @@
-//! Sessions: refresh, list, watch and revoke.
+//! Sessions: refresh, check, list, watch and revoke.
 
 use garde::Validate;
 use http::StatusCode;
@@ -7,7 +7,9 @@ use janua_actors::session::Tokens;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
+use janua_http::caller::access_token;
 use janua_http::capability::Capability;
+use janua_http::checks::ForUser;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Detail, Error, RESTRICTED_SESSION};
 use janua_http::limits::visitors::CountedFor;
@@ -18,7 +20,7 @@ use janua_http::response::pagination::{ListId, PageInfo};
 use janua_http::response::serialize;
 use janua_http::streams::{event_stream, session_stream};
 use janua_http::types::fields::{FieldValue, Token};
-use janua_http::types::resources::{OwnSessions, Session};
+use janua_http::types::resources::{CheckedSession, CurrentUser, OwnSessions, Session};
 use janua_identity::sessions::Sessions;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -71,6 +73,13 @@ fn endpoints() -> Vec<Endpoint> {
         get("/sessions", Access::Session, Limit::Api, list)
             .counted_for(CountedFor::OwnSession)
             .describes("List the sessions of the current user"),
+        get("/sessions/current", Access::Session, Limit::Api, current)
+            .token_check()
+            .allows_restricted_session()
+            .counted_for(CountedFor::Session)
+            .describes("Check the current session, and get its present rights")
+            .errors(&[Code::ReauthenticationRequired, Code::SsoRequired])
+            .errors(RESTRICTED_SESSION),
         get("/sessions/current/stream", Access::Session, Limit::Api, stream)
             .describes("Receive an event when the current session ends (server-sent events)")
             .without_activity()
@@ -151,6 +160,14 @@ async fn list(call: Call, _: Empty) -> Result<Data<OwnSessions>, Error> {
     let current = Some(caller.session());
     let page = page.try_filter_map(|session| Session::of(&call, session, current).map(Some))?;
     Ok(Data(OwnSessions { sessions: page.items }))
+}
+
+async fn current(call: Call, _: Empty) -> Result<ForUser<CheckedSession>, Error> {
+    let caller = call.session()?;
+    let token = access_token(&call.headers).ok_or_else(Error::invalid_token)?;
+    let rights = caller.present_rights(token, call.client).await?;
+    let user = CurrentUser(caller.active.clone(), caller.tenant.node().clock.now());
+    Ok(ForUser(CheckedSession(user, rights), caller.user().to_string()))
 }
 
 async fn stream(call: Call, _: Empty) -> Result<Raw, Error> {

@@ -40,6 +40,7 @@ use crate::error::{Code, Detail, Error};
 use crate::forwarding::RetryReason;
 use crate::limits::RateLimitSubject;
 use crate::limits::key::{Key, Network};
+use crate::limits::visitors::CountedFor;
 
 /// The caller of a request.
 pub struct Caller {
@@ -134,15 +135,23 @@ impl Caller {
     }
 
     /// Returns the rate limits that apply to a request from this network.
-    pub fn rate_limit_subject(&self, network: Network) -> RateLimitSubject {
+    pub fn rate_limit_subject(
+        &self,
+        counted_for: CountedFor,
+        network: Network,
+    ) -> RateLimitSubject {
         let number = match (&self.tenant, &self.credential) {
             (Some(tenant), _) => tenant.number(),
             (None, Credential::Operator | Credential::Administrator(_)) => TenantNumber::CLUSTER,
             (None, _) => TenantNumber::DEFAULT,
         };
         let mut subject = RateLimitSubject::anonymous(number.0, network);
-        subject.api_rate = self.api_key.as_ref().and_then(|caller| caller.key.rate_limit);
-        subject.api = match (&self.credential, self.api_key.as_ref().map(|caller| caller.key.id)) {
+        let is_for_visitor = counted_for == CountedFor::Session
+            && self.is_server()
+            && matches!(self.credential, Credential::Session(_));
+        let api_key = self.api_key.as_ref().filter(|_| !is_for_visitor);
+        subject.api_rate = api_key.and_then(|caller| caller.key.rate_limit);
+        subject.api = match (&self.credential, api_key.map(|caller| caller.key.id)) {
             (_, Some(key)) if self.is_server() => Key::SecretKey(key),
             (_, Some(key)) => Key::PublishableKey(key, network),
             (Credential::Session(session), None) => {

@@ -86,7 +86,7 @@ impl<'a, B: Stream> LeaderForwarder<'_, 'a, B> {
         let (caller, client) = read.scope(identifying).await;
         let caller = caller.ok().filter(|caller| access::check(endpoint, caller).is_ok())?;
         let is_in_shard = caller.tenant.as_ref()?.shard().id() == read.shard();
-        is_in_shard.then(|| caller.rate_limit_subject(Network::of(client)))
+        is_in_shard.then(|| caller.rate_limit_subject(endpoint.counted_for, Network::of(client)))
     }
 
     /// Runs the pipeline without a count, only to find the party that the handler names.

@@ -73,11 +73,6 @@ pub(crate) fn count_response(
 pub(crate) enum Counter {
     Caller,
     Visitor(Key),
-    /// A session, within the limit for all sessions of its user.
-    Session {
-        session: Key,
-        user: Key,
-    },
     Nobody,
     /// The count follows the handler.
     InResponse,
@@ -123,12 +118,7 @@ pub(crate) async fn counter<B: Stream>(
         body.read_for(Some(endpoint), &request.headers, &app.settings).await.unwrap_or_default();
     let is_reload = || request.headers.get(CACHE_CONTROL).is_some_and(|value| value == "no-cache");
     match (endpoint.counted_for, &caller.credential) {
-        (CountedFor::Session, Credential::Session(session)) => {
-            let is_restricted = session.active.restriction.is_some();
-            let tenant = session.tenant.number().0;
-            let user = Key::User { tenant, user: session.user(), is_restricted };
-            Counter::Session { session: Key::Session(session.session()), user }
-        }
+        (CountedFor::Session, Credential::Session(_)) => Counter::Caller,
         (CountedFor::Session, _) => {
             of_refresh_token(&body).map_or(Counter::Caller, Counter::Visitor)
         }

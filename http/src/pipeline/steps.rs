@@ -46,7 +46,8 @@ pub(super) async fn run<B: Stream>(
     caller.check_suspension().await?;
     context.credentials.operator |= matches!(caller.credential, Credential::Operator);
     if endpoint.is_token_check {
-        context.subject = Some(caller.rate_limit_subject(Network::of(client)));
+        context.subject =
+            Some(caller.rate_limit_subject(endpoint.counted_for, Network::of(client)));
         if matches!(caller.credential, Credential::Operator | Credential::Administrator(_)) {
             // These credentials are records of shard 0, which another node may have verified.
             dependencies::forbid_reuse();
@@ -155,7 +156,7 @@ fn count(
                 // The request counts against the default tenant, whose leader keeps the counter.
                 app.runtime()?.require_leadership(TenantNumber::DEFAULT)?;
             }
-            caller.rate_limit_subject(network)
+            caller.rate_limit_subject(endpoint.counted_for, network)
         }
         Err(error) => match error.retry_reason() {
             Some(_) => return Ok(()),
@@ -166,9 +167,6 @@ fn count(
         Counter::Caller => (endpoint.limit, subject),
         Counter::Visitor(api) => {
             (endpoint.limit, RateLimitSubject { api, api_rate: None, user: None, ..subject })
-        }
-        Counter::Session { session: api, user } => {
-            (endpoint.limit, RateLimitSubject { api, api_rate: None, user: Some(user), ..subject })
         }
         Counter::Nobody => (Limit::Free, subject),
         Counter::InResponse => return Ok(()),

@@ -13,8 +13,9 @@ use serde_json::{Value, json};
 use super::{PAGE, connected, id, parameter, scene, sign_in};
 
 /// The endpoints outside an organization that a restricted session may call.
-const PERMITTED: [&str; 8] = [
+const PERMITTED: [&str; 9] = [
     "GET /users/me",
+    "GET /sessions/current",
     "GET /permissions",
     "POST /users/{userId}/permissions/check",
     "POST /organizations/{orgId}/leave",

@@ -23,6 +23,7 @@ use janua_http::endpoint::{Endpoint, Limit};
 use janua_http::error::Error;
 use janua_http::limits::key::{Key, Network};
 use janua_http::limits::rate::Rate;
+use janua_http::limits::visitors::CountedFor;
 use janua_http::limits::{Bucket, RateLimitSubject};
 use janua_http::protocol::Protocol;
 use janua_http::request::request_head::RequestHead;
@@ -199,7 +200,8 @@ pub(crate) fn count(call: &Call, limit: Limit) -> Result<(), Error> {
 
 fn rate_limit_subject(call: &Call) -> RateLimitSubject {
     let is_foreign = is_foreign_simple_request(&call.headers);
-    RateLimitSubject { is_foreign, ..call.caller.rate_limit_subject(Network::of(call.client)) }
+    let subject = call.caller.rate_limit_subject(CountedFor::Server, Network::of(call.client));
+    RateLimitSubject { is_foreign, ..subject }
 }
 
 /// Creates a JSON response that no cache stores.

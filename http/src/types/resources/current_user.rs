@@ -16,11 +16,16 @@ use crate::response::output::{Data, Output, Response, envelope};
 /// 200 with the profile of a session's user at this time, serialized directly from the cached record.
 pub struct CurrentUser(pub Arc<ActiveSession>, pub Timestamp);
 
+impl CurrentUser {
+    pub(super) fn profile(&self) -> Profile<'_> {
+        let user = &self.0.user;
+        Profile::of(&user.profile, user.password.is_some(), self.1)
+    }
+}
+
 impl Output for CurrentUser {
     fn respond(self) -> Result<Response, Error> {
-        let user = &self.0.user;
-        let profile = Profile::of(&user.profile, user.password.is_some(), self.1);
-        envelope(StatusCode::OK, None, Some(profile))
+        envelope(StatusCode::OK, None, Some(self.profile()))
     }
 
     fn describe(schemas: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {

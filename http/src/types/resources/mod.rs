@@ -1,6 +1,7 @@
 //! JSON representations of a user's account. The API returns them, and the hosted pages offer them
 //! as an export.
 
+mod current_session;
 mod current_user;
 mod export;
 mod login_blocker;
@@ -10,6 +11,7 @@ mod session;
 mod user;
 mod user_status;
 
+pub use self::current_session::CheckedSession;
 pub use self::current_user::CurrentUser;
 pub use self::export::Exported;
 pub use self::login_blocker::LoginBlocker;

@@ -257,6 +257,16 @@ impl Claims {
         request: SessionRequest<'_>,
         grant: &AccessGrant,
     ) -> Result<Self, ApplyError> {
+        Self::until(view, request, request.now.after_ms(grant.ttl_ms), grant.token_id)
+    }
+
+    /// Reads the present claims of a session, for a token that ends at `expires` or with the session.
+    pub fn until(
+        view: &View<'_>,
+        request: SessionRequest<'_>,
+        expires: Timestamp,
+        token_id: [u8; 16],
+    ) -> Result<Self, ApplyError> {
         let SessionRequest { session, now, .. } = request;
         let member = access::membership_of_token(view, request)?;
         let grants = member.as_ref().map(|member| view.grants(member)).transpose()?;
@@ -270,8 +280,8 @@ impl Claims {
             methods: session.methods.clone(),
             authenticated: session.auth_time,
             issued: now,
-            expires: now.after_ms(grant.ttl_ms).min(session.expires),
-            token_id: grant.token_id,
+            expires: expires.min(session.expires),
+            token_id,
         })
     }
 }
