@@ -45,7 +45,7 @@ def signed_in() -> tuple[str, dict[str, str]]:
     tokens = SERVER.auth.register(email=new_address(), password=PASSWORD).session
     assert tokens
     sessions, cookies = WebSessions(Settings(OPTIONS)), Cookies(Settings(OPTIONS), "")
-    session = sessions._session_of(tokens, sessions._user_of(tokens.access_token, 0))
+    session = sessions._check(sessions._fields_of(tokens), sessions.server)
     cookies.set("session", session, 60)
     return session.user.id, {"Cookie": "; ".join(f"{one.name}={one.value}" for one in cookies.changes)}
 
@@ -124,9 +124,8 @@ def test_a_guard_refreshes_at_most_every_ten_seconds_and_updates_the_claims(monk
     organization = SERVER.organizations.create(name="Acme", owner_id=user).id
     assert auth.authenticate(request).guard("billing:read")
 
-    # The check of the session is due too, and also writes the cookie.
     now = time.time
-    monkeypatch.setattr(time, "time", lambda: now() + 60)
+    monkeypatch.setattr(time, "time", lambda: now() + 10)
     visitor = auth.authenticate(request)
     assert visitor.guard("billing:read") is None
     assert visitor.claims
@@ -148,6 +147,44 @@ def test_a_session_is_checked_and_its_cookie_is_never_cached(
     assert new_browser().get("/public", headers=headers).headers["Cache-Control"] == "private, no-store"
     SERVER.users.revoke_sessions(user)
     assert new_browser().get("/public", headers=headers).status_code == 401
+
+
+def test_a_member_keeps_a_right_at_most_for_the_check_interval(monkeypatch: pytest.MonkeyPatch) -> None:
+    (user, headers), auth, now = signed_in(), WebAuth(**OPTIONS), time.time
+    organization = SERVER.organizations.create(name="Acme", settings={"allowed_ip_ranges": ["203.0.113.0/24"]})
+    SERVER.organizations.members.add(organization.id, user_id=user, role="admin")
+
+    def visit(seconds: int, cookie: str, address: str = "203.0.113.7") -> janua.django.Visitor:
+        monkeypatch.setattr(time, "time", lambda: now() + seconds)
+        return auth.authenticate(RequestHead("GET", "/", "", {"cookie": cookie}, address))
+
+    admin = visit(60, headers["Cookie"])
+    assert admin.has("members:write") and admin.organization
+    assert admin.organization.model_dump() == {"id": organization.id, "name": "Acme", "slug": organization.slug}
+    cookie = "; ".join(f"{one.name}={one.value}" for one in admin.cookies)
+    assert visit(120, cookie, "198.51.100.7").organization is None
+    SERVER.organizations.members.update_role(organization.id, user, role="viewer")
+    assert [visit(seconds, cookie).has("members:write") for seconds in (60, 120)] == [True, False]
+    SERVER.organizations.members.remove(organization.id, user)
+    removed = visit(120, cookie)
+    assert removed.claims and (removed.organization, removed.claims.organization_id) == (None, None)
+
+
+@pytest.mark.parametrize("new_browser", [Client, lambda: TestClient(app)])
+def test_the_403_of_a_page_leads_home(new_browser: Callable[[], Any]) -> None:
+    _, headers = signed_in()
+    response = new_browser().get("/articles", headers={**headers, "Accept": "text/html"})
+    assert (response.status_code, response.headers["Content-Type"]) == (403, "text/html; charset=utf-8")
+    assert b'<a href="/">' in response.content
+    assert new_browser().get("/articles", headers=headers).headers["Content-Type"] == "application/json"
+
+
+def test_the_application_replaces_the_page_for_403() -> None:
+    user, headers = signed_in()
+    options: AuthOptions = {**OPTIONS, "forbidden_page": lambda visitor: f"<p>{visitor.user.id}"}
+    request = RequestHead("GET", "/", "", {"cookie": headers["Cookie"], "accept": "text/html"})
+    reply = WebAuth(**options).authenticate(request).guard("billing:read")
+    assert reply and (reply.status, reply.body) == (403, f"<p>{user}")
 
 
 def test_a_visitor_at_a_rate_limit_occupies_no_worker(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -186,9 +223,10 @@ def test_a_restricted_session_needs_the_consent_of_the_application(monkeypatch: 
     strict, permissive = WebSessions(Settings(OPTIONS)), WebSessions(Settings({**OPTIONS, "allow_restricted": True}))
     tokens = SERVER.auth.register(email=new_address(), password=PASSWORD).session
     assert tokens
-    due = strict._session_of(tokens, strict._user_of(tokens.access_token, 0)).model_copy(update={"refresh_at": 0})
+    due = strict._check(strict._fields_of(tokens), strict.server).model_copy(update={"refresh_at": 0})
     monkeypatch.setattr("janua.access_tokens.claims_of", lambda _: {"restricted": True, "exp": time.time() + 60})
     assert strict.renew(due, None) is None
+    assert strict.renew(due.model_copy(update={"refresh_at": time.time() + 60, "checked_at": 0}), None) is None
     assert permissive.renew(due, None)
     with pytest.raises(janua.InvalidTokenError, match="restricted"):
         SERVER.verify_access_token(tokens.access_token)

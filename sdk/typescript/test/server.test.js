@@ -1,6 +1,7 @@
 /** `@janua/sdk/server` without a framework. `applications/attacks.test.js` attacks it with one. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { createAuth } from '@janua/sdk/server';
 
@@ -28,6 +29,78 @@ test('a revocation applies at the next check', async (context) => {
   assert.equal((await open()).status, 200);
   context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
   assert.equal((await open()).status, 303);
+});
+
+/** Signs in an admin of a new organization. `visit` always presents the cookie of that login. */
+async function signedInAdmin(options) {
+  const { auth, agent, open } = await signedIn(options);
+  const userId = JSON.parse((await open()).text).user.id;
+  const { organizations } = auth.client;
+  const { id, name, slug } = await organizations.create({ name: 'Acme' });
+  await organizations.members.add(id, { userId, role: 'admin' });
+  await agent.signIn(appUrl);
+  const headers = new Headers({ Cookie: [...agent.cookies].map((pair) => pair.join('=')).join('; ') });
+  const visit = (clientAddress) => auth.authenticate(headers, { clientAddress });
+  assert.deepEqual((await visit()).organization, { id, name, slug });
+  return { auth, agent, headers, visit, organizations, id, userId };
+}
+
+test('a demoted or removed member keeps a right at most for the check interval', async (context) => {
+  const { agent, visit, organizations, id, userId } = await signedInAdmin();
+  await organizations.members.updateRole(id, userId, { role: 'viewer' });
+  const admin = await visit();
+  assert.ok(await admin.has('members:write'));
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
+  const viewer = await visit();
+  assert.deepEqual([viewer.claims.roles, viewer.claims.exp], [['viewer'], admin.claims.exp]);
+  assert.equal((await viewer.guard('members:write')).status, 403);
+
+  await organizations.members.remove(id, userId);
+  const { user, organization, claims } = await visit();
+  assert.deepEqual([user.id, organization, claims.org], [userId, undefined, undefined]);
+  assert.deepEqual(JSON.parse((await agent.request(`${appUrl}/auth/session`)).text).permissions, []);
+});
+
+test('a request does not rely on a check that has started before a change', async () => {
+  let delay;
+  const slowFetch = (url, init) => fetch(url, init).finally(() => delay?.());
+  const { visit, organizations, id, userId } = await signedInAdmin({ checkInterval: 0, fetch: slowFetch });
+  let later;
+  delay = async () => {
+    delay = undefined;
+    await organizations.members.remove(id, userId);
+    later = visit();
+    await sleep(50);
+  };
+  assert.deepEqual([(await visit()).claims.org, (await later).claims.org], [id, undefined]);
+});
+
+test("a check judges the visitor's IP address, and a page of Next.js keeps the result of its proxy", async () => {
+  const { auth, headers, visit, organizations, id } = await signedInAdmin({ checkInterval: 0 });
+  await organizations.update(id, { settings: { allowedIpRanges: ['203.0.113.0/24'] } });
+  const [inside, outside] = await Promise.all([visit('203.0.113.7'), visit('198.51.100.7')]);
+  assert.deepEqual([inside.organization.id, outside.organization], [id, undefined]);
+
+  const next = () => new Response(null, { headers: { 'x-middleware-next': '1' } });
+  const proxy = auth.middleware(next, () => ({ clientAddress: '203.0.113.7' }));
+  const response = await proxy(new Request(appUrl, { headers }));
+  const page = await auth.authenticate(new Headers({ Cookie: response.headers.get('x-middleware-request-cookie') }));
+  assert.equal(page.organization.id, id);
+  assert.doesNotMatch(response.headers.get('Set-Cookie'), /receipt/);
+});
+
+test('the 403 of a page leads home, and the application can replace it', async () => {
+  for (const [forbiddenPage, content] of [
+    [undefined, /&#60;b&#62;.*<a href="\/">/],
+    [async ({ user }) => `<p>${user.id}`, /^<p>usr_/],
+  ]) {
+    const { auth, agent, open } = await signedIn({ forbiddenPage });
+    agent.send = auth.middleware((_, visitor) => visitor.guard('<b>'));
+    const { status, headers, text } = await open();
+    assert.deepEqual([status, headers.get('Content-Type')], [403, 'text/html; charset=utf-8']);
+    assert.match(text, content);
+    assert.equal(JSON.parse((await open({ headers: { Accept: '*/*' } })).text).error.code, 'insufficient_permissions');
+  }
 });
 
 test('a copy of the cookie ends with the logout', async () => {
@@ -148,8 +221,7 @@ test('a guard refreshes at most every ten seconds, also if that fails, and updat
   assert.equal((await open()).status, 403);
   isDown = false;
   assert.deepEqual([(await open()).status, refreshes], [403, 1]);
-  // The check of the session is due too, and also writes the cookie.
-  context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 10_000 });
   const { text, cookies } = await open();
   assert.deepEqual([text, refreshes, cookies.length], [id, 2, 1]);
 });

@@ -9,7 +9,7 @@ from typing_extensions import Unpack
 
 from ._async.web import AsyncVisitor as Visitor
 from ._async.web import AsyncWebAuth
-from ._web.messages import Reply, RequestHead
+from ._web.messages import HTML, Reply, RequestHead
 from ._web.settings import AuthOptions
 from ._web.values import SessionUser
 from .models import ValidAccessKey
@@ -64,6 +64,11 @@ def require_auth(permission: str | None = None, /) -> Callable[[Request], Awaita
     async def guard(request: Request) -> SessionUser | ValidAccessKey:
         visitor = await current_visitor(request)
         if reply := await visitor.guard(permission):
+            if reply.media_type == HTML:
+                # A dependency cannot return a response, and a middleware has no other way to add a handler.
+                handlers, _ = request.scope.get("starlette.exception_handlers", ({}, {}))
+                handlers.setdefault(_ForbiddenPage, lambda _, error: _response(error.reply))
+                raise _ForbiddenPage(reply)
             # FastAPI renders the body.
             raise HTTPException(reply.status, reply.message or None, reply.headers)
         sender = visitor.user or visitor.access_key
@@ -71,6 +76,14 @@ def require_auth(permission: str | None = None, /) -> Callable[[Request], Awaita
         return sender
 
     return guard
+
+
+class _ForbiddenPage(HTTPException):
+    """A guard's 403 for a page. The application's handler for that status takes precedence."""
+
+    def __init__(self, reply: Reply) -> None:
+        super().__init__(reply.status, reply.message, reply.headers)
+        self.reply = reply
 
 
 def _head(request: Request) -> RequestHead:

@@ -3408,3 +3408,15 @@ class JoinedOrganization(LoginProgress):
     """Tokens of a new account. A user who was signed in keeps the session."""
     user: NewUser
     """The new member: the current user, or the account that the request has created."""
+
+
+class SessionOrganization(Model):
+    id: str
+    name: str
+    slug: str
+
+
+class CurrentSession(Model):
+    access_token: str | None = Field(None, alias="accessToken")
+    organization: SessionOrganization | None = None
+    user: Profile

@@ -130,6 +130,7 @@ export interface Operations {
   'GET /scim/v2/Users': { input: types.GetScimV2UsersData; output: types.GetScimV2UsersResponse };
   'GET /scim/v2/Users/{userId}': { input: types.GetScimV2UsersUserIdData; output: types.GetScimV2UsersUserIdResponse };
   'GET /sessions': { input: types.GetSessionsData; output: types.GetSessionsResponse };
+  'GET /sessions/current': { input: types.GetSessionsCurrentData; output: types.GetSessionsCurrentResponse };
   'GET /sessions/current/stream': { input: types.GetSessionsCurrentStreamData; output: types.GetSessionsCurrentStreamResponse };
   'GET /tenant': { input: types.GetTenantData; output: types.GetTenantResponse };
   'GET /tenant/configuration': { input: types.GetTenantConfigurationData; output: types.GetTenantConfigurationResponse };

@@ -16644,6 +16644,13 @@ export type GetSessionsResponses = {
 
 export type GetSessionsResponse = GetSessionsResponses[keyof GetSessionsResponses];
 
+export type GetSessionsCurrentData = { body?: never; path?: never; query?: never; url: '/sessions/current' };
+
+export type GetSessionsCurrentResponse = {
+    success: boolean;
+    data: { user: Profile; organization: { id: string; name: string; slug: string } | null; accessToken: string | null };
+};
+
 export type GetSessionsCurrentStreamData = {
     body?: never;
     path?: never;

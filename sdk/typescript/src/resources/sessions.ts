@@ -15,6 +15,11 @@ export class Sessions extends Resource {
     return this.items('GET /sessions', 'sessions', {}, options);
   }
 
+  /** Returns the user and organization of the session, and a new access token if its claims have changed. */
+  current(options?: CallOptions) {
+    return this.request('GET /sessions/current', {}, options);
+  }
+
   revoke(sessionId: string, options?: CallOptions) {
     return this.request('DELETE /sessions/{sessionId}', { path: { sessionId } }, options);
   }

@@ -1,3 +1,4 @@
+import { claimsOf } from '../claims.js';
 import type { JanuaClient } from '../client.js';
 import { countInvitations, lacksOrganization, organizationsOf, type SessionView, viewOf } from '../elements/source.js';
 import { JanuaError } from '../errors.js';
@@ -6,7 +7,7 @@ import type { Awaitable } from '../storage.js';
 import type { CallOptions } from '../transport.js';
 import { Cookies } from './cookies.js';
 import { ELEMENTS } from './elements.gen.js';
-import { forwardCookies } from './next.js';
+import { continuesToPage, forwardCookies } from './next.js';
 import { failure, redirect, reject, rejectCrossOrigin, type RequestHead, withHeaders } from './responses.js';
 import { type CookieSession, Sessions } from './sessions.js';
 import { type AuthOptions, type Settings, settingsOf } from './settings.js';
@@ -14,6 +15,19 @@ import { type Authentication, Visitor } from './visitor.js';
 
 const SESSION = 'session';
 const LOGIN = 'login-';
+const RECEIPT = 'receipt';
+
+/**
+ * Proof for a page of Next.js that the proxy has checked a token during this request. No browser receives it.
+ * A second check would lack the visitor's IP address, and could give another organization than the guard has seen.
+ */
+interface Receipt {
+  tokenId?: string;
+  expiresAt: number;
+}
+
+/** Seconds within which a page follows its proxy: the time that Node.js allows for receiving a request. */
+const RECEIPT_LIFETIME = 300;
 
 /** Longest lifetime of a cookie in browsers. Janua decides when the session ends. */
 const SESSION_LIFETIME = 400 * 86_400;
@@ -72,9 +86,9 @@ export class JanuaAuth {
       const options = optionsOf?.(request);
       const response = await this.handle(request, options);
       if (response) return response;
-      const visitor = await this.authenticate(request, options);
+      const visitor = await this.#authenticate(request, options);
       const page = withHeaders(await next(request, visitor), visitor.headers);
-      forwardCookies(request, page, visitor.headers.getSetCookie());
+      if (continuesToPage(page)) forwardCookies(request, page, await this.#cookiesForPage(visitor));
       return page;
     };
   }
@@ -85,6 +99,18 @@ export class JanuaAuth {
    */
   async authenticate(source: RequestHead | Pick<Headers, 'get'>, options?: AuthenticateOptions): Promise<Visitor> {
     const request = 'url' in source ? source : { method: 'GET', url: this.#settings.origin, headers: source };
+    const receipt = await new Cookies(this.#settings, request.headers.get('Cookie')).get(RECEIPT);
+    return this.#authenticate(request, options, receipt as Receipt | undefined);
+  }
+
+  async #cookiesForPage({ claims, headers }: Visitor): Promise<string[]> {
+    const cookies = new Cookies(this.#settings, null);
+    const receipt: Receipt = { tokenId: claims?.jti, expiresAt: Date.now() + RECEIPT_LIFETIME * 1000 };
+    if (claims) await cookies.set(RECEIPT, receipt, RECEIPT_LIFETIME);
+    return [...headers.getSetCookie(), ...cookies.headers.getSetCookie()];
+  }
+
+  async #authenticate(request: RequestHead, options?: AuthenticateOptions, receipt?: Receipt): Promise<Visitor> {
     const cookies = new Cookies(this.#settings, request.headers.get('Cookie'));
     const visitor = (result: Omit<Authentication, 'headers'>) =>
       new Visitor({ ...result, headers: cookies.headers }, request, this.#settings, this.#sessions);
@@ -103,6 +129,9 @@ export class JanuaAuth {
     };
     const call = callOptions(options);
     const refresh = async (session: CookieSession) => store(session, await this.#sessions.refreshEarly(session, call));
+    if (receipt && receipt.tokenId === claimsOf(stored).jti && Date.now() < receipt.expiresAt) {
+      return visitor({ session: stored, refresh });
+    }
     try {
       return visitor({ session: await store(stored, await this.#sessions.renew(stored, call)), refresh });
     } catch (error) {

@@ -1,4 +1,4 @@
-export type { SessionUser, SessionView } from '../elements/source.js';
+export type { OrganizationName, SessionUser, SessionView } from '../elements/source.js';
 export type { VerifiedAccessKey } from '../resources/access-keys.js';
 export { type AuthenticateOptions, createAuth, type JanuaAuth } from './auth.js';
 export type { AuthOptions } from './settings.js';

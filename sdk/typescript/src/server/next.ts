@@ -2,8 +2,13 @@ import type { RequestHead } from './responses.js';
 
 const OVERRIDE = 'x-middleware-override-headers';
 
+/** True if Next.js renders a page after this response of its proxy. */
+export function continuesToPage({ headers }: Response): boolean {
+  return headers.has('x-middleware-next') || headers.has('x-middleware-rewrite');
+}
+
 /**
- * Passes the changed cookies on to the page that Next.js renders after its proxy. Other responses stay unchanged.
+ * Passes the changed cookies on to the page that Next.js renders after its proxy.
  *
  * Invariant: the page reads the claims that the guard has checked. With the received cookie, it could select its data
  * by an organization that the token does not name yet.
@@ -11,8 +16,7 @@ const OVERRIDE = 'x-middleware-override-headers';
  * The headers are those that `NextResponse.next({ request: { headers } })` sets.
  */
 export function forwardCookies(request: RequestHead, { headers }: Response, changes: string[]): void {
-  const continues = headers.has('x-middleware-next') || headers.has('x-middleware-rewrite');
-  if (!continues || changes.length === 0) return;
+  if (changes.length === 0) return;
   if (!headers.has(OVERRIDE)) {
     for (const [name, value] of request.headers as Headers) {
       headers.append(OVERRIDE, name);

@@ -14,6 +14,19 @@ export function reject(request: RequestHead, status: number, code: string, messa
   return Response.json({ success: false, error: { code, message } }, { status, headers });
 }
 
+/** Returns the default page for a guard's 403. */
+export function forbiddenPage(message: string): string {
+  const text = message.replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`);
+  return `<!doctype html>
+<html lang="en">
+<meta name="viewport" content="width=device-width">
+<meta name="color-scheme" content="light dark">
+<title>No access</title>
+<main style="max-width: 30rem; margin: 20vh auto; padding: 1rem; font: 1rem/1.5 system-ui, sans-serif">
+<h1>No access</h1><p>${text}</p><p><a href="/">Back to the home page</a></p>
+</main>`;
+}
+
 /** Converts the error of a request to Janua. */
 export function failure(request: RequestHead, error: unknown): Response {
   if (!(error instanceof JanuaError)) throw error;

@@ -1,7 +1,7 @@
 import { randomKey } from '../base64.js';
 import { claimsOf, refreshTime } from '../claims.js';
 import { JanuaClient } from '../client.js';
-import type { SessionUser } from '../elements/source.js';
+import type { OrganizationName, SessionUser } from '../elements/source.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
 import { memoryStorage } from '../storage.js';
 import { restrictedSession } from '../tokens.js';
@@ -11,7 +11,9 @@ import type { Settings } from './settings.js';
 /** Content of the session cookie. */
 export interface CookieSession extends Tokens {
   user: SessionUser;
-  /** Time of the last check at Janua. */
+  /** The organization that the access token names. */
+  organization?: OrganizationName;
+  /** Start of the last check at Janua. */
   checkedAt: number;
   /** Time of the last refresh. It is absent after the login. */
   refreshedAt?: number;
@@ -38,7 +40,8 @@ const EARLY_REFRESH_INTERVAL = 10_000;
 /**
  * Requests to Janua about the sessions of visitors.
  *
- * Invariant: this object stores no session. Requests share only the running renewal for the same tokens.
+ * Invariant: this object stores no session. Requests share only the running renewal for the same tokens and IP
+ * address.
  */
 export class Sessions {
   /** Client with the secret key. It keeps no session. */
@@ -70,19 +73,16 @@ export class Sessions {
     if (!session || claimsOf(session).tid !== this.#settings.client.tenantId) {
       throw new JanuaError('The code is not from a login of this tenant', { code: 'invalid_token', status: 401 });
     }
-    const tokens = await this.#tokensOf(session);
-    return { ...tokens, user: await this.#userOf(tokens), checkedAt: Date.now() };
+    return this.#check(await this.#tokensOf(session), options);
   }
 
   /** Returns the session after a refresh or check that was due, or `undefined` if it has ended. */
   async renew(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
-    const isChecked = Math.abs(Date.now() - session.checkedAt) < this.#settings.checkInterval * 1000;
-    const isDue = Date.now() >= session.refreshAt;
-    if (isChecked && !isDue) return session;
-    const key = `${session.accessToken} ${session.refreshKey} ${isDue}`;
-    const renewal = this.#renewals.get(key) ?? this.#renew(session, options).finally(() => this.#renewals.delete(key));
-    this.#renewals.set(key, renewal);
-    return renewal;
+    const [now, interval] = [Date.now(), this.#settings.checkInterval * 1000];
+    if (Math.abs(now - session.checkedAt) < interval && now < session.refreshAt) return session;
+    const renewed = await this.#shareRenewal(session, options);
+    // A shared check may have started too long before this request.
+    return renewed && renewed.checkedAt < now - interval ? this.#shareRenewal(renewed, options) : renewed;
   }
 
   /**
@@ -103,8 +103,7 @@ export class Sessions {
   async switch(session: CookieSession, organizationId: string, options: CallOptions): Promise<CookieSession> {
     const user = this.server.withToken(session.accessToken);
     const { accessToken } = await user.organizations.switch(organizationId, options);
-    this.#admit(accessToken);
-    return { ...session, accessToken, refreshAt: await this.#refreshAt(accessToken) };
+    return this.#check({ ...session, accessToken, refreshAt: await this.#refreshAt(accessToken) }, options);
   }
 
   /** Revokes the session, and the browser's session at the hosted pages. */
@@ -116,10 +115,19 @@ export class Sessions {
     }
   }
 
+  #shareRenewal(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
+    const isDue = Date.now() >= session.refreshAt;
+    const key = JSON.stringify([session.accessToken, session.refreshKey, isDue, options.headers]);
+    const renewal = this.#renewals.get(key) ?? this.#renew(session, options).finally(() => this.#renewals.delete(key));
+    this.#renewals.set(key, renewal);
+    return renewal;
+  }
+
   async #renew(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
+    const onceAtEachNode = { ...options, maxRetries: this.#settings.client.baseUrl.length - 1 };
     if (Date.now() < session.refreshAt) {
       try {
-        return { ...session, user: await this.#userOf(session, this.#onceAtEachNode()), checkedAt: Date.now() };
+        return await this.#check(session, onceAtEachNode);
       } catch (error) {
         // Decision: during an outage, a session lasts as long as its access token. A 429 is none: visitors can cause it.
         if (isOutage(error)) return { ...session, checkedAt: Date.now() };
@@ -133,9 +141,13 @@ export class Sessions {
       const tokens = await this.#tokensOf(
         await this.server.auth.refresh({ refreshToken }, { ...options, idempotencyKey }),
       );
-      // The refresh has checked the session, so the previous profile can stay.
-      const user = await this.#userOf(tokens, this.#onceAtEachNode()).catch(() => session.user);
-      return { ...tokens, user, checkedAt: Date.now(), refreshedAt: Date.now() };
+      const refreshed = { ...session, ...tokens, checkedAt: Date.now(), refreshedAt: Date.now() };
+      return await this.#check(refreshed, onceAtEachNode).catch((error) => {
+        // The refresh has checked the session, so the previous names can stay, except for another organization.
+        const { org } = claimsOf(tokens);
+        if (org && org !== session.organization?.id) throw error;
+        return { ...refreshed, organization: org ? session.organization : undefined };
+      });
     } catch (error) {
       if (hasEnded(error)) return undefined;
       throw error;
@@ -156,14 +168,15 @@ export class Sessions {
     return Math.round(refreshTime({ accessToken }) - (await this.server.serverTime()) + Date.now());
   }
 
-  #onceAtEachNode(): CallOptions {
-    return { maxRetries: this.#settings.client.baseUrl.length - 1 };
-  }
-
-  async #userOf({ accessToken }: Tokens, options?: CallOptions): Promise<SessionUser> {
-    const { id, email, username, emailVerified, firstName, lastName } =
-      await this.clientOf(accessToken).users.me.get(options);
-    return { id, email, username, emailVerified, firstName, lastName };
+  /** Returns the session with its present rights. With the secret key, Janua judges the visitor's IP address. */
+  async #check(tokens: Tokens, options: CallOptions): Promise<CookieSession> {
+    const checkedAt = Date.now();
+    const current = await this.server.withToken(tokens.accessToken).sessions.current(options);
+    const accessToken = current.accessToken ?? tokens.accessToken;
+    this.#admit(accessToken);
+    const { id, email, username, emailVerified, firstName, lastName } = current.user;
+    const user = { id, email, username, emailVerified, firstName, lastName };
+    return { ...tokens, accessToken, user, organization: current.organization ?? undefined, checkedAt };
   }
 }
 

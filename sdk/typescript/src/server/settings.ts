@@ -1,4 +1,6 @@
+import type { Awaitable } from '../storage.js';
 import type { TransportOptions } from '../transport.js';
+import type { Visitor } from './visitor.js';
 
 /** Options of the login of an application. An absent one comes from the environment variable in its description. */
 export interface AuthOptions extends Pick<TransportOptions, 'fetch' | 'maxRetries' | 'timeout'> {
@@ -19,12 +21,14 @@ export interface AuthOptions extends Pick<TransportOptions, 'fetch' | 'maxRetrie
   cookieName?: string;
   /** Path of the routes; `/auth` by default. */
   basePath?: string;
-  /** Seconds after which Janua checks a session again; 60 by default. With 0, a revocation applies to the next request. */
+  /** Seconds after which Janua checks a session and its rights again; 60 by default. With 0, it checks each request. */
   checkInterval?: number;
   /** Accepts sessions with `claims.restricted`. Serve them only data of `claims.org`, and nothing personal. */
   allowRestricted?: boolean;
   /** Lets a personal access key without an organization pass a guard that names no permission. */
   allowAccessKeys?: boolean;
+  /** Returns the HTML with which a guard answers 403 to a page request. Escape the values that you put into it. */
+  forbiddenPage?(visitor: Visitor): Awaitable<string>;
 }
 
 export type Settings = ReturnType<typeof settingsOf>;
@@ -71,5 +75,6 @@ export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options 
     checkInterval,
     allowRestricted: options.allowRestricted === true,
     allowAccessKeys: options.allowAccessKeys === true,
+    forbiddenPage: options.forbiddenPage,
   };
 }

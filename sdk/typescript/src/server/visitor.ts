@@ -1,10 +1,19 @@
 import { claimsOf } from '../claims.js';
 import type { JanuaClient, PermissionContext } from '../client.js';
-import type { SessionUser } from '../elements/source.js';
+import type { OrganizationName, SessionUser } from '../elements/source.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
 import type { VerifiedAccessKey } from '../resources/access-keys.js';
 import type { AccessTokenClaims } from '../tokens.js';
-import { acceptsPage, failure, isRead, redirect, reject, rejectCrossOrigin, type RequestHead } from './responses.js';
+import {
+  acceptsPage,
+  failure,
+  forbiddenPage,
+  isRead,
+  redirect,
+  reject,
+  rejectCrossOrigin,
+  type RequestHead,
+} from './responses.js';
 import type { CookieSession, Sessions } from './sessions.js';
 import type { Settings } from './settings.js';
 
@@ -27,6 +36,8 @@ export interface Authentication {
 export class Visitor {
   /** The user, or `undefined` if nobody is signed in. */
   readonly user?: SessionUser;
+  /** The organization in which the session acts, or `undefined` if there is none. */
+  readonly organization?: OrganizationName;
   /** Claims of the access token, such as `org` and `roles`. */
   readonly claims?: AccessTokenClaims;
   /** The valid access key in `Authorization`. The visitor then has neither `user` nor `claims`. */
@@ -88,7 +99,15 @@ export class Visitor {
    * The token may be older than a permission. The guard therefore refreshes it before a 403, which updates `claims`.
    */
   async guard(permission?: string, context?: PermissionContext): Promise<Response | undefined> {
-    if (this.#authentication.hasKey) return this.#guardKey(permission, context);
+    const { hasKey } = this.#authentication;
+    const rejection = await (hasKey ? this.#guardKey(permission, context) : this.#guardSession(permission, context));
+    if (rejection?.status !== 403 || !acceptsPage(this.#request)) return rejection;
+    rejection.headers.set('Content-Type', 'text/html; charset=utf-8');
+    const page = (await this.#settings.forbiddenPage?.(this)) ?? forbiddenPage(await rejection.text());
+    return new Response(page, rejection);
+  }
+
+  async #guardSession(permission?: string, context?: PermissionContext): Promise<Response | undefined> {
     const request = this.#request;
     const crossOrigin = rejectCrossOrigin(request, this.#settings.origin);
     if (crossOrigin) return crossOrigin;
@@ -119,7 +138,8 @@ export class Visitor {
     this.#authentication.session = session;
     this.#client = undefined;
     // The cookie is authenticated, and its token came from Janua.
-    Object.assign(this, { user: session?.user, claims: session && claimsOf(session) });
+    const claims = session && claimsOf(session);
+    Object.assign(this, { user: session?.user, organization: session?.organization, claims });
   }
 
   #rejectAnonymous(): Response {

@@ -59,7 +59,7 @@ async function attack(context, name) {
       for (const cookie of cookies) assert.match(cookie, flag);
     }
     assert.ok(proxy.requests.find((one) => one.url.endsWith('/exchange')).headers['x-forwarded-for']);
-    assert.ok(proxy.requests.every((one) => one.url !== '/users/me' || !one.headers['x-api-key']));
+    assert.ok(proxy.requests.find((one) => one.url === '/sessions/current').headers['x-forwarded-for']);
 
     const [cookie] = agent.names('session');
     const value = agent.cookies.get(cookie);

@@ -161,6 +161,10 @@ class AsyncSessions(AsyncResource):
         """List the sessions of the current user."""
         return self._list(models.OwnSessions, "sessions", "/sessions")
 
+    async def current(self) -> models.CurrentSession:
+        """Get the user and organization of the session, and a new access token if its claims have changed."""
+        return await self._call(models.CurrentSession, "GET", "/sessions/current")
+
     async def revoke(self, session_id: str) -> None:
         """Revoke one session of the current user."""
         await self._run("DELETE", f"/sessions/{segment(session_id)}")

@@ -11,10 +11,12 @@ from typing_extensions import Unpack
 
 from .._web.cookies import NO_STORE, Cookie, Cookies
 from .._web.messages import (
+    HTML,
     Reply,
     RequestHead,
     elements,
     failure,
+    forbidden_page,
     local_path,
     redirect,
     reject,
@@ -25,7 +27,7 @@ from .._web.settings import AuthOptions, Settings
 from .._web.values import LOGIN_LIFETIME, SESSION_LIFETIME, CookieSession, PendingLogin, SessionUser
 from ..access_tokens import AccessToken, claims_of
 from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
-from ..models import Organization, OrganizationSummary, ValidAccessKey
+from ..models import Organization, OrganizationSummary, SessionOrganization, ValidAccessKey
 from .client import AsyncJanuaClient
 from .web_sessions import AsyncWebSessions
 
@@ -52,6 +54,8 @@ class AsyncVisitor:
 
     user: SessionUser | None
     """The user, or `None` if nobody is signed in."""
+    organization: SessionOrganization | None
+    """The organization in which the session acts, or `None` if there is none."""
     access_token: str | None
     """Token for requests to your other servers."""
     claims: AccessToken | None
@@ -118,9 +122,15 @@ class AsyncVisitor:
 
         The token may be older than a permission. The guard therefore refreshes it before a 403, which updates `claims`.
         """
+        request, own_page = self._request, self._auth._settings.forbidden_page
+        reply = await self._guard_key(permission) if request.access_key else await self._guard_session(permission)
+        if reply and reply.status == 403 and request.accepts_page:
+            reply.body = own_page(self) if own_page else forbidden_page(reply.message)
+            reply.media_type = HTML
+        return reply
+
+    async def _guard_session(self, permission: str | None) -> Reply | None:
         request, settings = self._request, self._auth._settings
-        if request.access_key:
-            return await self._guard_key(permission)
         if rejection := reject_cross_origin(request, settings.origin):
             return rejection
         if self.error:
@@ -144,6 +154,7 @@ class AsyncVisitor:
         self._session = session
         self._client = None
         self.user = session.user if session else None
+        self.organization = session.organization if session else None
         self.access_token = session.access_token if session else None
         # The cookie is authenticated, and its token came from Janua.
         self.claims = AccessToken.of(claims_of(session.access_token)) if session else None

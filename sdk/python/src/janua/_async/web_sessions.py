@@ -4,8 +4,8 @@ import ipaddress
 import logging
 import secrets
 import time
-from contextlib import suppress
 from dataclasses import dataclass, field
+from typing import Any
 from weakref import WeakValueDictionary
 
 from .._async_runtime import Lock
@@ -35,12 +35,13 @@ class Renewal:
 class AsyncWebSessions:
     """Start, renewal and end of sessions.
 
-    Invariant: this object stores no session. Requests share only the running renewal for the same tokens.
+    Invariant: this object stores no session. Requests share only the running renewal for the same tokens and IP
+    address.
     """
 
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
-        self._renewals: WeakValueDictionary[tuple[str, str, bool], Renewal] = WeakValueDictionary()
+        self._renewals: WeakValueDictionary[tuple[str, str, bool, str | None], Renewal] = WeakValueDictionary()
         self.server = AsyncJanuaClient(
             base_url=settings.base_urls,
             api_key=settings.api_key,
@@ -70,16 +71,21 @@ class AsyncWebSessions:
         # The owner of another tenant chooses its addresses and permissions.
         if tokens is None or claims_of(tokens.access_token).get("tid") != self._settings.tenant_id:
             raise InvalidTokenError("The code is not from a login of this tenant")
-        self._admit(tokens.access_token)
-        return await self._session_of(tokens, await self._user_of(tokens.access_token, self._settings.max_retries))
+        return await self._check(await self._fields_of(tokens), self._server_for(address))
 
     async def renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
         """Returns the session after a refresh or check that was due, or `None` if it has ended."""
-        now = time.time()
-        is_due = now >= session.refresh_at
-        if abs(now - session.checked_at) < self._settings.check_interval and not is_due:
+        now, interval = time.time(), self._settings.check_interval
+        if abs(now - session.checked_at) < interval and now < session.refresh_at:
             return session
-        key = (session.access_token, session.refresh_key, is_due)
+        renewed = await self._share_renewal(session, address)
+        # A shared check may have started too long before this request.
+        if renewed and renewed.checked_at < now - interval:
+            return await self._share_renewal(renewed, address)
+        return renewed
+
+    async def _share_renewal(self, session: CookieSession, address: str | None) -> CookieSession | None:
+        key = (session.access_token, session.refresh_key, time.time() >= session.refresh_at, address)
         renewal = self._renewals.setdefault(key, Renewal())
         async with renewal.lock:
             if not renewal.is_done:
@@ -110,8 +116,7 @@ class AsyncWebSessions:
         """Selects the organization in which the session acts."""
         user = self._server_for(address).with_options(token=session.access_token)
         token = (await user.organizations.switch(organization_id)).access_token
-        self._admit(token)
-        return session.model_copy(update={"access_token": token, "refresh_at": await self._refresh_at(token)})
+        return await self._check(dict(session, access_token=token, refresh_at=await self._refresh_at(token)), user)
 
     async def end(self, session: CookieSession, address: str | None) -> None:
         """Revokes the session, and the browser's session at the hosted pages."""
@@ -122,12 +127,12 @@ class AsyncWebSessions:
                 raise
 
     async def _renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
-        once_at_each_node = len(self._settings.base_urls) - 1
-        user = session.user
+        once_at_each_node = self._server_for(address).with_options(max_retries=len(self._settings.base_urls) - 1)
         if time.time() < session.refresh_at:
             try:
-                user = await self._user_of(session.access_token, once_at_each_node)
-                return session.model_copy(update={"user": user, "checked_at": time.time()})
+                return await self._check(dict(session), once_at_each_node)
+            except InvalidTokenError:
+                return None
             except JanuaError as error:
                 # Decision: during an outage, a session lasts as long as its access token. A 429 is no outage, because
                 # visitors can cause it.
@@ -147,10 +152,15 @@ class AsyncWebSessions:
             if _has_ended(error):
                 return None
             raise
-        # The refresh has checked the session, so the previous profile can stay.
-        with suppress(JanuaError):
-            user = await self._user_of(tokens.access_token, once_at_each_node)
-        return (await self._session_of(tokens, user)).model_copy(update={"refreshed_at": time.time()})
+        fields = dict(session, **await self._fields_of(tokens), checked_at=time.time(), refreshed_at=time.time())
+        try:
+            return await self._check(fields, once_at_each_node)
+        except JanuaError:
+            # The refresh has checked the session, so the previous names can stay, except for another organization.
+            named, previous = claims_of(tokens.access_token).get("org"), session.organization
+            if named and not (previous and previous.id == named):
+                raise
+            return CookieSession.model_validate(fields | {"organization": previous if named else None})
 
     def _admit(self, access_token: str) -> None:
         if not self._settings.allow_restricted:
@@ -162,22 +172,26 @@ class AsyncWebSessions:
         except ValueError:
             return self.server
 
-    async def _session_of(self, tokens: SessionTokens | DeviceSession, user: SessionUser) -> CookieSession:
-        return CookieSession(
-            access_token=tokens.access_token,
-            refresh_token=tokens.refresh_token,
-            refresh_key=secrets.token_urlsafe(16),
-            refresh_at=await self._refresh_at(tokens.access_token),
-            checked_at=time.time(),
-            user=user,
-        )
+    async def _fields_of(self, tokens: SessionTokens | DeviceSession) -> dict[str, Any]:
+        return {
+            "access_token": tokens.access_token,
+            "refresh_token": tokens.refresh_token,
+            "refresh_key": secrets.token_urlsafe(16),
+            "refresh_at": await self._refresh_at(tokens.access_token),
+        }
 
     async def _refresh_at(self, access_token: str) -> float:
         return refresh_time(access_token) - await self.server.server_time() + time.time()
 
-    async def _user_of(self, access_token: str, max_retries: int) -> SessionUser:
-        profile = await self.client_of(access_token).with_options(max_retries=max_retries).users.me.get()
-        return SessionUser.model_validate(profile, from_attributes=True)
+    async def _check(self, fields: dict[str, Any], server: AsyncJanuaClient) -> CookieSession:
+        """Returns the session with its present rights. With the secret key, Janua judges the visitor's IP address."""
+        start = time.time()
+        current = await server.with_options(token=fields["access_token"]).sessions.current()
+        token = current.access_token or fields["access_token"]
+        self._admit(token)
+        user = SessionUser.model_validate(current.user, from_attributes=True)
+        present = {"access_token": token, "user": user, "organization": current.organization, "checked_at": start}
+        return CookieSession.model_validate(fields | present)
 
 
 def _has_ended(error: APIError) -> bool:

@@ -157,6 +157,10 @@ class Sessions(Resource):
         """List the sessions of the current user."""
         return self._list(models.OwnSessions, "sessions", "/sessions")
 
+    def current(self) -> models.CurrentSession:
+        """Get the user and organization of the session, and a new access token if its claims have changed."""
+        return self._call(models.CurrentSession, "GET", "/sessions/current")
+
     def revoke(self, session_id: str) -> None:
         """Revoke one session of the current user."""
         self._run("DELETE", f"/sessions/{segment(session_id)}")

@@ -6,11 +6,14 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cache
+from html import escape
 from importlib.resources import files
 from urllib.parse import parse_qsl, quote, unquote
 
 from ..errors import APIError, JanuaError
 from .cookies import NO_STORE, Cookie
+
+HTML = "text/html; charset=utf-8"
 
 
 @dataclass(frozen=True)
@@ -88,6 +91,18 @@ def reject(request: RequestHead, status: int, code: str, message: str) -> Reply:
         return Reply(status, {}, message, message)
     body = json.dumps({"success": False, "error": {"code": code, "message": message}})
     return Reply(status, {}, message, body, "application/json")
+
+
+def forbidden_page(message: str) -> str:
+    """Returns the default page for a guard's 403."""
+    return f"""<!doctype html>
+<html lang="en">
+<meta name="viewport" content="width=device-width">
+<meta name="color-scheme" content="light dark">
+<title>No access</title>
+<main style="max-width: 30rem; margin: 20vh auto; padding: 1rem; font: 1rem/1.5 system-ui, sans-serif">
+<h1>No access</h1><p>{escape(message)}</p><p><a href="/">Back to the home page</a></p>
+</main>"""
 
 
 def reject_anonymous(request: RequestHead) -> Reply:

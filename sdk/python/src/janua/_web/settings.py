@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import httpx
@@ -28,11 +28,13 @@ class AuthOptions(TypedDict, total=False):
     base_path: str
     """Path of the routes; `/auth` by default."""
     check_interval: float
-    """Seconds after which Janua checks a session again; 60 by default. With 0, each request checks it."""
+    """Seconds after which Janua checks a session and its rights again; 60 by default. With 0, each request does."""
     allow_restricted: bool
     """Accepts sessions with `claims.restricted`. Serve them only data of their organization, and nothing personal."""
     allow_access_keys: bool
     """Lets a personal access key without an organization pass a guard that names no permission."""
+    forbidden_page: Callable[[Any], str]
+    """Receives the visitor, and returns the HTML with which a guard answers 403 to a page request."""
     timeout: float
     """Time limit of one attempt of a request to Janua in seconds; 5 by default."""
     max_retries: int
@@ -70,6 +72,7 @@ class Settings:
         self.check_interval = options.get("check_interval", 60)
         self.allow_restricted = options.get("allow_restricted", False)
         self.allow_access_keys = options.get("allow_access_keys", False)
+        self.forbidden_page = options.get("forbidden_page")
         self.timeout = options.get("timeout", 5)
         self.max_retries = options.get("max_retries", 2)
 

@@ -9,6 +9,7 @@ from pydantic import AliasGenerator, ConfigDict, Field
 from pydantic.alias_generators import to_camel
 
 from .._model import Model
+from ..models import SessionOrganization
 
 LOGIN_LIFETIME = 3600
 """Seconds within which a login must return to the application. It may include a mailed link."""
@@ -60,3 +61,5 @@ class CookieSession(Model):
     refreshed_at: float = 0
     """Time of the last refresh; 0 after the login."""
     user: SessionUser
+    organization: SessionOrganization | None = None
+    """The organization that the access token names."""
