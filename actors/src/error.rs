@@ -196,6 +196,10 @@ impl From<Rejection> for RequestError {
     fn from(rejection: Rejection) -> Self {
         let details = match rejection {
             Rejection::CredentialExists => vec![Detail::new("id", "is registered already")],
+            Rejection::UnknownRole(ref field) => vec![Detail::new(
+                field.clone(),
+                "must be owner, admin, member, viewer or the key or id of a role",
+            )],
             Rejection::TooMany => vec![Detail::new("id", "exceeds the maximum number")],
             Rejection::UnknownPermission(ref permission) if permission.is_of_servers() => {
                 let message = format!("{permission} is for secret keys and administrators only");

@@ -219,6 +219,27 @@ async fn a_key_does_not_return_with_a_permission_of_its_author() {
 }
 
 #[tokio::test]
+async fn a_key_ends_when_its_tenant_role_exceeds_its_author_or_is_deleted() {
+    let node = Node::start().await;
+    let (owner, admin, organization) = prepare(&node).await;
+    let role = json!({ "key": "robot", "name": "Robot" });
+    node.manage(Method::POST, "/tenant/roles", role.clone()).await.expect_ok(201);
+    let path = format!("/organizations/{organization}/access-keys");
+    let body = json!({ "name": "CI", "role": "robot" });
+    let of_owner = owner.session.post(&path, body.clone()).await.text_of("key");
+    let of_admin = admin.session.post(&path, body).await.text_of("key");
+    for (permission, is_kept) in [("audit:read", true), ("*", false), ("audit:read", false)] {
+        let changes = json!({ "permissions": [permission] });
+        node.manage(Method::PATCH, "/tenant/roles/robot", changes).await.expect_ok(200);
+        assert_eq!(is_valid(&node, &of_admin, None).await, is_kept, "{permission}");
+        assert!(is_valid(&node, &of_owner, None).await);
+    }
+    node.manage(Method::DELETE, "/tenant/roles/robot", Value::Null).await.expect_http(200);
+    node.manage(Method::POST, "/tenant/roles", role).await.expect_ok(201);
+    assert!(!is_valid(&node, &of_owner, None).await);
+}
+
+#[tokio::test]
 async fn a_new_password_ends_the_personal_keys_together_with_the_other_sessions() {
     let node = Node::start().await;
     let (owner, admin, _) = prepare(&node).await;

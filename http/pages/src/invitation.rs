@@ -324,6 +324,6 @@ pub fn role_title<'a>(t: &'a Texts, role: RoleId, name: &'a str) -> &'a str {
         RoleId::System(SystemRole::Admin) => t.role_admin.as_str(),
         RoleId::System(SystemRole::Member) => t.role_member.as_str(),
         RoleId::System(SystemRole::Viewer) => t.role_viewer.as_str(),
-        RoleId::Custom(_) => name,
+        RoleId::Custom(_) | RoleId::Tenant(..) => name,
     }
 }

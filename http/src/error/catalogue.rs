@@ -15,7 +15,7 @@ use super::code::{Row, Sample, catalogue, row};
 
 catalogue! {
     /// The request cannot be parsed, or a field is missing, malformed or out of range.
-    ValidationError(InvalidInput, CredentialExists, KeyTaken, TooMany, TooManyGroups, GroupNameReserved, UnknownPermission) = row(S::BAD_REQUEST, "validation_error",
+    ValidationError(InvalidInput, CredentialExists, KeyTaken, TooMany, TooManyGroups, GroupNameReserved, UnknownPermission, UnknownRole) = row(S::BAD_REQUEST, "validation_error",
         "Invalid input data")
         .sample(Sample::Detail("email", "is required"));
     /// The request line and headers exceed the limit.
@@ -203,9 +203,9 @@ catalogue! {
     /// The permission is defined already.
     PermissionAlreadyExists(PermissionAlreadyExists) = row(S::CONFLICT, "permission_already_exists",
         "The permission is defined already; choose another id");
-    /// The name is that of a system role.
-    RoleNameReserved(RoleNameReserved) = row(S::CONFLICT, "role_name_reserved",
-        "The names owner, admin, member and viewer belong to system roles; choose another one")
+    /// The name is that of a system role or a tenant role.
+    RoleNameReserved(RoleNameReserved, RoleKeyTaken) = row(S::CONFLICT, "role_name_reserved",
+        "A system role or a tenant role has this name; choose another one")
         .form(Some("name"));
     /// Backups are encrypted to another recovery key, or to none.
     RecoveryKeyConflict(RecoveryKeyConflict) = row(S::CONFLICT, "recovery_key_conflict",
@@ -324,6 +324,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         Rejection::KeyTaken => "A given key or secret is not available; generate another one",
         Rejection::TooMany => "The maximum number is reached; remove another one first",
         Rejection::PredefinedPermission => "This permission is built in; it cannot be changed",
+        Rejection::RoleKeyTaken => "Another tenant role has this key; choose another one",
         Rejection::RoleNotFound => "The organization has no such role; see GET /roles",
         Rejection::AddressNotManaged => {
             "The identity provider must send a verified address of the organization's domains; verify the domain first"

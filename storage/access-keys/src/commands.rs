@@ -155,6 +155,7 @@ fn author(
     }
     Ok(Some(Author {
         user: session.user,
+        issued: context.now,
         methods: session.methods,
         connection: session.connection,
     }))
@@ -176,7 +177,9 @@ fn provider(
 /// Checks the role or the permissions of a new key. A personal key without an organization has none.
 fn prepare(context: &ApplyContext<'_, '_>, authority: &mut Authority) -> Result<(), ApplyError> {
     match authority {
-        Authority::Role { organization, role } => require_role(context, *organization, *role)?,
+        Authority::Role { organization, role } => {
+            *role = require_role(context, *organization, *role)?
+        }
         Authority::User { organization: None, permissions, .. } => {
             *permissions = Permissions::default();
         }

@@ -7,15 +7,13 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::notice::Item;
-use janua_state::frame::permission::Permissions;
 use janua_state::frame::view::View;
 use janua_state::identity::hooks::Hooks;
 use janua_state::identity::organizations::{Member, Withdrawal, credential_withdrawal};
-use janua_state::identity::roles::{Role, RoleId};
 use janua_state::identity::sessions::{EndReason, ProviderEnd};
 
 use crate::key::{OrganizationKey, ProviderKey, UserKey};
-use crate::{AccessKey, Authority, REVOKED, WRITE};
+use crate::{AccessKey, Authority, REVOKED};
 
 pub(crate) const HOOKS: Hooks = Hooks {
     erase_user: Some(|context, user| Ok(end_personal(context, user.profile.id, None)?)),
@@ -107,6 +105,7 @@ fn withdraw(
     {
         end_personal(context, user, Some(organization))?;
     }
+    let has_former_roles = context.view().has_former_permissions()?;
     let mut verdicts = BTreeMap::new();
     for OrganizationKey(hash, author) in context.list::<OrganizationKey>(organization)? {
         context.reads += 1;
@@ -115,9 +114,12 @@ fn withdraw(
         }
         let Some(key) = context.get::<AccessKey>(hash)? else { continue };
         let Authority::Role { role, .. } = key.authority else { continue };
-        let has_ended = match verdicts.entry((author, role)) {
+        // The age of a key counts only while the change of a tenant role is unfinished.
+        let issued = key.author.as_ref().filter(|_| has_former_roles).map(|author| author.issued);
+        let has_ended = match verdicts.entry((author, role, issued)) {
             Entry::Occupied(known) => *known.get(),
-            Entry::Vacant(new) => *new.insert(ends(&context.view(), withdrawal, author, role)?),
+            Entry::Vacant(new) => *new
+                .insert(withdrawal.ends(author, &|| Ok(true))? || !key.is_backed(&context.view())?),
         };
         if has_ended {
             if !context.has_room() {
@@ -129,27 +131,6 @@ fn withdraw(
         }
     }
     Ok(true)
-}
-
-/// True if the keys of an organization with this author and role end.
-fn ends(
-    view: &View<'_>,
-    withdrawal: &Withdrawal,
-    author: Option<UserId>,
-    role: RoleId,
-) -> Result<bool, StorageError> {
-    let organization = withdrawal.organization();
-    if let RoleId::Custom(id) = role
-        && !view.contains::<Role>((organization, id))?
-    {
-        return Ok(true);
-    }
-    let Some(user) = author else { return Ok(false) };
-    withdrawal.ends(author, &|| {
-        let Some((_, held)) = view.active_author(organization, user)? else { return Ok(false) };
-        let needed = Permissions::from_iter([WRITE.clone()]);
-        Ok(view.refusal_to_grant(&held, organization, [role], &needed)?.is_none())
-    })
 }
 
 /// The names of the organization's keys that end with a member.

@@ -14,7 +14,7 @@ use janua_state::identity::roles::RoleId;
 use janua_state::identity::sessions::{Method, ProviderEnd};
 use serde::{Deserialize, Serialize};
 
-use crate::{AccessKeyId, KEY_ID};
+use crate::{AccessKeyId, KEY_ID, WRITE};
 
 const MAX_OF_USER: usize = 50;
 const MAX_OF_ORGANIZATION: usize = 200;
@@ -49,6 +49,8 @@ pub enum Authority {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Author {
     pub user: UserId,
+    /// Time of the creation or the last rotation.
+    pub(crate) issued: Timestamp,
     pub(crate) methods: Vec<Method>,
     pub(crate) connection: Option<(OrganizationId, ConnectionId)>,
 }
@@ -200,8 +202,22 @@ impl AccessKey {
             {
                 Ok(None)
             }
+            Some(key) if key.authority.user().is_none() && view.has_tenant_withdrawal()? => {
+                Ok(key.is_backed(view)?.then_some(key))
+            }
             key => Ok(key),
         }
+    }
+
+    /// True unless the key of an organization has lost its role, or its author could not issue it again.
+    pub(crate) fn is_backed(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        let Authority::Role { organization, role } = self.authority else { return Ok(true) };
+        if !view.has_role(organization, role)? {
+            return Ok(false);
+        }
+        let Some(author) = &self.author else { return Ok(true) };
+        let needed = Permissions::from_iter([WRITE.clone()]);
+        view.keeps_authority(organization, author.user, author.issued, role, &needed)
     }
 
     /// Id of the author.

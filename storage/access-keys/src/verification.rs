@@ -13,7 +13,7 @@ use janua_state::identity::applications::{ApplicationId, KeyHolder, PersonalKey}
 use janua_state::identity::hooks::application_rules;
 use janua_state::identity::organizations::access::{self, Authentication};
 use janua_state::identity::organizations::{Member, Organization};
-use janua_state::identity::roles::{Grants, Role, RoleId};
+use janua_state::identity::roles::{Grants, RoleId};
 use janua_state::identity::users::{Status, User};
 
 use crate::{AccessKey, Authority, KeySettings, WRITE};
@@ -152,12 +152,12 @@ impl AccessKey {
         let definitions = view.definitions()?;
         let named = definitions.effective(match &self.authority {
             Authority::User { permissions, .. } => permissions.clone(),
-            Authority::Role { organization, role: RoleId::Custom(id) } => {
-                view.get::<Role>((*organization, *id))?.ok_or(Rejection::RoleNotFound)?.permissions
-            }
             Authority::Role { role: RoleId::System(role), .. } => {
                 let grants = Grants::of_role(*role, &definitions);
                 return Ok(grants.expand(&definitions.into_known()));
+            }
+            Authority::Role { organization, role } => {
+                view.role_content(*organization, *role)?.ok_or(Rejection::RoleNotFound)?.1
             }
         });
         if named.iter().any(Permission::is_wildcard) {

@@ -97,10 +97,12 @@ impl GroupList {
         }
     }
 
-    /// Adds the custom roles and SCIM groups of a member.
+    /// Adds the tenant roles, custom roles and SCIM groups of a member.
     fn add_chosen_names(&mut self, view: &View<'_>, member: &Member) -> Result<(), Failure> {
-        for role in member.roles() {
-            if let RoleId::Custom(id) = role
+        for role in view.effective_member(member)?.roles() {
+            if let RoleId::Tenant(key, _) = role {
+                self.add(member.organization, key.as_str());
+            } else if let RoleId::Custom(id) = role
                 && !self.groups.has_overage
                 && let Some(role) = view.get::<Role>((member.organization, id))?
                 && let Some(name) = encode_name(&role.name)

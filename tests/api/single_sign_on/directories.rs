@@ -81,6 +81,42 @@ async fn the_mapping_and_the_default_role_of_a_connection_apply_to_the_directory
 }
 
 #[tokio::test]
+async fn a_tenant_role_reaches_mapped_groups_and_new_ones_with_its_name() {
+    let acme = Acme::start(json!({})).await;
+    let group = |name: &str| json!({ "displayName": name, "members": [{ "value": acme.alice }] });
+    let member = format!("/members/{}", acme.alice);
+    let reads_billing = async || {
+        acme.customer
+            .send(Method::GET, &member, Value::Null)
+            .await
+            .expect_ok(200)
+            .text
+            .contains("billing:read")
+    };
+    let role = json!({ "key": "books", "name": "Accountant", "permissions": ["billing:read"] });
+    acme.scim(Method::POST, "/Groups", group("Books")).await.expect_status(201);
+    acme.node.manage(Method::POST, "/tenant/roles", role.clone()).await.expect_ok(201);
+    acme.change(json!({ "roleMapping": { "Finance": "books" } })).await;
+    assert!(!reads_billing().await, "the group is older");
+    acme.scim(Method::POST, "/Groups", group("accountant")).await.expect_status(201);
+    assert!(reads_billing().await);
+    acme.sign_in(json!({ "groups": ["Finance"] })).await.expect("a session");
+    assert_eq!(acme.role().await, "books");
+
+    let (owner, form) = (&acme.customer.owner, "/ui/organization/member");
+    let mut visitor = Visitor::open(&acme.node, "/ui/sign-in").await;
+    visitor.submit("/ui/sign-in", &[("email", &owner.email), ("password", &owner.password)]).await;
+    visitor.go_to(&format!("{form}?user={}", acme.alice)).await;
+    visitor.expect_text(r#"value="books""#);
+
+    acme.node.manage(Method::DELETE, "/tenant/roles/books", Value::Null).await.expect_http(200);
+    acme.change(json!({ "roleMapping": { "Finance": "books", "IT": "admin" } })).await;
+    acme.node.manage(Method::POST, "/tenant/roles", role).await.expect_ok(201);
+    acme.sign_in(json!({ "groups": ["Finance"] })).await.expect("a session");
+    assert!(!reads_billing().await);
+}
+
+#[tokio::test]
 async fn a_login_reads_the_groups_from_the_claim_of_the_connection() {
     let acme = Acme::start(json!({ "roleMapping": { "IT": "admin", "Visitors": "viewer" } })).await;
     let (path, nested) = ("realm_access.roles", json!({ "roles": ["IT"] }));

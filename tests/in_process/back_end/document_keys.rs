@@ -34,6 +34,7 @@ fn document(word: &str) -> Value {
         "source": "git",
         "groups": { "staff": {} },
         "permissions": { "projects:read": { "name": "Read" } },
+        "roles": { "clerk": { "name": "Clerk" } },
         "resourceServers": { "api": { "identifier": "https://api.example" } },
         "trustedIssuers": { "ci": { "issuer": "https://8.8.8.8" } },
         "texts": { "de": { "texts": { "sign_in": "Herein" } } },

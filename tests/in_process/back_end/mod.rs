@@ -8,6 +8,7 @@ mod lookups;
 mod permissions;
 mod storage;
 mod tenant;
+mod tenant_roles;
 mod user_lists;
 mod user_support;
 

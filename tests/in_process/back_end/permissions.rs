@@ -15,7 +15,12 @@ impl Product {
     }
 
     /// Returns the source of a permission in Acme, or the reason for its denial.
-    async fn check(&self, person: &Person, permission: &str, resource: Option<&str>) -> String {
+    pub(super) async fn check(
+        &self,
+        person: &Person,
+        permission: &str,
+        resource: Option<&str>,
+    ) -> String {
         let context = json!({ "organizationId": self.acme, "resourceId": resource });
         let body = json!({ "permissions": [permission], "context": context });
         let checked =

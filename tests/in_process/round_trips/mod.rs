@@ -16,11 +16,12 @@ use crate::test_server::{TestServer, bearing};
 const SECRET: &str = "S3CRET";
 
 /// Each section, with the path that changes or deletes its resources.
-const SECTIONS: [(&str, &str); 11] = [
+const SECTIONS: [(&str, &str); 12] = [
     ("settings", "/tenant"),
     ("texts", "/tenant/texts/{language}"),
     ("groups", "/groups/{groupId}"),
     ("permissions", "/permissions/{permissionId}"),
+    ("roles", "/tenant/roles/{key}"),
     ("apiKeys", "/api-keys/{keyId}"),
     ("clients", "/clients/{clientId}"),
     ("resourceServers", "/resource-servers/{resourceServerId}"),

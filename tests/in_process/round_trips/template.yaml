@@ -78,6 +78,12 @@ permissions~:
     category~: Category %
     roles~: {oneOf: [[], [member], [viewer, member]]}
   projects:write~: *permission
+roles~:
+  accountant~: &role
+    name: Role %
+    description~: Description %
+    permissions~: {oneOf: [[], ["billing:*"], ["members:read", "audit:read"]]}
+  team-lead~: *role
 apiKeys~:
   backend~:
     type: secret

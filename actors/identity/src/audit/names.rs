@@ -12,7 +12,7 @@ use janua_state::frame::event::{ACTOR, Event};
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{Group, GroupId, Scope};
 use janua_state::identity::organizations::{Member, Organization};
-use janua_state::identity::roles::{CustomRoleId, Role};
+use janua_state::identity::roles::{CustomRoleId, Role, RoleId};
 use janua_state::identity::users::{Profile, User};
 use tokio::time::timeout;
 
@@ -124,6 +124,11 @@ fn object_name(
     }
     if let (Ok(role), Some(organization)) = (id.parse::<CustomRoleId>(), organization) {
         return Ok(view.get::<Role>((organization, role))?.map(|role| role.name));
+    }
+    if id.starts_with(CustomRoleId::PREFIX)
+        && let Ok(RoleId::Tenant(key, _)) = id.parse()
+    {
+        return Ok(view.tenant_role(key)?.map(|role| role.name));
     }
     view.object_name(id)
 }

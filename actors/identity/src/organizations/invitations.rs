@@ -104,9 +104,10 @@ impl ReceivedInvitation {
     fn new(view: &View<'_>, invitation: Invitation) -> Result<Self, RequestError> {
         let organization = view.get::<Organization>(invitation.organization)?;
         let organization = organization.ok_or(Rejection::OrganizationNotFound)?;
-        let role = match (invitation.role, view.role(organization.id, invitation.role)?) {
+        let invitation = view.shown_invitation(invitation)?.ok_or(Rejection::InvalidToken)?;
+        let role = match (invitation.role, view.role_content(organization.id, invitation.role)?) {
             (RoleId::System(role), _) => role.title().to_owned(),
-            (_, Some(role)) => role.name,
+            (_, Some((name, _))) => name,
             (id, None) => id.to_string(),
         };
         let has_account = view.user_by_email(&invitation.email)?.is_some();
@@ -147,18 +148,19 @@ impl<'a> Invitations<'a> {
         self.tenant
             .scan(self.tenant.payer(Some(organization)), move || {
                 let now = tenant.node().clock.now();
+                let view = tenant.view(&records);
+                let filter = filter.resolve(&view)?;
                 let is_listed = |invitation: &Invitation| {
                     let role = std::iter::once(invitation.role);
                     let is_match = filter.matches(&[&invitation.email], role);
                     ControlFlow::Continue(is_match && invitation.expires > now)
                 };
-                let view = tenant.view(&records);
                 let (mut page, definitions) =
                     (view.page(organization, &request, is_listed)?, view.definitions()?);
                 for invitation in &mut page.items {
                     definitions.remove_deleted(&mut invitation.permissions);
                 }
-                Ok(page)
+                page.try_filter_map(|invitation| Ok(view.shown_invitation(invitation)?))
             })
             .await
     }

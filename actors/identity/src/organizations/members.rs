@@ -52,7 +52,9 @@ impl<'a> Members<'a> {
         let read = move || -> Result<Page<MemberInfo>, RequestError> {
             let view = tenant.view(&records);
             let known = view.known_permissions()?;
+            let filter = filter.resolve(&view)?;
             view.members(organization, &filter, &request)?.try_filter_map(|(member, user)| {
+                let member = view.effective_member(&member)?.into_owned();
                 let permissions = MembershipInfo::new(&view, &member, &known)?.permissions;
                 Ok(Some(MemberInfo { member, user, permissions }))
             })
@@ -113,7 +115,7 @@ impl<'a> Members<'a> {
         self.tenant.propose(context, RemoveMember { user }).await
     }
 
-    pub(crate) async fn describe(self, mut member: Member) -> Result<MemberInfo, RequestError> {
+    pub(crate) async fn describe(self, member: Member) -> Result<MemberInfo, RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         // The reply to a retried request has the earlier membership, which may be hidden or have ended since.
@@ -121,6 +123,7 @@ impl<'a> Members<'a> {
         let user = view.account_of(&present.ok_or(Rejection::NotFound)?)?;
         let user = user.ok_or(Rejection::NotFound)?;
         let known = view.known_permissions()?;
+        let mut member = view.effective_member(&member)?.into_owned();
         view.definitions()?.remove_deleted(&mut member.permissions);
         let permissions = MembershipInfo::new(&view, &member, &known)?.permissions;
         Ok(MemberInfo { member, user, permissions })

@@ -78,6 +78,9 @@ impl MembershipInfo {
         member: &Member,
         known: &[Permission],
     ) -> Result<Self, StorageError> {
-        Ok(Self { role: member.role, permissions: view.grants(member)?.expand(known) })
+        Ok(Self {
+            role: view.effective_member(member)?.role,
+            permissions: view.grants(member)?.expand(known),
+        })
     }
 }

@@ -52,7 +52,7 @@ impl Organizations<'_> {
             (Some(_), _) if filter.invited_email.is_some() => {
                 Err(RequestError::field("invitedEmail", "requires a secret key, and no userId"))
             }
-            (Some(user), _) => self.list_of_user(user, &filter, &request).await,
+            (Some(user), _) => self.list_of_user(user, filter, &request).await,
             (None, _) if filter.list.role.is_some() => {
                 Err(RequestError::field("role", "requires userId, because a server has no role"))
             }
@@ -63,11 +63,12 @@ impl Organizations<'_> {
     async fn list_of_user(
         self,
         user: UserId,
-        filter: &OrganizationFilter,
+        mut filter: OrganizationFilter,
         request: &PageRequest,
     ) -> Result<Page<OrganizationInfo>, RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
+        filter.list = filter.list.resolve(&view)?;
         let known = view.known_permissions()?;
         let mut memberships = view.organizations_of(user)?;
         memberships.retain(|(organization, member)| filter.matches(organization, Some(member)));

@@ -14,8 +14,9 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::{self, Permission, Permissions};
 use janua_state::frame::view::View;
 use janua_state::identity::roles::{
-    AssignRole, CreateRole, CustomRoleId, DefinePermission, DeletePermission, DeleteRole, Grants,
-    PermissionDefinition, Role, RoleId, SystemRole, UnassignRole, UpdatePermission, UpdateRole,
+    AssignRole, CreateRole, CreateTenantRole, CustomRoleId, DefinePermission, DeletePermission,
+    DeleteRole, DeleteTenantRole, Grants, PermissionDefinition, Role, RoleId, RoleKey, SystemRole,
+    TenantRole, UnassignRole, UpdatePermission, UpdateRole, UpdateTenantRole,
 };
 pub use resources::ResourceGrants;
 
@@ -80,6 +81,17 @@ impl RoleInfo {
         })
     }
 
+    /// Describes a tenant role, with its number of members in one organization.
+    pub fn of_tenant(role: TenantRole, member_count: u32) -> Self {
+        Self {
+            id: role.id(),
+            name: role.name,
+            description: role.description,
+            permissions: role.permissions.iter().cloned().collect(),
+            member_count,
+        }
+    }
+
     fn of_custom(role: Role, member_count: u32) -> Self {
         Self {
             id: RoleId::Custom(role.id),
@@ -92,14 +104,18 @@ impl RoleInfo {
 }
 
 /// Returns the id of a role that can be changed.
-fn custom(id: RoleId) -> Result<CustomRoleId, RequestError> {
-    match id {
-        RoleId::Custom(id) => Ok(id),
-        RoleId::System(_) => {
-            let detail = Detail::new("roleId", "is a system role, which cannot be changed");
-            Err(RequestError::Rejected(Rejection::InsufficientPermissions, vec![detail]))
+async fn custom(tenant: &TenantRef, id: RoleId) -> Result<CustomRoleId, RequestError> {
+    let message = match id {
+        RoleId::Custom(id) => return Ok(id),
+        RoleId::System(_) => "is a system role, which cannot be changed",
+        RoleId::Tenant(key, _) => {
+            let records = tenant.read().await?;
+            tenant.view(&records).tenant_role(key)?.ok_or(Rejection::RoleNotFound)?;
+            "is a tenant role, which only /tenant/roles can change"
         }
-    }
+    };
+    let detail = Detail::new("roleId", message);
+    Err(RequestError::Rejected(Rejection::InsufficientPermissions, vec![detail]))
 }
 
 /// The roles of a tenant's organizations, and the permissions that they can grant.
@@ -114,7 +130,7 @@ impl<'a> Roles<'a> {
         Self { tenant }
     }
 
-    /// Lists the roles of an organization: the system roles, then the custom ones in the order of their creation.
+    /// Lists the roles of an organization: system roles, tenant roles, and then custom roles in the order of their creation.
     pub async fn list(self, organization: OrganizationId) -> Result<Vec<RoleInfo>, RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
@@ -122,6 +138,10 @@ impl<'a> Roles<'a> {
         let (mut roles, definitions) = (Vec::new(), view.definitions()?);
         for role in SystemRole::ALL {
             roles.push(RoleInfo::of_system(&view, role, counts.with_role(RoleId::System(role)))?);
+        }
+        for role in view.tenant_roles()? {
+            let count = counts.with_role(role.id());
+            roles.push(RoleInfo::of_tenant(role, count));
         }
         for mut role in view.list::<Role>(organization)? {
             definitions.remove_deleted(&mut role.permissions);
@@ -139,9 +159,14 @@ impl<'a> Roles<'a> {
     ) -> Result<RoleInfo, RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
+        let id = view.resolve_role(id)?.ok_or(Rejection::RoleNotFound)?;
         let count = view.member_counts(organization)?.with_role(id);
         match id {
             RoleId::System(role) => Ok(RoleInfo::of_system(&view, role, count)?),
+            RoleId::Tenant(key, _) => Ok(RoleInfo::of_tenant(
+                view.tenant_role(key)?.ok_or(Rejection::RoleNotFound)?,
+                count,
+            )),
             RoleId::Custom(_) => {
                 let role = view.role(organization, id)?.ok_or(Rejection::RoleNotFound)?;
                 Ok(RoleInfo::of_custom(role, count))
@@ -172,7 +197,8 @@ impl<'a> Roles<'a> {
         changes: RoleChanges,
     ) -> Result<RoleInfo, RequestError> {
         let RoleChanges { name, description, permissions } = changes;
-        let update = UpdateRole { id: custom(id)?, name, description, permissions };
+        let update =
+            UpdateRole { id: custom(self.tenant, id).await?, name, description, permissions };
         let role = self.tenant.propose(context, update).await?;
         let records = self.tenant.read().await?;
         let counts = self.tenant.view(&records).member_counts(organization)?;
@@ -181,7 +207,8 @@ impl<'a> Roles<'a> {
 
     /// Deletes a role of the organization of the request.
     pub async fn delete(self, context: &Context, id: RoleId) -> Result<(), RequestError> {
-        self.tenant.propose(context, DeleteRole { id: custom(id)? }).await
+        let id = custom(self.tenant, id).await?;
+        self.tenant.propose(context, DeleteRole { id }).await
     }
 
     /// Gives a member a role: a system role replaces the main role, a custom one is added.
@@ -204,6 +231,39 @@ impl<'a> Roles<'a> {
     ) -> Result<MemberInfo, RequestError> {
         let member = self.tenant.propose(context, UnassignRole { role, user }).await?;
         Members::of(self.tenant).describe(member).await
+    }
+
+    /// Lists the tenant roles, in the order of their keys.
+    pub async fn tenant_roles(self) -> Result<Vec<TenantRole>, RequestError> {
+        let records = self.tenant.read().await?;
+        Ok(self.tenant.view(&records).tenant_roles()?)
+    }
+
+    /// Creates a role for all organizations.
+    pub async fn create_tenant_role(
+        self,
+        context: &Context,
+        create: CreateTenantRole,
+    ) -> Result<TenantRole, RequestError> {
+        self.tenant.propose(context, create).await
+    }
+
+    /// Changes a tenant role. The change applies in every organization at once.
+    pub async fn update_tenant_role(
+        self,
+        context: &Context,
+        update: UpdateTenantRole,
+    ) -> Result<TenantRole, RequestError> {
+        self.tenant.propose(context, update).await
+    }
+
+    /// Deletes a tenant role, and ends all its grants.
+    pub async fn delete_tenant_role(
+        self,
+        context: &Context,
+        key: RoleKey,
+    ) -> Result<(), RequestError> {
+        self.tenant.propose(context, DeleteTenantRole { key }).await
     }
 
     /// Lists the permissions that roles can grant.

@@ -54,6 +54,7 @@ pub(crate) fn capability() -> Capability {
                 Code::NameTaken,
                 Code::IdentifierTaken,
                 Code::PermissionAlreadyExists,
+                Code::RoleNameReserved,
                 Code::PreconditionFailed,
             ]),
         get("/configuration.schema.json", Access::Service, Limit::Free, json_schema)

@@ -2,6 +2,7 @@
 
 mod permissions;
 mod resources;
+mod tenant_roles;
 
 use garde::Validate;
 use janua_http::call::Call;
@@ -41,10 +42,13 @@ const TAG: Tag = Tag {
 
 /// The endpoints for roles and permissions.
 pub fn capability() -> Capability {
-    let all = [endpoints(), permissions::endpoints(), resources::endpoints()];
+    let all =
+        [endpoints(), permissions::endpoints(), resources::endpoints(), tenant_roles::endpoints()];
     Capability::new(all.into_iter().flatten().collect())
         .with_tag(TAG)
         .with_section::<permissions::PermissionSection>()
+        .with_section::<tenant_roles::RoleSection>()
+        .with_path_example("key", "accountant")
         .with_path_example("roleId", "role_01jhmz5ajs9p9tbgc0n4d5x9xq")
         .with_path_example("permissionId", "projects:read")
         .with_path_example("resourceId", "project-42")
@@ -156,7 +160,7 @@ async fn check(
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "name": "Editor", "permissions": ["content:read", "content:write"] })))]
 pub struct CreateRoleRequest {
-    /// Display name of the role. It cannot be that of a system role.
+    /// Display name of the role. It cannot be that of a system role or a tenant role.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -176,7 +180,7 @@ pub struct CreateRoleRequest {
 #[serde(rename_all = "camelCase", default)]
 #[schema(examples(json!({ "name": "Editor", "permissions": ["content:read", "content:write"] })))]
 pub struct UpdateRoleRequest {
-    /// New display name of the role. It cannot be that of a system role.
+    /// New display name of the role. It cannot be that of a system role or a tenant role.
     #[garde(dive)]
     name: Option<RequiredName>,
     /// New note on the purpose of the role.
@@ -228,11 +232,11 @@ pub struct CheckContext {
     resource_id: Option<String>,
 }
 
-/// The roles of an organization.
+/// A list of roles.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Roles)]
 pub struct RoleList {
-    /// System roles and custom roles of the organization.
+    /// System roles, tenant roles and custom roles, in this order.
     roles: Vec<Role>,
 }
 
@@ -244,6 +248,10 @@ pub struct Role {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "role_admin")]
     id: RoleId,
+    /// Key of a tenant role, as `role` fields and claims name it. Absent for other roles.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "accountant")]
+    key: Option<String>,
     /// Display name of the role.
     #[schema(example = "Admin")]
     name: String,
@@ -253,12 +261,19 @@ pub struct Role {
     /// Permissions that the role grants. A custom role shows wildcards as you entered them.
     #[schema(value_type = Vec<String>, example = json!(["content:read", "content:write"]))]
     permissions: Vec<Permission>,
-    /// True for the roles that every organization has. They cannot be changed.
+    /// True for the four built-in roles. They cannot be changed.
     is_system: bool,
-    /// Number of members with the role. A new role has none.
+    /// True for a role that the tenant defines for all organizations. Absent otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_tenant_role: bool,
+    /// Number of members with the role. Absent for a new role, and at `/tenant/roles`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = 25, nullable = false)]
     member_count: Option<u32>,
+    /// At `/tenant/roles`: the `source` of the configuration document that manages the role. Absent if none does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "git")]
+    managed_by: Option<String>,
 }
 
 /// Results of a permission check, in the order of the request.
@@ -288,13 +303,17 @@ pub struct CheckedPermission {
 
 impl From<RoleInfo> for Role {
     fn from(role: RoleInfo) -> Self {
+        let is_tenant_role = matches!(role.id, RoleId::Tenant(..));
         Self {
             id: role.id,
+            key: is_tenant_role.then(|| role.id.name()),
             name: role.name,
             description: role.description,
             permissions: role.permissions,
-            is_system: matches!(role.id, RoleId::System(_)),
+            is_system: role.id.is_system(),
+            is_tenant_role,
             member_count: Some(role.member_count),
+            managed_by: None,
         }
     }
 }

@@ -11,7 +11,6 @@ use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::organizations::{MemberInfo, Members, Organizations};
 use janua_identity::roles::Roles;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::roles::RoleId;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -114,7 +113,7 @@ impl OrganizationForm for MemberForm {
                 // An unchanged role keeps its source, so that it still ends with its group.
                 let present =
                     Members::of(tenant).get(selected.organization.id, user).await?.member.role;
-                let role = Some(role()?).filter(|role| *role != present);
+                let role = Some(role()?).filter(|role| role.name() != present.name());
                 Members::of(tenant).set_role(&members, user, role, Some(permissions)).await?;
             }
             "assign" => {
@@ -143,8 +142,7 @@ impl OrganizationForm for MemberForm {
             Members::of(&page.owner).get(id, user_id(self)?).await?;
         let roles = Roles::of(&page.owner).list(id).await?;
         let credentials = Members::of(&page.owner).credentials(&member).await?;
-        let is_further =
-            |role: &Choice| role.id != member.role && matches!(role.id, RoleId::Custom(_));
+        let is_further = |role: &Choice| role.id != member.role && !role.id.is_system();
         let further = choices(&roles, &frame.t).into_iter().filter(is_further);
         let further = further
             .map(|role| FurtherRole { is_held: member.further_roles.contains(&role.id), role })

@@ -174,7 +174,7 @@ async fn render(
     for info in found {
         let id = info.organization.id;
         let role = match info.membership.map(|membership| membership.role) {
-            Some(role @ RoleId::Custom(_)) => Roles::of(&caller.tenant).get(id, role).await?.name,
+            Some(role) if !role.is_system() => Roles::of(&caller.tenant).get(id, role).await?.name,
             Some(role) => role_title(t, role, "").to_owned(),
             None => String::new(),
         };

@@ -64,7 +64,7 @@ struct RoleRow {
     permission_count: Option<String>,
     resources: Vec<Resource>,
     is_system: bool,
-    /// Address of the page that changes the role; `None` for a system role.
+    /// Address of the page that changes the role; `None` unless it is a custom role.
     edit: Option<String>,
 }
 
@@ -96,7 +96,7 @@ impl OrganizationForm for RoleForm {
     async fn initial(selected: &Selected) -> Result<Self, Error> {
         match parameter(&selected.call.query, "role") {
             Some(role) if selected.allows(READ) => {
-                let id = role.parse::<RoleId>().map_err(|_| Error::not_found())?;
+                let id = RoleId::Custom(role.parse().map_err(|_| Error::not_found())?);
                 Ok(Self::of(
                     Roles::of(&selected.page.owner).get(selected.organization.id, id).await?,
                 ))
@@ -164,7 +164,7 @@ impl OrganizationForm for RoleForm {
                 id: role.id.to_string(),
                 title: role_title(t, role.id, &role.name).to_owned(),
                 // Those of system roles exist only in English.
-                description: if is_custom { role.description } else { String::new() },
+                description: if role.id.is_system() { String::new() } else { role.description },
                 members: count(&t.organization_members, role.member_count as usize),
                 permission_count: is_limited.then_some(permission_count),
                 resources: permissions::listed(t, role.permissions),

@@ -1,14 +1,14 @@
 //! Roles and permissions.
 
 use janua_state::frame::permission::{self, Permission};
-use janua_state::identity::roles::{RoleId, SystemRole};
+use janua_state::identity::roles::{RoleId, RoleKey, SystemRole};
 use utoipa::openapi::{ArrayBuilder, Schema};
 
 use super::{Field, Rule, Violation, not_empty, string};
 
 const MAX_PERMISSIONS: usize = 100;
 
-/// The name of a system role, or the id of a role.
+/// The name of a system role, the key of a tenant role, or the id of a role.
 pub type Role = Field<RoleRule>;
 
 /// Rule of [`Role`].
@@ -19,12 +19,34 @@ impl Rule for RoleRule {
     type Value = RoleId;
 
     fn parse(text: &String) -> Result<RoleId, Violation> {
-        let message = "must be owner, admin, member, viewer or the id of a role";
+        let message = "must be owner, admin, member, viewer or the key or id of a role";
         text.parse().map_err(|_| Violation::new(message))
     }
 
     fn schema() -> impl Into<Schema> {
-        string("member").pattern(Some("^((role_)?(owner|admin|member|viewer)|role_[0-9a-z]{26})$"))
+        string("member").pattern(Some("^((role_)?[a-z][a-z0-9-]{0,39}|role_[0-9a-z]{26})$"))
+    }
+}
+
+/// The key of a tenant role.
+pub type TenantRoleKey = Field<TenantRoleKeyRule>;
+
+/// Rule of [`TenantRoleKey`].
+pub struct TenantRoleKeyRule;
+
+impl Rule for TenantRoleKeyRule {
+    type Sent = String;
+    type Value = RoleKey;
+
+    fn parse(text: &String) -> Result<RoleKey, Violation> {
+        not_empty(text)?;
+        let message =
+            "must be at most 40 lower-case letters, digits and hyphens, and begin with a letter";
+        text.parse().map_err(|_| Violation::new(message))
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("accountant").pattern(Some("^[a-z][a-z0-9-]{0,39}$"))
     }
 }
 

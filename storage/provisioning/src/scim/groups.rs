@@ -47,7 +47,8 @@ pub(super) fn save(
         before.as_ref().map_or(Ok(()), Group::require_unmanaged)?;
         admit(context, id, &data.name, before.is_none())?;
     }
-    let role = GroupRoles::of(&context.view(), scope)?.find(&data.name, &data.indexed);
+    let role =
+        GroupRoles::of(&context.view(), scope)?.find(&data.name, &data.indexed, before.as_ref());
     let is_same = before.as_ref().is_some_and(|before| {
         (before.role, &before.name, &before.attributes) == (role, &data.name, &data.attributes)
     });

@@ -2,12 +2,13 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{Group, IndexedValues, Scope, role_sources};
 use janua_state::identity::organizations::Member;
-use janua_state::identity::roles::{Role, RoleId, SystemRole};
+use janua_state::identity::roles::{Role, RoleId, SystemRole, TenantRole};
 
 /// The number of reads for which the search of a group in the mappings counts.
 const GROUP_READS: usize = 16;
@@ -18,6 +19,8 @@ pub(super) struct GroupRoles {
     /// The `roleMapping` of the enabled connections.
     mapped: Vec<(String, RoleId)>,
     named: Vec<(String, RoleId)>,
+    /// The keys and then the names of the tenant roles, each with the time of its creation.
+    of_tenant: Vec<(String, RoleId, Timestamp)>,
 }
 
 fn normalize(name: &str) -> String {
@@ -35,16 +38,39 @@ impl GroupRoles {
         let connections = view.enabled_connections(organization)?;
         let mapped = connections.iter().flat_map(|connection| &connection.role_mapping);
         let mapped = mapped.map(|(group, role)| (normalize(group), *role)).collect();
-        Ok(Self { mapped, named: custom.chain(system).collect() })
+        let roles = view.list::<TenantRole>(())?;
+        let keys = roles.iter().map(|role| (normalize(role.key.as_str()), role.id(), role.created));
+        let names = roles.iter().map(|role| (normalize(&role.name), role.id(), role.created));
+        Ok(Self {
+            mapped,
+            named: custom.chain(system).collect(),
+            of_tenant: keys.chain(names).collect(),
+        })
     }
 
     /// The role that is mapped to the name or the `externalId` of a group, else the role with its name. No group makes
     /// its members owners.
-    pub(super) fn find(&self, name: &str, indexed: &IndexedValues) -> Option<RoleId> {
+    ///
+    /// Invariant: a tenant role reaches no older group, unless that group is renamed or mapped to it.
+    pub(super) fn find(
+        &self,
+        name: &str,
+        indexed: &IndexedValues,
+        before: Option<&Group>,
+    ) -> Option<RoleId> {
         let (name, id) = (normalize(name), indexed.group_external_id().map(normalize));
         let mapped = self.mapped.iter().find(|(key, _)| *key == name || Some(key) == id.as_ref());
-        let (_, role) = mapped.or_else(|| self.named.iter().find(|(key, _)| *key == name))?;
-        Some(*role).filter(|role| *role != RoleId::System(SystemRole::Owner))
+        if let Some((_, role)) = mapped.or_else(|| self.named.iter().find(|(key, _)| *key == name))
+        {
+            return Some(*role).filter(|role| *role != RoleId::OWNER);
+        }
+        let unchanged = before.filter(|group| normalize(&group.name) == name);
+        let found = self.of_tenant.iter().find(|(key, role, created)| {
+            *key == name
+                && unchanged
+                    .is_none_or(|group| group.role == Some(*role) || group.created > *created)
+        });
+        found.map(|(_, role, _)| *role)
     }
 }
 
@@ -71,7 +97,7 @@ pub(crate) fn mapping_changed(
     let assignable = GroupRoles::of(&context.view(), scope)?;
     for group in groups {
         context.reads += GROUP_READS + group.read_cost();
-        let role = assignable.find(&group.name, &group.indexed);
+        let role = assignable.find(&group.name, &group.indexed, Some(group));
         if role != group.role {
             context.put::<Group>((scope, group.id), &Group { role, ..group.clone() })?;
         }

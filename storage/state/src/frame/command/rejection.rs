@@ -137,8 +137,12 @@ pub enum Rejection {
     UnknownPermission(Permission),
     /// The permission is defined already.
     PermissionAlreadyExists,
-    /// The name is that of a system role.
+    /// The name is that of a system role or a tenant role.
     RoleNameReserved,
+    /// Another tenant role has the key.
+    RoleKeyTaken,
+    /// No tenant role has the key in this field of the request.
+    UnknownRole(String),
     /// The name of a tenant's group begins like the id of an organization.
     GroupNameReserved,
     /// Another group of the tenant has the name.
@@ -261,6 +265,8 @@ impl Rejection {
                 | Self::UnknownPermission(_)
                 | Self::PermissionAlreadyExists
                 | Self::RoleNameReserved
+                | Self::RoleKeyTaken
+                | Self::UnknownRole(_)
                 | Self::NameTaken
                 | Self::DomainNotAllowed
                 | Self::RoleNotFound

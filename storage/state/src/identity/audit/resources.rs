@@ -14,7 +14,7 @@ use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKey, ApiKeyKind, Usage};
 use crate::identity::groups::{Counter, Group};
 use crate::identity::organizations::{Invitation, Member, Organization};
-use crate::identity::roles::{PermissionDefinition, RoleId};
+use crate::identity::roles::{PermissionDefinition, RoleId, TenantRole};
 use crate::identity::single_sign_on::{Connection, Domain};
 use crate::identity::tenants::Tenant;
 use crate::identity::users::{ManagedUser, Status, User};
@@ -98,6 +98,7 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
 fn member(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(key) = event.organization.zip(event.user) else { return Ok(None) };
     let Some(member) = view.get::<Member>(key)? else { return Ok(None) };
+    let member = view.effective_member(&member)?.into_owned();
     let Some(account) = view.account_of(&member)? else { return Ok(None) };
     let snapshot = Snapshot::default()
         .with("email", account.profile.email)
@@ -154,6 +155,19 @@ fn organization(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
 }
 
 fn role(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
+    if let Some(RoleId::Tenant(key, _)) = object_id(event) {
+        let source = view.managed_by(TenantRole::SECTION, key.as_str())?;
+        return Ok(view.tenant_role(key)?.map(|role| {
+            Snapshot::default()
+                .with("key", key.as_str())
+                .with("name", role.name)
+                .with("description", role.description)
+                .with("permissions", names(&role.permissions))
+                .with("isSystem", false)
+                .with("isTenantRole", true)
+                .with_source(source)
+        }));
+    }
     let Some((organization, id)) = event.organization.zip(object_id(event)) else {
         return Ok(None);
     };

@@ -5,17 +5,18 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
 
-use super::credential_withdrawal::{Withdrawal, notify_owners};
+use super::credential_withdrawal::{TenantWithdrawal, Withdrawal, notify_owners};
 use super::{Invitation, InvitationId, Member, Organization};
 use crate::frame::administrator::AdministratorId;
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::notice::NoticeKind;
-use crate::frame::permission::Permission;
+use crate::frame::permission::{Permission, Permissions};
 use crate::frame::view::View;
-use crate::identity::roles::Grants;
+use crate::identity::roles::{Grants, RoleId, SystemRole};
 use crate::identity::users::{Status, User};
 
 /// The author of everything that the principal issues: the current user, or the author of the setup link. `None` for a
@@ -74,6 +75,25 @@ impl View<'_> {
         Ok(self.is_backed(&found)?.then_some(found))
     }
 
+    /// An invitation as responses show it; `None` if it has ended with a change that concerns all organizations.
+    pub fn shown_invitation(
+        &self,
+        mut invitation: Invitation,
+    ) -> Result<Option<Invitation>, StorageError> {
+        if self.has_tenant_withdrawal()? && !self.is_backed(&invitation)? {
+            return Ok(None);
+        }
+        if self.is_deleted_tenant_role(invitation.role)? {
+            invitation.role = RoleId::System(SystemRole::Viewer);
+        }
+        Ok(Some(invitation))
+    }
+
+    /// True while any organization may still store credentials that have ended with a change of roles.
+    pub fn has_tenant_withdrawal(&self) -> Result<bool, StorageError> {
+        Ok(self.job::<TenantWithdrawal>(())?.is_some())
+    }
+
     /// The membership and the permissions of an author who can act in the organization now.
     pub fn active_author(
         &self,
@@ -92,10 +112,28 @@ impl View<'_> {
 
     /// True if a server has issued the invitation, or if its author is an active member with the permissions for it.
     pub(super) fn is_backed(&self, invitation: &Invitation) -> Result<bool, StorageError> {
-        let Invitation { organization, role, permissions, .. } = invitation;
+        let Invitation { organization, role, permissions, created, .. } = invitation;
         let Some(author) = invitation.invited_by else { return Ok(true) };
-        let Some((_, held)) = self.active_author(*organization, author)? else { return Ok(false) };
-        Ok(held.include(&Permission::new("invites:write"))
-            && self.refusal_to_grant(&held, *organization, [*role], permissions)?.is_none())
+        let granted = self.definitions()?.effective(permissions.clone());
+        let mut needed: Permissions =
+            granted.iter().cloned().chain([Permission::new("invites:write")]).collect();
+        needed.revision = granted.revision;
+        self.keeps_authority(*organization, author, *created, *role, &needed)
+    }
+
+    /// True if an author is an active member, and has been able to grant a role and permissions since a time.
+    pub fn keeps_authority(
+        &self,
+        organization: OrganizationId,
+        author: UserId,
+        since: Timestamp,
+        role: RoleId,
+        needed: &Permissions,
+    ) -> Result<bool, StorageError> {
+        let Some((member, held)) = self.active_author(organization, author)? else {
+            return Ok(false);
+        };
+        Ok(self.refusal_to_grant(&held, organization, [role], needed)?.is_none()
+            && self.was_grantable(&member, since, role, needed)?)
     }
 }

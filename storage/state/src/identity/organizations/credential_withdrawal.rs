@@ -18,7 +18,8 @@ use crate::frame::job::Job;
 use crate::frame::notice::{Item, Notice, NoticeKind};
 use crate::frame::view::View;
 use crate::identity::reset::{Claimant, ResetCause};
-use crate::identity::roles::RoleId;
+use crate::identity::roles::records::FormerPermissions;
+use crate::identity::roles::{DeletedRole, RoleId};
 use crate::identity::users::{Status, User};
 
 /// The number of invitations that one step reads.
@@ -87,16 +88,24 @@ pub(crate) fn after_role_change(
     start(context, organization, None, Extent::Unauthorized)
 }
 
-/// A withdrawal in all organizations, after system roles have lost a permission.
-#[derive(Debug, Serialize, Deserialize)]
+/// A withdrawal in all organizations, after a change of system roles or tenant roles. Members lose the deleted ones.
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct TenantWithdrawal {
-    /// Key of the last organization that was read.
+    /// Key of the last organization that is done.
     after: Option<Vec<u8>>,
+    /// The unfinished withdrawal in the next organization.
+    current: Option<Withdrawal>,
 }
 
 impl TenantWithdrawal {
-    pub fn start(context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        context.run_job(Self { after: None })
+    /// Removes the former permissions of tenant roles, which no credential needs now. Returns true if none is left.
+    fn finish(context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+        let former = context.view().first::<FormerPermissions>((), READ_AT_ONCE)?;
+        let is_last_step = former.len() < READ_AT_ONCE;
+        for (key, _) in former {
+            context.delete_key(key);
+        }
+        Ok(is_last_step)
     }
 }
 
@@ -112,8 +121,25 @@ impl Job for TenantWithdrawal {
 
         while context.has_room() {
             let next = context.view().next::<Organization>((), self.after.as_deref(), 1)?.pop();
-            let Some((key, organization)) = next else { return Ok(true) };
-            after_role_change(context, organization.id)?;
+            let Some((key, organization)) = next else { return Self::finish(context) };
+            for id in context.view().member_counts(organization.id)?.by_role.into_keys() {
+                context.reads += 1;
+                if context.view().is_deleted_tenant_role(id)? {
+                    context.queue_job(&DeletedRole { organization: organization.id, id })?;
+                }
+            }
+            let current = self.current.take().filter(|one| one.organization == organization.id);
+            let mut withdrawal = current.unwrap_or(Withdrawal {
+                organization: organization.id,
+                author: None,
+                extent: Extent::Unauthorized,
+                claimant: None,
+                after: None,
+            });
+            if !withdrawal.step(context)? {
+                self.current = Some(withdrawal);
+                break;
+            }
             context.reads += READS;
             self.after = Some(key);
             // After this write, the bytes that were read also end the step.

@@ -183,10 +183,9 @@ impl Invitation {
         let sources = RoleSources { invitation: Some(self.role), ..sources };
         let mut member = Member::from_sources(self.organization, profile.id, sources, context.now);
         member.permissions = self.permissions.clone();
-        match roles::require_role(context, self.organization, self.role) {
-            // The role was deleted after the invitation.
-            Err(ApplyError::Rejected(_)) => member = member.without(self.role),
-            checked => checked?,
+        // The role may have been deleted after the invitation.
+        if !context.view().has_role(self.organization, self.role)? {
+            member = member.without(self.role);
         }
         self.end(context)?;
         member.add(context, profile)?;
@@ -226,7 +225,7 @@ impl Command for Invite {
         let Self { mut invitation, mail, limit } = self;
         let organization = context.organization()?;
         organization.require_address(Some(&invitation.email))?;
-        roles::require_role(context, organization.id, invitation.role)?;
+        invitation.role = roles::require_role(context, organization.id, invitation.role)?;
         roles::require_known(context, &mut invitation.permissions)?;
         roles::require_grantable(
             context,
@@ -274,7 +273,7 @@ impl Command for ResendInvitation {
         roles::require_grantable(context, organization, [role], &invitation.permissions)?;
         context.delete::<OneTimeToken>(invitation.token);
         invitation.send(context, self.mail, self.limit)?;
-        Ok(invitation)
+        Ok(context.view().shown_invitation(invitation)?.ok_or(Rejection::NotFound)?)
     }
 }
 

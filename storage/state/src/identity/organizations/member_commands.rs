@@ -67,7 +67,7 @@ impl Command for AddMember {
         let organization = context.organization()?;
         let user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         organization.require_address(user.profile.email())?;
-        roles::require_role(context, organization.id, self.role)?;
+        self.role = roles::require_role(context, organization.id, self.role)?;
         roles::require_known(context, &mut self.permissions)?;
         roles::require_grantable(context, organization.id, [self.role], &self.permissions)?;
         let mut member = Member::new(organization.id, self.user, self.role, context.now);
@@ -86,9 +86,10 @@ impl Command for SetRole {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
         let id = context.organization()?.id;
         let before = member(context, id, self.user)?;
-        let mut after =
-            self.role.map_or_else(|| before.clone(), |role| before.with_main_role(role));
-        roles::require_role(context, id, after.role)?;
+        let mut after = match self.role {
+            Some(role) => before.with_main_role(roles::require_role(context, id, role)?),
+            None => before.clone(),
+        };
         if let Some(permissions) = self.permissions {
             after.permissions = permissions;
             roles::require_known(context, &mut after.permissions)?;

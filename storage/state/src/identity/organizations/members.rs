@@ -75,6 +75,12 @@ impl Member {
         context: &mut ApplyContext<'_, '_>,
         before: Option<&Self>,
     ) -> Result<(), StorageError> {
+        // Another role must not restore what has ended with a change of the present one.
+        if let Some(before) = before
+            && context.view().has_tenant_withdrawal()?
+        {
+            credential_withdrawal::after_member_change(context, before, Some(before))?;
+        }
         context.put::<Self>((self.organization, self.user), self)?;
         if before.is_none_or(|before| {
             (before.role, before.is_suspended) != (self.role, self.is_suspended)
@@ -272,12 +278,8 @@ impl View<'_> {
     }
 
     /// True if a role exists in an organization.
-    pub(crate) fn has_role(
-        &self,
-        organization: OrganizationId,
-        id: RoleId,
-    ) -> Result<bool, StorageError> {
-        Ok(matches!(id, RoleId::System(_)) || self.role(organization, id)?.is_some())
+    pub fn has_role(&self, organization: OrganizationId, id: RoleId) -> Result<bool, StorageError> {
+        Ok(id.is_system() || self.role_content(organization, id)?.is_some())
     }
 
     /// A custom role of an organization; `None` if it does not exist.

@@ -22,7 +22,7 @@ impl RoleSources {
 
     /// The roles of groups that can be the main role. A custom role of a SCIM group is always a further one.
     fn main_of_groups(&self) -> impl Iterator<Item = RoleId> {
-        let system = self.scim.iter().copied().filter(|role| matches!(role, RoleId::System(_)));
+        let system = self.scim.iter().copied().filter(|role| role.is_system());
         system.chain(self.of_logins())
     }
 }
@@ -31,7 +31,7 @@ impl RoleSources {
 pub(super) fn rank(role: RoleId) -> (SystemRole, bool) {
     match role {
         RoleId::System(role) => (role, false),
-        RoleId::Custom(_) => (SystemRole::Member, true),
+        RoleId::Custom(_) | RoleId::Tenant(..) => (SystemRole::Member, true),
     }
 }
 
@@ -50,8 +50,7 @@ impl Member {
         let others = sources.further.iter().copied().chain(assigned);
         let of_groups = sources.scim.iter().copied().chain(sources.of_logins());
         for other in others.chain(of_groups.filter(is_valid)) {
-            let is_custom = matches!(other, RoleId::Custom(_));
-            if is_custom && other != role && !further_roles.contains(&other) {
+            if !other.is_system() && other != role && !further_roles.contains(&other) {
                 further_roles.push(other);
             }
         }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::records::RoleHolder;
 use super::{FrozenAccount, Member};
+use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::pagination::{Page, PageBuilder, PageRequest};
 use crate::frame::record::{self, Bound, Record};
@@ -49,6 +50,15 @@ pub struct ListFilter {
 }
 
 impl ListFilter {
+    /// The same filter with the stored id of its role. Rejects a key that no tenant role has.
+    pub fn resolve(mut self, view: &View<'_>) -> Result<Self, ApplyError> {
+        if let Some(role) = &mut self.role {
+            *role =
+                view.resolve_role(*role)?.ok_or_else(|| Rejection::UnknownRole("role".into()))?;
+        }
+        Ok(self)
+    }
+
     /// True if one of the names contains the text of the search, and one of the roles is the requested one.
     pub fn matches(&self, names: &[&str], mut roles: impl Iterator<Item = RoleId>) -> bool {
         let search = self.search.as_deref().map(fold);

@@ -3,9 +3,10 @@
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
+use super::records::is_same_name;
 use super::{
-    CREATED, CustomRoleId, DELETED, Role, RoleId, SystemRole, UPDATED, require_grantable,
-    require_known,
+    CREATED, CustomRoleId, DELETED, Role, RoleId, SystemRole, TenantRole, UPDATED,
+    require_grantable, require_known,
 };
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
@@ -26,13 +27,13 @@ const MAX_ADDITIONAL_ROLES: usize = 20;
 /// A deleted role that members still refer to. It grants nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeletedRole {
-    organization: OrganizationId,
-    id: CustomRoleId,
+    pub(crate) organization: OrganizationId,
+    pub(crate) id: RoleId,
 }
 
 impl Job for DeletedRole {
     const KIND: u8 = 12;
-    type Key = (OrganizationId, CustomRoleId);
+    type Key = (OrganizationId, RoleId);
 
     fn key(&self) -> Self::Key {
         (self.organization, self.id)
@@ -43,8 +44,7 @@ impl Job for DeletedRole {
     }
 
     fn step(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let deleted = RoleId::Custom(self.id);
-        let holders = (self.organization, deleted);
+        let holders = (self.organization, self.id);
         let holders = context.view().first::<RoleHolder>(holders, CHANGED_AT_ONCE)?;
         let is_last_step = holders.len() < CHANGED_AT_ONCE;
         for (_, RoleHolder(user)) in holders {
@@ -52,7 +52,7 @@ impl Job for DeletedRole {
                 return Ok(false);
             }
             if let Some(member) = context.get::<Member>((self.organization, user))? {
-                member.without(deleted).replace(context, &member)?;
+                member.without(self.id).replace(context, &member)?;
             }
         }
         Ok(is_last_step)
@@ -122,23 +122,26 @@ impl Role {
         organization: OrganizationId,
     ) -> Result<(), ApplyError> {
         require_grantable(context, organization, [], &self.permissions)?;
-        if SystemRole::reserves(&self.name) {
+        // A role that is older than a tenant role keeps its name.
+        let before = context.get::<Self>((organization, self.id))?;
+        let is_taken = before.is_none_or(|before| !is_same_name(&before.name, &self.name))
+            && context.list::<TenantRole>(())?.iter().any(|role| role.is_called(&self.name));
+        if is_taken || SystemRole::reserves(&self.name) {
             return Err(Rejection::RoleNameReserved.into());
         }
         Ok(context.put::<Self>((organization, self.id), self)?)
     }
 }
 
-/// Rejects the id of a role that does not exist.
+/// Returns the stored id for the field `role` of a request. Rejects a role that does not exist.
 pub fn require_role(
     context: &ApplyContext<'_, '_>,
     organization: OrganizationId,
     role: RoleId,
-) -> Result<(), ApplyError> {
-    match role {
-        RoleId::System(_) => Ok(()),
-        RoleId::Custom(id) => find(context, organization, id).map(drop),
-    }
+) -> Result<RoleId, ApplyError> {
+    let view = context.view();
+    let role = view.resolve_role(role)?.ok_or_else(|| Rejection::UnknownRole("role".into()))?;
+    if view.has_role(organization, role)? { Ok(role) } else { Err(Rejection::RoleNotFound.into()) }
 }
 
 pub(super) fn record(
@@ -202,7 +205,7 @@ impl Command for DeleteRole {
         context.delete::<Role>((organization, self.id));
         record(context, DELETED, organization, self.id);
         organizations::credential_withdrawal::after_role_change(context, organization)?;
-        Ok(context.queue_job(&DeletedRole { organization, id: self.id })?)
+        Ok(context.queue_job(&DeletedRole { organization, id: RoleId::Custom(self.id) })?)
     }
 }
 
@@ -210,13 +213,14 @@ impl Command for AssignRole {
     const NAME: &'static str = "roles.assign";
     type Reply = Member;
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
-        let RoleId::Custom(id) = self.role else {
+    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
+        if self.role.is_system() {
             let set = SetRole { user: self.user, role: Some(self.role), permissions: None };
             return set.apply(context);
-        };
+        }
         let organization = context.organization()?.id;
-        find(context, organization, id)?;
+        self.role = context.view().resolve_role(self.role)?.ok_or(Rejection::RoleNotFound)?;
+        require_role(context, organization, self.role)?;
         require_grantable(context, organization, [self.role], &Permissions::default())?;
         let member = organizations::member(context, organization, self.user)?;
         if member.sources.by_hand == Some(self.role) || member.sources.further.contains(&self.role)
@@ -237,7 +241,8 @@ impl Command for UnassignRole {
     const CLASS: Class = Class::Removal;
     type Reply = Member;
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
+    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
+        self.role = context.view().resolve_role(self.role)?.ok_or(Rejection::RoleNotFound)?;
         let organization = context.organization()?.id;
         let member = organizations::member(context, organization, self.user)?;
         if !member.roles().any(|role| role == self.role) {

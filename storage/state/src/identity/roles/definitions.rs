@@ -71,7 +71,7 @@ impl Command for UpdatePermission {
             after.save(context, PERMISSION_UPDATED)?;
         }
         if after.roles != before.roles {
-            TenantWithdrawal::start(context)?;
+            context.run_job(TenantWithdrawal::default())?;
         }
         Ok(after)
     }
@@ -89,10 +89,15 @@ impl Command for DeletePermission {
         {
             find(context, &self.permission)?;
         }
+        let mut changed_roles = context.view().tenant_roles()?;
+        changed_roles.retain(|role| role.permissions.iter().any(|one| *one == self.permission));
         definitions.delete(&self.permission);
         context.put::<Definitions>((), &definitions)?;
         context.delete::<PermissionDefinition>(id);
         context.record(PendingEvent::new(PERMISSION_DELETED, None).with("permission", id));
+        for role in changed_roles {
+            context.record(role.event(UPDATED));
+        }
         context.run_job(PermissionRemoval { after: None })
     }
 }

@@ -1,18 +1,24 @@
 //! Permissions of a principal in an organization.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Definitions, Role, RoleId, SystemRole};
+use super::records::FormerPermissions;
+use super::{Definitions, RoleId, SystemRole};
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::permission::{Permission, Permissions};
+use crate::frame::record;
 use crate::frame::view::View;
 use crate::identity::organizations::Member;
+
+/// The number of unfinished changes of one tenant role that the check of an author reads.
+const MAX_FORMER_STATES: usize = 20;
 
 /// The permissions that a principal holds in an organization, with their sources.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,6 +97,16 @@ impl Grants {
 impl View<'_> {
     /// The permissions of a member. A role that was deleted grants nothing, and a suspended member has none.
     pub fn grants(&self, member: &Member) -> Result<Grants, StorageError> {
+        self.grants_with(member, &BTreeMap::new())
+    }
+
+    /// The permissions of a member, if some roles had the permissions in `replaced`.
+    fn grants_with(
+        &self,
+        member: &Member,
+        replaced: &BTreeMap<RoleId, &Permissions>,
+    ) -> Result<Grants, StorageError> {
+        let member = self.effective_member(member)?;
         let mut grants = Vec::new();
         if member.is_suspended {
             return Ok(Grants::default());
@@ -102,15 +118,16 @@ impl View<'_> {
                 RoleId::System(role) => {
                     grants.push(Grant::System(role, definitions.exceptions(role)))
                 }
-                RoleId::Custom(id) => {
-                    if let Some(role) = self.get::<Role>((member.organization, id))? {
-                        let mut permissions = definitions.effective(role.permissions);
+                id => {
+                    if let Some((_, stored)) = self.role_content(member.organization, id)? {
+                        let stored = replaced.get(&id).copied().cloned().unwrap_or(stored);
+                        let mut permissions = definitions.effective(stored);
                         // Only the first source counts, so many roles do not multiply the size of the result.
                         if member.further_roles.len() > 1 {
                             permissions
                                 .retain(|one| !seen.contains(one) && seen.insert(one.clone()));
                         }
-                        grants.push(Grant::Custom(RoleId::Custom(id), permissions));
+                        grants.push(Grant::Custom(id, permissions));
                     }
                 }
             }
@@ -119,6 +136,40 @@ impl View<'_> {
             grants.push(Grant::Direct(definitions.effective(member.permissions.clone())));
         }
         Ok(Grants(grants))
+    }
+
+    /// True if a member could grant a role and permissions before each unfinished change of a tenant role after `since`.
+    ///
+    /// Invariant: a credential stays invalid if a change is undone before the withdrawal has reached its organization.
+    pub(crate) fn was_grantable(
+        &self,
+        member: &Member,
+        since: Timestamp,
+        role: RoleId,
+        permissions: &Permissions,
+    ) -> Result<bool, StorageError> {
+        let mut changes = BTreeMap::<Timestamp, Vec<(RoleId, Permissions)>>::new();
+        for id in member.roles().chain([role]).filter(|id| matches!(id, RoleId::Tenant(..))) {
+            let after = record::key::<FormerPermissions>(self.tenant, (id, since));
+            for (_, former) in
+                self.next::<FormerPermissions>(id, Some(after.as_slice()), MAX_FORMER_STATES)?
+            {
+                changes.entry(former.until).or_default().push((id, former.permissions));
+            }
+        }
+        let mut replaced = BTreeMap::<RoleId, &Permissions>::new();
+        for change in changes.values().rev() {
+            replaced.extend(change.iter().map(|(id, former)| (*id, former)));
+            let held = self.grants_with(member, &replaced)?;
+            let former = replaced.get(&role).copied();
+            let unchanged = former.is_none().then_some(role);
+            for needed in former.into_iter().chain([permissions]) {
+                if self.refusal_to_grant(&held, member.organization, unchanged, needed)?.is_some() {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
     }
 
     /// The reason for which the holder of `held` may not give or remove these roles and permissions, if there is one.
@@ -145,9 +196,7 @@ impl View<'_> {
                     predefined.chain(definitions.of_role(role).cloned()).find(is_missing)
                 }
                 // A role that was deleted grants nothing.
-                RoleId::Custom(id) => self
-                    .get::<Role>((organization, id))?
-                    .and_then(|role| first_of(role.permissions)),
+                id => self.role_content(organization, id)?.and_then(|(_, all)| first_of(all)),
             };
             if let Some(missing) = missing {
                 return Ok(Some(Rejection::MissingPermission(missing)));

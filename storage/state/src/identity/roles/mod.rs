@@ -9,6 +9,7 @@ mod definitions;
 mod grants;
 pub(super) mod records;
 mod resources;
+mod tenant_roles;
 
 pub use custom::{
     AssignRole, CreateRole, DeleteRole, DeletedRole, UnassignRole, UpdateRole, require_role,
@@ -16,10 +17,11 @@ pub use custom::{
 pub use definitions::{DefinePermission, DeletePermission, UpdatePermission};
 pub use grants::{Grants, Source, require_grantable};
 pub use records::{
-    CustomRoleId, Definitions, PermissionDefinition, ResourceGrant, Role, RoleId, SystemRole,
-    require_known,
+    CustomRoleId, Definitions, PermissionDefinition, ResourceGrant, Role, RoleId, RoleKey,
+    SystemRole, TenantRole, require_known,
 };
 pub use resources::{GrantResource, RevokeResource};
+pub use tenant_roles::{CreateTenantRole, DeleteTenantRole, UpdateTenantRole};
 
 use crate::frame::capability::{Capability, CommandType, JobType, RecordType};
 use crate::frame::event::EventType;
@@ -40,6 +42,9 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<DeletePermission>(),
         CommandType::of::<GrantResource>(),
         CommandType::of::<RevokeResource>(),
+        CommandType::of::<CreateTenantRole>(),
+        CommandType::of::<UpdateTenantRole>(),
+        CommandType::of::<DeleteTenantRole>(),
     ],
     records: &[
         RecordType::of::<Role>(),
@@ -47,6 +52,8 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Definitions>(),
         RecordType::of::<records::ResourceList>(),
         RecordType::of::<ResourceGrant>(),
+        RecordType::of::<TenantRole>(),
+        RecordType::of::<records::FormerPermissions>(),
     ],
     jobs: &[
         JobType::of::<resources::ResourceRemoval>(),

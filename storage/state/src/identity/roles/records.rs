@@ -56,11 +56,7 @@ impl SystemRole {
 
     /// True if an application could take a name for that of a system role: it differs only in case and outer spaces.
     pub fn reserves(name: &str) -> bool {
-        let name = name.trim_matches(|one: char| one.is_whitespace() || one == '\u{feff}');
-        // Some languages convert the Turkish forms of the letter to ASCII.
-        let fold =
-            |one: char| if matches!(one, 'ı' | 'İ') { 'i' } else { one.to_ascii_lowercase() };
-        Self::ALL.iter().any(|role| name.chars().map(fold).eq(role.name().chars()))
+        Self::ALL.iter().any(|role| is_same_name(name, role.name()))
     }
 
     /// Display name of the role.
@@ -94,6 +90,48 @@ impl SystemRole {
     }
 }
 
+/// True if two names differ only in case and outer spaces.
+pub(super) fn is_same_name(one: &str, other: &str) -> bool {
+    fn fold(name: &str) -> impl Iterator<Item = char> {
+        let name = name.trim_matches(|one: char| one.is_whitespace() || one == '\u{feff}');
+        // Some languages convert the Turkish forms of the letter to ASCII.
+        name.chars().flat_map(|one| if matches!(one, 'ı' | 'İ') { 'i' } else { one }.to_lowercase())
+    }
+    fold(one).eq(fold(other))
+}
+
+/// Key of a tenant role: `[a-z][a-z0-9-]{0,39}`, padded with zeros. It has two halves, because serde has no longer arrays.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct RoleKey([[u8; 20]; 2]);
+
+impl RoleKey {
+    /// The key as a text.
+    pub fn as_str(&self) -> &str {
+        std::str::from_utf8(self.0.as_flattened()).unwrap_or_default().trim_end_matches('\0')
+    }
+}
+
+impl FromStr for RoleKey {
+    type Err = InvalidId;
+
+    fn from_str(text: &str) -> Result<Self, InvalidId> {
+        let mut key = [[0_u8; 20]; 2];
+        key.as_flattened_mut()
+            .get_mut(..text.len())
+            .ok_or(InvalidId)?
+            .copy_from_slice(text.as_bytes());
+        let is_valid = text.starts_with(|first: char| first.is_ascii_lowercase())
+            && text.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
+        is_valid.then_some(Self(key)).ok_or(InvalidId)
+    }
+}
+
+impl KeyPart for RoleKey {
+    fn append(&self, key: &mut Vec<u8>) {
+        key.extend_from_slice(self.0.as_flattened());
+    }
+}
+
 /// Id of a role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum RoleId {
@@ -101,6 +139,8 @@ pub enum RoleId {
     System(SystemRole),
     /// A role of one organization.
     Custom(CustomRoleId),
+    /// A tenant role, with its [`TenantRole::revision`]. A request names none; [`View::resolve_role`] adds it.
+    Tenant(RoleKey, Option<u32>),
 }
 
 /// The only permission that an owner has and an administrator lacks.
@@ -130,6 +170,7 @@ impl fmt::Display for RoleId {
         match self {
             Self::System(role) => write!(f, "{}{}", CustomRoleId::PREFIX, role.name()),
             Self::Custom(id) => write!(f, "{id}"),
+            Self::Tenant(key, _) => write!(f, "{}{}", CustomRoleId::PREFIX, key.as_str()),
         }
     }
 }
@@ -137,12 +178,16 @@ impl fmt::Display for RoleId {
 impl FromStr for RoleId {
     type Err = InvalidId;
 
-    /// Accepts the id of a role, and the name of a system role.
+    /// Accepts the id of a role, the name of a system role, and the key of a tenant role.
     fn from_str(text: &str) -> Result<Self, InvalidId> {
         let name = text.strip_prefix(CustomRoleId::PREFIX).unwrap_or(text);
         match SystemRole::ALL.into_iter().find(|role| role.name() == name) {
             Some(role) => Ok(Self::System(role)),
-            None => text.parse().map(Self::Custom),
+            // The id of a custom role begins with a digit, and a key with a letter.
+            None => match name.parse() {
+                Ok(key) => Ok(Self::Tenant(key, None)),
+                Err(InvalidId) => text.parse().map(Self::Custom),
+            },
         }
     }
 }
@@ -156,6 +201,7 @@ impl KeyPart for RoleId {
                 bytes.append(key);
             }
             Self::Custom(id) => (1_u8, *id).append(key),
+            Self::Tenant(name, revision) => (2_u8, (*name, *revision)).append(key),
         }
     }
 }
@@ -164,11 +210,17 @@ impl RoleId {
     /// The role `owner`.
     pub const OWNER: Self = Self::System(SystemRole::Owner);
 
-    /// Name of the role in members and invitations: the name of a system role, or the id of a custom one.
+    /// True for a system role. All others can be further roles of a member.
+    pub const fn is_system(self) -> bool {
+        matches!(self, Self::System(_))
+    }
+
+    /// Name of the role in members and invitations: the id of a custom role, else the id without its prefix.
     pub fn name(self) -> String {
         match self {
             Self::System(role) => role.name().into(),
             Self::Custom(id) => id.to_string(),
+            Self::Tenant(key, _) => key.as_str().into(),
         }
     }
 }
@@ -197,6 +249,61 @@ impl Reply for Role {
     fn user(&self) -> Option<UserId> {
         None
     }
+}
+
+/// A role that the tenant defines for all its organizations.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TenantRole {
+    pub key: RoleKey,
+    /// The revision of [`Definitions`] at its creation. A later role with the same key has another one.
+    pub revision: u32,
+    /// Display name of the role.
+    pub name: String,
+    pub description: String,
+    /// The permissions that it grants.
+    pub permissions: Permissions,
+    /// Time of creation.
+    pub created: Timestamp,
+}
+
+impl Record for TenantRole {
+    const KIND: u16 = 137;
+    const BOUND: Bound = Bound::Servers;
+    const DEFINE: Option<Define<Self>> = Some(|role, _| {
+        let values = (&role.name, &role.description, role.permissions.iter().as_slice());
+        Ok(vec![Definition::new(Self::SECTION, role.key.as_str(), &values)?])
+    });
+    type Key<'a> = RoleKey;
+}
+
+impl Reply for TenantRole {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl TenantRole {
+    /// Name of the section in a configuration document.
+    pub const SECTION: &str = "roles";
+
+    /// The id that its holders store.
+    pub const fn id(&self) -> RoleId {
+        RoleId::Tenant(self.key, Some(self.revision))
+    }
+}
+
+/// The permissions of a tenant role before a change. The record ends with the withdrawal that follows the change.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct FormerPermissions {
+    /// Time of the change.
+    pub until: Timestamp,
+    pub permissions: Permissions,
+}
+
+impl Record for FormerPermissions {
+    const KIND: u16 = 138;
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = (RoleId, Timestamp);
 }
 
 /// A permission of a tenant's application.
@@ -237,8 +344,8 @@ const MAX_DEFINITIONS: usize = 500;
 /// Index of the permissions that a tenant defines.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Definitions {
-    /// The number of deletions so far.
-    revision: u32,
+    /// The number of deleted permissions and tenant roles.
+    pub(super) revision: u32,
     entries: BTreeMap<Permission, Entry>,
     /// The permissions of the catalogue that the tenant has deleted. It may define them again as its own.
     removed: BTreeSet<Permission>,
@@ -379,6 +486,46 @@ impl Record for ResourceList {
 }
 
 impl View<'_> {
+    /// The tenant roles, in the order of their keys.
+    pub fn tenant_roles(&self) -> Result<Vec<TenantRole>, StorageError> {
+        let (mut roles, definitions) = (self.list::<TenantRole>(())?, self.definitions()?);
+        for role in &mut roles {
+            definitions.remove_deleted(&mut role.permissions);
+        }
+        Ok(roles)
+    }
+
+    /// The tenant role that has a key now.
+    pub fn tenant_role(&self, key: RoleKey) -> Result<Option<TenantRole>, StorageError> {
+        let Some(mut role) = self.get::<TenantRole>(key)? else { return Ok(None) };
+        self.definitions()?.remove_deleted(&mut role.permissions);
+        Ok(Some(role))
+    }
+
+    /// The stored id of the role that a request names; `None` for a key that no tenant role has.
+    pub fn resolve_role(&self, id: RoleId) -> Result<Option<RoleId>, StorageError> {
+        let RoleId::Tenant(key, None) = id else { return Ok(Some(id)) };
+        Ok(self.get::<TenantRole>(key)?.map(|role| role.id()))
+    }
+
+    /// Display name and stored permissions of a custom role or a tenant role; `None` if it was deleted.
+    pub fn role_content(
+        &self,
+        organization: OrganizationId,
+        id: RoleId,
+    ) -> Result<Option<(String, Permissions)>, StorageError> {
+        Ok(match id {
+            RoleId::System(_) => None,
+            RoleId::Custom(id) => {
+                self.get::<Role>((organization, id))?.map(|role| (role.name, role.permissions))
+            }
+            RoleId::Tenant(key, _) => {
+                let role = self.get::<TenantRole>(key)?.filter(|role| role.id() == id);
+                role.map(|role| (role.name, role.permissions))
+            }
+        })
+    }
+
     /// The index of the permissions that the tenant defines.
     pub fn definitions(&self) -> Result<Definitions, StorageError> {
         Ok(self.get::<Definitions>(())?.unwrap_or_default())
@@ -417,10 +564,10 @@ mod tests {
     #[test]
     fn a_role_is_found_by_its_id_and_a_system_role_by_its_name() {
         let custom = RoleId::Custom(CustomRoleId::new(1, 1));
-        for role in [custom, RoleId::System(SystemRole::Admin)] {
+        for role in [custom, RoleId::System(SystemRole::Admin), "a-1".parse().expect("a key")] {
             assert_eq!(role.to_string().parse(), Ok(role));
             assert_eq!(role.name().parse(), Ok(role));
         }
-        assert_eq!("root".parse::<RoleId>(), Err(InvalidId));
+        assert_eq!("Root".parse::<RoleId>(), Err(InvalidId));
     }
 }

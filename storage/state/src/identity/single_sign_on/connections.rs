@@ -123,12 +123,18 @@ impl Connection {
         context: &ApplyContext<'_, '_>,
     ) -> Result<(), StorageError> {
         self.role_mapping.clear();
-        let of_members = Grants::of_role(SystemRole::Member, &context.view().definitions()?);
+        let definitions = context.view().definitions()?;
+        let of_members = Grants::of_role(SystemRole::Member, &definitions);
         let is_basic = match self.default_role {
             RoleId::System(role) => role <= SystemRole::Member,
-            custom => context.view().role(self.organization, custom)?.is_some_and(|role| {
-                role.permissions.iter().all(|permission| of_members.include(permission))
-            }),
+            custom => {
+                context.view().role_content(self.organization, custom)?.is_some_and(|(_, all)| {
+                    definitions
+                        .effective(all)
+                        .iter()
+                        .all(|permission| of_members.include(permission))
+                })
+            }
         };
         if !is_basic {
             self.default_role = BASIC_ROLE;
@@ -140,6 +146,22 @@ impl Connection {
     fn grants(&self) -> impl Iterator<Item = (Option<&str>, RoleId)> {
         let mapped = self.role_mapping.iter().map(|(group, role)| (Some(group.as_str()), *role));
         std::iter::once((None, self.default_role)).chain(mapped)
+    }
+
+    /// Replaces the keys of tenant roles by stored ids. A request may repeat a deleted one that the connection has.
+    fn resolve_roles(&mut self, view: &View<'_>, before: Option<&Self>) -> Result<(), ApplyError> {
+        let mapped = self
+            .role_mapping
+            .iter_mut()
+            .map(|(group, role)| (format!("roleMapping.{group}"), role));
+        for (field, role) in mapped.chain([("defaultRole".to_owned(), &mut self.default_role)]) {
+            let name = role.name();
+            let repeated =
+                || before?.grants().map(|(_, known)| known).find(|known| known.name() == name);
+            *role =
+                view.resolve_role(*role)?.or_else(repeated).ok_or(Rejection::UnknownRole(field))?;
+        }
+        Ok(())
     }
 
     /// Rejects roles that do not exist, and those that the principal could not give to a member.
@@ -193,8 +215,9 @@ impl Command for CreateConnection {
         }
         let author = organizations::authors::current(context)?;
         let (url_source, created) = (context.principal.url_source(), context.now);
-        let connection =
+        let mut connection =
             Connection { organization, author, url_source, created, ..self.connection };
+        connection.resolve_roles(&context.view(), None)?;
         connection.require_roles(context, None)?;
         connection.save(context)?;
         context.record(connection.event(CONNECTION_CREATED));
@@ -215,6 +238,7 @@ impl Command for UpdateConnection {
         let before = find(context, self.id)?;
         let disables = self.changes.is_enabled == Some(false);
         let mut connection = self.changes.merge_into(before.clone());
+        connection.resolve_roles(&context.view(), Some(&before))?;
         if !disables || connection != (Connection { is_enabled: false, ..before.clone() }) {
             context.require_feature(Feature::Sso)?;
         }

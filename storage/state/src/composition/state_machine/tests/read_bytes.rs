@@ -14,7 +14,7 @@ use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::{Changes, DeleteOwnAccount, Erasure};
 
 /// Records that count their reads.
-struct CountedRecords<'a>(&'a dyn Records, AtomicUsize);
+pub(super) struct CountedRecords<'a>(pub &'a dyn Records, pub AtomicUsize);
 
 impl Records for CountedRecords<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {

@@ -8,6 +8,7 @@ mod invitations;
 mod lists;
 mod rules;
 mod strangers;
+mod tenant_roles;
 
 use super::*;
 use crate::features::accounts::Update as UpdateProfile;
