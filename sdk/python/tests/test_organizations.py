@@ -48,6 +48,10 @@ def test_a_permission_is_granted_for_one_resource_and_to_a_role_and_deleted(serv
         ).results[0]
 
     server.permissions.create(id="files:edit", name="Edit files", roles=["admin"])
+    server.tenant_roles.create(key="filer", name="Filer")
+    server.tenant_roles.update("filer", permissions=["files:edit"])
+    assert [role.permissions for role in server.tenant_roles.list()] == [["files:edit"]]
+    server.tenant_roles.delete("filer")
     resources.set(acme, user_id, "a/b", permissions=["files:edit"])
     assert check().source == "resource"
     assert [one.resource_id for one in resources.list(acme, user_id)] == ["a/b"]

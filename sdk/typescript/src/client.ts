@@ -15,7 +15,7 @@ import { Hooks } from './resources/hooks.js';
 import { LdapConnections } from './resources/ldap.js';
 import { Passkeys } from './resources/me.js';
 import { Organizations } from './resources/organizations.js';
-import { Permissions, Roles } from './resources/roles.js';
+import { Permissions, Roles, TenantRoles } from './resources/roles.js';
 import { Scim } from './resources/scim.js';
 import { Service } from './resources/service.js';
 import { Sessions } from './resources/sessions.js';
@@ -56,6 +56,7 @@ export class JanuaClient {
   readonly passkeys = new Passkeys(this);
   readonly organizations = new Organizations(this);
   readonly roles = new Roles(this);
+  readonly tenantRoles = new TenantRoles(this);
   readonly permissions = new Permissions(this);
   readonly accessKeys = new AccessKeys(this);
   readonly apiKeys = new ApiKeys(this);

@@ -39,6 +39,10 @@ test('a permission is granted for one resource and to a role, and deleted', asyn
     return (await backEnd.users.checkPermissions(userId, { permissions, context })).results[0];
   };
   await backEnd.permissions.create({ id: 'files:edit', name: 'Edit files', roles: ['admin'] });
+  await backEnd.tenantRoles.create({ key: 'filer', name: 'Filer' });
+  await backEnd.tenantRoles.update('filer', { permissions });
+  assert.deepEqual((await backEnd.tenantRoles.list()).roles[0].permissions, permissions);
+  await backEnd.tenantRoles.delete('filer');
   await resources.set(orgId, userId, 'a/b', { permissions });
   assert.equal((await check()).source, 'resource');
   assert.deepEqual((await resources.list(orgId, userId)).resources, [{ resourceId: 'a/b', permissions }]);

@@ -33,6 +33,27 @@ export class Roles extends Resource {
   }
 }
 
+/** Roles that every organization has. */
+export class TenantRoles extends Resource {
+  list(options?: CallOptions) {
+    return this.items('GET /tenant/roles', 'roles', {}, options);
+  }
+
+  create(role: Body<'POST /tenant/roles'>, options?: CallOptions) {
+    return this.request('POST /tenant/roles', { body: role }, options);
+  }
+
+  /** Changes a role in every organization at once. */
+  update(key: string, changes: Body<'PATCH /tenant/roles/{key}'>, options?: CallOptions) {
+    return this.request('PATCH /tenant/roles/{key}', { path: { key }, body: changes }, options);
+  }
+
+  /** Deletes a role with all its grants. */
+  delete(key: string, options?: CallOptions) {
+    return this.request('DELETE /tenant/roles/{key}', { path: { key } }, options);
+  }
+}
+
 /** Permissions of the tenant. */
 export class Permissions extends Resource {
   list(options?: CallOptions) {

@@ -36,7 +36,7 @@ from .ldap import AsyncLdapConnections
 from .me import AsyncPasskeys, AsyncSessions
 from .oauth_clients import AsyncClaims, AsyncClients, AsyncResourceServers, AsyncTrustedIssuers
 from .organizations import AsyncOrganizations
-from .roles import AsyncPermissions, AsyncRoles
+from .roles import AsyncPermissions, AsyncRoles, AsyncTenantRoles
 from .scim import AsyncScim
 from .service import AsyncService
 from .session import MAX_REFRESHES, AsyncSession
@@ -96,6 +96,7 @@ class AsyncJanuaClient:
         self.passkeys = AsyncPasskeys(transport)
         self.organizations = AsyncOrganizations(transport)
         self.roles = AsyncRoles(transport)
+        self.tenant_roles = AsyncTenantRoles(transport)
         self.permissions = AsyncPermissions(transport)
         self.access_keys = AsyncAccessKeys(transport)
         self.api_keys = AsyncApiKeys(transport)

@@ -43,6 +43,27 @@ class AsyncRoles(AsyncResource):
         return await self._call(models.Member, "DELETE", f"/roles/{segment(role_id)}/members/{segment(user_id)}")
 
 
+class AsyncTenantRoles(AsyncResource):
+    """Roles that every organization has."""
+
+    def list(self) -> AsyncList[models.Roles, models.Role]:
+        """List the tenant roles."""
+        return self._list(models.Roles, "roles", "/tenant/roles")
+
+    async def create(self, **fields: Unpack[params.CreateTenantRoleRequest]) -> models.Role:
+        """Create a tenant role; the owners of every organization can give it."""
+        return await self._call(models.Role, "POST", "/tenant/roles", encode(params.CreateTenantRoleRequest, fields))
+
+    async def update(self, role_key: str, **fields: Unpack[params.UpdateTenantRoleRequest]) -> models.Role:
+        """Change a tenant role; the change applies in every organization at once."""
+        path = f"/tenant/roles/{segment(role_key)}"
+        return await self._call(models.Role, "PATCH", path, encode(params.UpdateTenantRoleRequest, fields))
+
+    async def delete(self, role_key: str) -> None:
+        """Delete a tenant role; all its grants end at once."""
+        await self._run("DELETE", f"/tenant/roles/{segment(role_key)}")
+
+
 class AsyncPermissions(AsyncResource):
     """Permissions that roles can grant."""
 
