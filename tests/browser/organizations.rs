@@ -1,6 +1,7 @@
 //! Pages of organizations: invitations, members, roles and settings.
 
 use janua_tests::chromium::Browser;
+use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
 use janua_tests::visitor::Visitor;
 use janua_tests::{Node, Session};
@@ -209,6 +210,44 @@ async fn an_owner_changes_roles_and_permissions_of_a_member() {
 }
 
 #[tokio::test]
+async fn forms_show_the_permissions_of_the_product() {
+    let node = Node::start().await;
+    node.configure(json!({ "organizations": { "selfService": ["webhooks"] } })).await;
+    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let acme = alice.session.creates_organization("Acme").await;
+    let own = json!({ "id": "content:publish", "name": "Publish", "description": "Go live" });
+    answer(node.server(Method::POST, "/permissions").json(&own)).await.expect_ok(201);
+    for (key, permissions) in
+        [("accountant", json!(["billing:*", "content:read"])), ("chief", json!(["*"]))]
+    {
+        let role =
+            json!({ "key": key, "name": key, "description": "Pays", "permissions": permissions });
+        answer(node.server(Method::POST, "/tenant/roles").json(&role)).await.expect_ok(201);
+    }
+    node.adds_member(&acme, &bob, "accountant").await;
+
+    let mut visitor = sign_in(&node, &alice.email).await;
+    for path in [ROLES, MEMBER] {
+        visitor.go_to(&format!("{path}?user={}", bob.id)).await;
+        let boxes = visitor.page.text.split("name=\"permissions\" value=\"").skip(1);
+        let offered: Vec<_> = boxes.filter_map(|rest| rest.split('"').next()).collect();
+        assert_eq!(offered[0], "content:publish");
+        visitor.expect_text("Publish <small class=\"hint\">Go live");
+        for shown in ["billing:write", "content:read", "webhooks:read", "members:read"] {
+            assert!(offered.contains(&shown), "{path} lacks {shown}");
+        }
+        for omitted in ["content:write", "campaigns:", "analytics:", "scim:"] {
+            assert!(!visitor.page.text.contains(omitted), "{path} has {omitted}");
+        }
+    }
+    visitor.expect_text("<span data-role=\"accountant\">Pays");
+    visitor.expect_text("<details class=\"field\">");
+    let direct = [("action", "save"), ("role", "viewer"), ("permissions", "scim:read")];
+    visitor.submit(MEMBER, &direct).await;
+    visitor.expect_text("value=\"scim:read\" checked");
+}
+
+#[tokio::test]
 async fn an_owner_transfers_and_deletes_an_organization() {
     let node = Node::start().await;
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);
@@ -298,13 +337,17 @@ async fn the_pages_of_an_organization_have_no_accessibility_violations() {
     browser.open(&format!("{ROLES}?organization={acme}")).await;
     browser.fill("name", "Editor").await;
     browser
-        .run_script("for (const box of document.querySelectorAll('[value^=content]')) box.click()")
+        .run_script("for (const box of document.querySelectorAll('[value^=invites]')) box.click()")
         .await;
     browser.press("Create role").await;
     browser.expect_text("Role Editor created.").await;
     let last =
         "return [...document.querySelectorAll('tr:last-child dd span')].map(one => one.title)";
-    assert_eq!(browser.run_script(last).await, json!(["content:read", "content:write"]));
+    assert_eq!(browser.run_script(last).await, json!(["invites:read", "invites:write"]));
+    browser.open(&format!("{MEMBERS}?organization={acme}")).await;
+    let hint = "const role = document.querySelector('#role'); role.value = 'viewer';
+        role.dispatchEvent(new Event('change')); return role.nextElementSibling.innerText";
+    assert_eq!(browser.run_script(hint).await, "Read members and content");
     for path in [ORGANIZATIONS, MEMBERS, MEMBER, ROLES, SETTINGS] {
         browser.open(&format!("{path}?organization={acme}&user={}", bob.id)).await;
         browser

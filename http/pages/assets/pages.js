@@ -1,5 +1,5 @@
 // What a page needs a script for: passkeys, proof of work, showing a password, copy buttons, updating lists, local times,
-// and keeping mailed tokens out of the browser's history. Everything else works without.
+// the description of a role, and keeping mailed tokens out of the browser's history. Everything else works without.
 
 const address = new URL(location.href);
 if (address.searchParams.has("token") || address.searchParams.has("code")) {
@@ -20,6 +20,10 @@ for (const button of document.querySelectorAll("[data-reveal]")) {
   });
   input.form.addEventListener("submit", () => { input.type = "password"; });
 }
+
+document.querySelector("select#role")?.addEventListener("change", ({ target }) => {
+  for (const hint of document.querySelectorAll("[data-role]")) hint.hidden = hint.dataset.role !== target.value;
+});
 
 // Times relative to now. Their title is the exact time in the zone of the reader.
 const UNITS = [["year", 31_536_000], ["month", 2_592_000], ["day", 86_400], ["hour", 3600], ["minute", 60]];

@@ -9,7 +9,7 @@ use janua_http::request::input::Empty;
 use janua_http::response::output::Raw;
 use janua_pages::form::optional;
 use janua_pages::hosted_flow::parameter;
-use janua_pages::organizations::permissions::{self, FormWithPermissions};
+use janua_pages::organizations::permissions::{self, FormWithPermissions, RelevantPermissions};
 use janua_pages::organizations::{Tab, add_error, memberships, organization_id};
 use janua_pages::page::Page;
 
@@ -81,8 +81,8 @@ async fn render(
     for one in &all {
         let tab = tab(&one.organization.id.to_string(), &one.organization.name);
         if let Some(member) = one.membership.as_ref().filter(|_| tab.is_current) {
-            template.permissions =
-                permissions::checkboxes(page, &member.permissions, &form.permissions).await?;
+            let relevant = RelevantPermissions::of(call, page, one.organization.id).await?;
+            template.permissions = relevant.checkboxes(&member.permissions, &form.permissions);
         }
         template.tabs.push(tab);
     }

@@ -15,7 +15,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::members::{self, Choice, WRITE, choices};
-use super::permissions::{self, Resource};
+use super::permissions::{self, RelevantPermissions, Resource};
 use super::{DELETE, OrganizationForm, Selected, Tab, show_page, submit_form};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
@@ -60,6 +60,8 @@ struct MemberPage<'a> {
     role: String,
     /// Direct permissions in the form.
     permissions: Vec<Resource>,
+    /// Number of direct permissions that the member has.
+    direct_count: usize,
     further_roles: Vec<FurtherRole>,
     can_transfer: bool,
     /// Names of the credentials that end with the member.
@@ -151,7 +153,8 @@ impl OrganizationForm for MemberForm {
         let is_rejected = self.action == "save";
         let held = permissions::text(member.permissions.iter());
         let chosen = if is_rejected { &self.permissions } else { &held };
-        let permissions = permissions::checkboxes(page, &selected.permissions, chosen).await?;
+        let relevant = RelevantPermissions::of(&selected.call, page, id).await?;
+        let permissions = relevant.checkboxes(&selected.permissions, chosen);
         let person = Person::other(&user.profile);
         let done = selected.done().and_then(|done| match done.as_str() {
             "save" => Some(frame.t.member_saved.as_str()),
@@ -170,6 +173,7 @@ impl OrganizationForm for MemberForm {
             joined: Time(member.joined),
             role: if is_rejected { self.role.as_sent().to_owned() } else { member.role.name() },
             permissions,
+            direct_count: member.permissions.iter().len(),
             further_roles,
             credentials,
             can_transfer: selected.is_owner,

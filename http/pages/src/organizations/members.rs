@@ -13,7 +13,7 @@ use janua_identity::roles::{RoleInfo, Roles};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::identity::organizations::{Invitation, InvitationId, ListFilter};
-use janua_state::identity::roles::RoleId;
+use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
 use url::form_urlencoded;
 use utoipa::ToSchema;
@@ -86,6 +86,7 @@ pub struct Choice {
     pub id: RoleId,
     pub value: String,
     pub title: String,
+    pub description: String,
 }
 
 /// A member in the list.
@@ -269,8 +270,20 @@ pub fn choices(roles: &[RoleInfo], t: &Texts) -> Vec<Choice> {
         id: role.id,
         value: role.id.name(),
         title: title(roles, role.id, t),
+        description: description(role, t),
     };
     roles.iter().map(choice).collect()
+}
+
+/// Returns the description of a role; that of a system role in the visitor's language.
+pub(super) fn description(role: &RoleInfo, t: &Texts) -> String {
+    let RoleId::System(system) = role.id else { return role.description.clone() };
+    match system {
+        SystemRole::Owner => t.role_owner_description.clone(),
+        SystemRole::Admin => t.role_admin_description.clone(),
+        SystemRole::Member => t.role_member_description.clone(),
+        SystemRole::Viewer => t.role_viewer_description.clone(),
+    }
 }
 
 /// Returns the display name of a role.

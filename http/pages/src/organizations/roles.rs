@@ -13,7 +13,8 @@ use janua_state::identity::roles::RoleId;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::permissions::{self, Resource};
+use super::members::description;
+use super::permissions::{self, RelevantPermissions, Resource};
 use super::{OrganizationForm, Selected, Tab, show_page, submit_form};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
@@ -153,21 +154,23 @@ impl OrganizationForm for RoleForm {
             (Some("deleted"), _) => Some(t.role_deleted.clone()),
             _ => None,
         };
-        let permissions =
-            permissions::checkboxes(page, &selected.permissions, &self.permissions).await?;
-        let row = |role: RoleInfo| {
+        let relevant = RelevantPermissions::of(&selected.call, page, id).await?;
+        let permissions = relevant.checkboxes(&selected.permissions, &self.permissions);
+        let row = |mut role: RoleInfo| {
             let is_custom = matches!(role.id, RoleId::Custom(_));
             let edit = || selected.address(PATH, &format!("&role={}", role.id));
             let is_limited = !role.permissions.contains(&Permission::ALL);
+            if role.id.is_system() {
+                role.permissions.retain(|one| relevant.contains(one));
+            }
             let permission_count = count(&t.role_permission_count, role.permissions.len());
             RoleRow {
                 id: role.id.to_string(),
                 title: role_title(t, role.id, &role.name).to_owned(),
-                // Those of system roles exist only in English.
-                description: if role.id.is_system() { String::new() } else { role.description },
+                description: description(&role, t),
                 members: count(&t.organization_members, role.member_count as usize),
                 permission_count: is_limited.then_some(permission_count),
-                resources: permissions::listed(t, role.permissions),
+                resources: relevant.listed(role.permissions),
                 is_system: !is_custom,
                 edit: (is_custom && changes_roles).then(edit),
             }
