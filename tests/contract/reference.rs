@@ -131,6 +131,7 @@ const SERVED: &[(&str, &str)] = &[
     ("POST", "/admin/tenants/{tenantId}/users/export"),
     ("POST", "/admin/tenants/{tenantId}/backup"),
     ("POST", "/admin/tenants/{tenantId}/resume"),
+    ("POST", "/admin/tenants/{tenantId}/sign-out"),
     ("POST", "/admin/tenant-restores"),
     ("POST", "/admin/tenant-restores/continue"),
     ("POST", "/audit/events"),

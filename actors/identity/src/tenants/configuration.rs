@@ -18,7 +18,9 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::claims::SESSION_TOKENS;
-use janua_state::identity::tenants::{Algorithm, Configure, RevokeSigningKeys, Suspension, Tenant};
+use janua_state::identity::tenants::{
+    Algorithm, Configure, EndSessions, RevokeSigningKeys, SignOut, Suspension, Tenant,
+};
 use janua_state::space::TenantStorage;
 use serde_json::{Map, Value};
 
@@ -160,6 +162,25 @@ impl<'a> TenantConfiguration<'a> {
         });
         let ((), kid) = rotated.await?.with_secrets()?;
         Ok(kid.expose().to_owned())
+    }
+
+    /// Ends all sessions, single-use tokens and signing keys. A repeated request continues an interrupted one.
+    pub async fn sign_out(self, context: &Context) -> Result<(), RequestError> {
+        for _ in 0..MAX_ATTEMPTS {
+            let signed_out = self.tenant.propose_with(context, async {
+                let (cached, step) = (self.tenant.cached().await?, context.for_step());
+                let key = self.tenant.new_signing_key(&cached).await?;
+                while !self.tenant.propose(&step, EndSessions).await? {}
+                PreparedCommand::new(&SignOut { key })
+            });
+            match signed_out.await {
+                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
+                signed_out => return signed_out.map(drop),
+            }
+        }
+        Err(RequestError::unavailable(
+            "sessions start faster than they end; suspend the tenant first",
+        ))
     }
 
     /// Replaces all signing keys at once, and returns the id of the new one.

@@ -1,4 +1,4 @@
-//! The operator's control of a tenant: suspension, deletion and moves.
+//! The operator's control of a tenant: suspension, sign-out, deletion and moves.
 
 use garde::Validate;
 use janua_base::ids::ShardId;
@@ -8,7 +8,7 @@ use janua_http::error::{Code, Error};
 use janua_http::request::input::{Json, OptionalJson};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Done, Started};
-use janua_identity::tenants::Tenants;
+use janua_identity::tenants::{TenantConfiguration, Tenants};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -27,6 +27,9 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::ResourceNotFound]),
         post("/admin/tenants/{tenantId}/resume", Access::Operator, Limit::Api, resume)
             .describes("Let a restored copy call its webhooks, hooks, mail server and directories")
+            .errors(&[Code::ResourceNotFound]),
+        post("/admin/tenants/{tenantId}/sign-out", Access::Operator, Limit::Api, sign_out)
+            .describes("End all sessions, OAuth tokens, single-use tokens and signing keys")
             .errors(&[Code::ResourceNotFound]),
         post("/admin/tenants/{tenantId}/move", Access::Operator, Limit::Api, start_move)
             .describes("Move a tenant to another shard while it serves")
@@ -67,6 +70,12 @@ async fn resume(call: Call, _: OptionalJson<TenantStatusRequest>) -> Result<Data
     described(&tenant).await.map(Data)
 }
 
+async fn sign_out(call: Call, _: OptionalJson<TenantStatusRequest>) -> Result<Data<Tenant>, Error> {
+    let tenant = addressed(&call).await?;
+    TenantConfiguration::of(&tenant).sign_out(&call.context()).await?;
+    described(&tenant).await.map(Data)
+}
+
 async fn start_move(
     call: Call,
     Json(body): Json<MoveTenantRequest>,
@@ -87,7 +96,7 @@ pub struct DeletionQuery {
     purge: bool,
 }
 
-/// Request to suspend, reactivate or resume a tenant. It has no fields.
+/// Request to suspend, reactivate, resume or sign out a tenant. It has no fields.
 #[derive(Deserialize, Validate, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({})))]

@@ -216,6 +216,7 @@ export default {
   'All signing keys were revoked': 'Se revocaron todas las claves de firma',
   'All statuses': 'Todos los estados',
   'All types': 'Todos los tipos',
+  'All users were signed out': 'Se cerraron las sesiones de todos los usuarios',
   'Allow': 'Permitir',
   'Allow access keys': 'Permitir claves de integración',
   'Allow accounts without an email address': 'Permitir cuentas sin correo electrónico',

@@ -77,6 +77,11 @@ export class Tenants extends Resource {
     return this.request('POST /admin/tenants/{tenantId}/reactivate', { path: { tenantId }, body: {} }, options);
   }
 
+  /** Ends all sessions, OAuth tokens, single-use tokens and signing keys of a tenant. */
+  signOut(tenantId: string, options?: CallOptions) {
+    return this.request('POST /admin/tenants/{tenantId}/sign-out', { path: { tenantId }, body: {} }, options);
+  }
+
   /** Lets a restored copy call its webhooks, hooks, mail server and directories. */
   resume(tenantId: string, options?: CallOptions) {
     return this.request('POST /admin/tenants/{tenantId}/resume', { path: { tenantId }, body: {} }, options);

@@ -21,7 +21,7 @@ use crate::frame::residence::{Residence, ResidenceState};
 use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKey, CurrentSecret, Usage};
 use crate::identity::hooks::application_rules;
-use crate::identity::sessions;
+use crate::identity::sessions::{self, EndReason};
 use crate::identity::tenants::{Cause, LostTenant, Pause, SigningKey, Suspension, Tenant};
 
 /// Registration of the capability.
@@ -268,7 +268,7 @@ impl Command for EndAccess {
         let steps = self.copy.steps(context)?;
         self.copy.set_state(context, ResidenceState::Incoming { steps })?;
         context.tenant = self.copy.tenant;
-        if sessions::end_some(context, ENDED_AT_ONCE)? > 0 {
+        if sessions::end_some(context, ENDED_AT_ONCE, EndReason::Restored)? > 0 {
             return Ok(false);
         }
         let is_credential =

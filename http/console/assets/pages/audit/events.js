@@ -110,6 +110,7 @@ export const TENANT_EVENTS = {
   'grant.updated': t('{user} granted further access to an application'),
   'grant.revoked': t('An application lost its access to {user}'),
   'tenant.updated': t('Settings were changed: {fields}'),
+  'tenant.signed_out': t('All users were signed out'),
   'tenant.signing_keys_revoked': t('All signing keys were revoked'),
   'configuration.applied': t('The configuration of {source} was applied'),
   'tenant.suspended': t('The tenant was suspended'),

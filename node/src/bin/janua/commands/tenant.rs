@@ -167,6 +167,9 @@ pub enum TenantCommand {
     /// Let a restored copy call its webhooks, hooks, mail server and directories
     #[command(after_help = "Example:\n  janua tenant resume staging")]
     Resume(Named),
+    /// End all sessions, OAuth tokens, single-use tokens and signing keys of a tenant
+    #[command(after_help = "Example:\n  janua tenant sign-out acme")]
+    SignOut(Named),
 }
 
 /// The tenant of a command.
@@ -198,6 +201,7 @@ pub fn run(command: &TenantCommand) -> Result<(), Failure> {
     | TenantCommand::Set { options, .. }
     | TenantCommand::Restore { options, .. }
     | TenantCommand::Resume(Named { options, .. })
+    | TenantCommand::SignOut(Named { options, .. })
     | TenantCommand::Suspend(Named { options, .. })
     | TenantCommand::Reactivate(Named { options, .. })
     | TenantCommand::Delete { named: Named { options, .. }, .. }
@@ -252,6 +256,12 @@ pub fn run(command: &TenantCommand) -> Result<(), Failure> {
                 let resumed =
                     node.call(Method::POST, &format!("{PATH}/{tenant}/resume"), None).await?;
                 (resumed, format!("{tenant} calls its receivers and directories.\n"))
+            }
+            TenantCommand::SignOut(Named { tenant, .. }) => {
+                let path = format!("{PATH}/{tenant}/sign-out");
+                let found = node.data_with_retries(|| node.request(Method::POST, &path)).await?;
+                let kept = "Its API keys, access keys and SCIM tokens still work.";
+                (found, format!("Signed out all users of {tenant}. {kept}\n"))
             }
             TenantCommand::Delete { purge, named } => delete(&node, &named.tenant, *purge).await?,
             TenantCommand::Move { shard, no_wait, named } => {

@@ -89,6 +89,10 @@ class AsyncTenants(AsyncResource):
         """End the suspension of a tenant, or cancel its deletion."""
         return await self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/reactivate", {})
 
+    async def sign_out(self, tenant_id: str) -> models.Tenant:
+        """End all sessions, OAuth tokens, single-use tokens and signing keys of a tenant."""
+        return await self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/sign-out", {})
+
     async def resume(self, tenant_id: str) -> models.Tenant:
         """Let a restored copy call its webhooks, hooks, mail server and directories."""
         return await self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/resume", {})

@@ -85,6 +85,10 @@ class Tenants(Resource):
         """End the suspension of a tenant, or cancel its deletion."""
         return self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/reactivate", {})
 
+    def sign_out(self, tenant_id: str) -> models.Tenant:
+        """End all sessions, OAuth tokens, single-use tokens and signing keys of a tenant."""
+        return self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/sign-out", {})
+
     def resume(self, tenant_id: str) -> models.Tenant:
         """Let a restored copy call its webhooks, hooks, mail server and directories."""
         return self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/resume", {})

@@ -53,12 +53,16 @@ pub struct Expire {
 }
 
 /// Ends up to `max` sessions and single-use records of a tenant, and returns their number.
-pub(crate) fn end_some(context: &mut ApplyContext<'_, '_>, max: usize) -> Result<u32, ApplyError> {
+pub(crate) fn end_some(
+    context: &mut ApplyContext<'_, '_>,
+    max: usize,
+    reason: EndReason,
+) -> Result<u32, ApplyError> {
     let sessions = context.view().first::<Session>((), max)?;
     let mut ended = sessions.len();
     for (key, session) in sessions {
         if let Some(mut user) = context.get::<User>(session.user)? {
-            end(context, &mut user, &session, EndReason::Restored)?;
+            end(context, &mut user, &session, reason)?;
             user.save(context)?;
         }
         context.delete_key(key);

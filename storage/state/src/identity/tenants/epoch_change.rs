@@ -20,7 +20,7 @@ use crate::frame::record::Record;
 use crate::frame::residence::{Residence, ResidenceState};
 use crate::frame::view::View;
 use crate::identity::audit::Epoch;
-use crate::identity::sessions;
+use crate::identity::sessions::{self, EndReason};
 
 /// A tenant was restored from an earlier state.
 pub const RESTORED: EventType =
@@ -88,7 +88,7 @@ impl Command for ChangeEpoch {
         let pending = PendingEpochChange::load(context.records())?;
         let pending = pending.filter(|pending| pending.tenant == context.tenant);
         let cause = pending.ok_or(Rejection::Stale)?.cause;
-        let ended = sessions::end_some(context, self.max.max(1) as usize)?;
+        let ended = sessions::end_some(context, self.max.max(1) as usize, EndReason::Restored)?;
         if ended > 0 {
             return Ok(ended);
         }

@@ -5,6 +5,7 @@ mod configuration;
 mod epoch_change;
 mod logos;
 pub(super) mod records;
+mod sign_out;
 mod suspension;
 mod texts;
 
@@ -18,6 +19,7 @@ pub use records::{
     SigningKey, Suspension, Tenant,
 };
 use serde::{Deserialize, Serialize};
+pub use sign_out::{EndSessions, SignOut};
 pub use suspension::{Reactivate, Resume, Suspend};
 pub use texts::{RemoveTexts, SetTexts};
 
@@ -47,6 +49,8 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<RemoveLogo>(),
         CommandType::of::<RotateSigningKey>(),
         CommandType::of::<RevokeSigningKeys>(),
+        CommandType::of::<EndSessions>(),
+        CommandType::of::<SignOut>(),
         CommandType::of::<Erase>(),
         CommandType::of::<ChangeEpoch>(),
         CommandType::of::<Suspend>(),
@@ -75,6 +79,7 @@ pub const CAPABILITY: Capability = Capability {
         UPDATED,
         DELETED,
         SIGNING_KEYS_REVOKED,
+        sign_out::SIGNED_OUT,
         RESTORED,
         suspension::SUSPENDED,
         suspension::REACTIVATED,

@@ -124,6 +124,8 @@ fn changes_of_tenants_have_events() {
         request(Principal::Operator, &tenants::RemoveLogo { scheme: "dark".into() }),
         request(Principal::Operator, &RotateSigningKey { key: key(2), max_ttl_ms: 1 }),
         request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
+        request(Principal::Operator, &tenants::EndSessions),
+        request(Principal::Operator, &tenants::SignOut { key: key(4) }),
         request(Principal::System, &tenants::Erase { max: 1, generation: 0 }),
     ]);
     // After a restore, a new tenant can receive the number of a completely erased one.
