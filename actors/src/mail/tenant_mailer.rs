@@ -42,6 +42,9 @@ impl<'a> TenantMailer<'a> {
         if !settings.mail.has_own_delivery() {
             return Ok(Err("The tenant has neither mail.smtpUrl nor mail.webhookUrl".into()));
         }
+        if node.are_deliveries_paused(self.tenant.number()) {
+            return Ok(Err("Mail is paused after a restore or a suspension".into()));
+        }
         let content = MailContent {
             kind: MailKind::Test,
             to: to.as_str().into(),
