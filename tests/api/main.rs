@@ -6,6 +6,7 @@ mod api_keys;
 mod apply_command;
 mod audit;
 mod backups;
+mod break_ins;
 mod budgets;
 mod cluster;
 mod command_line;

@@ -2,3 +2,4 @@
 
 mod api_reference;
 mod b2b_application;
+mod stolen_disk;

@@ -17,9 +17,6 @@ use janua_state::frame::view::View;
 use crate::call::{Delivery, Target, wrong_status};
 use crate::{CallResult, Hooks, User};
 
-/// Associated data of an encrypted secret.
-const SECRET_CONTEXT: &[u8] = b"hook";
-
 impl Hooks<'_> {
     /// Creates the hook of a point, or replaces its settings. Returns the secret of a new hook.
     pub async fn set(
@@ -123,15 +120,15 @@ impl Hooks<'_> {
         self,
         given: Option<Secret>,
     ) -> Result<(Secret, EncryptedSecret), RequestError> {
-        let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
+        let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
         let random: [u8; 32] = clock.random();
         let secret =
             given.unwrap_or_else(|| Secret::given(&format!("whsec_{}", STANDARD.encode(random))));
-        let encrypted = EncryptedSecret::new(&key, clock.random(), SECRET_CONTEXT, &secret)?;
+        let encrypted = cached.encrypt_secret(clock.random(), Hook::SECRET_CONTEXT, &secret)?;
         Ok((secret, encrypted))
     }
 }
 
 pub(crate) fn decrypt(key: &Key, secret: &EncryptedSecret) -> Result<Secret, RequestError> {
-    text(key.decrypt(SECRET_CONTEXT, &secret.encrypted)?)
+    text(key.decrypt(Hook::SECRET_CONTEXT, &secret.encrypted)?)
 }

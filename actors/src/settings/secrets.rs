@@ -17,9 +17,19 @@ const SETTING: &[u8] = b"setting";
 
 /// Decrypts a secret in the settings.
 pub fn decrypt_setting(cached: &CachedTenant, encrypted: &str) -> Result<Secret, RequestError> {
+    decrypt(&cached.key, encrypted)
+}
+
+/// Decrypts all secrets in the settings of a tenant.
+pub fn decrypt_settings(key: &Key, mut settings: Value) -> Result<Value, RequestError> {
+    replace_secrets(&mut settings, |secret| Ok(decrypt(key, secret)?.expose().into()))?;
+    Ok(settings)
+}
+
+fn decrypt(key: &Key, encrypted: &str) -> Result<Secret, RequestError> {
     let damaged = |_| RequestError::unavailable("a secret in the settings is damaged");
     let bytes = URL_SAFE_NO_PAD.decode(encrypted).map_err(damaged)?;
-    text(cached.key.decrypt(SETTING, &codec::decode(&bytes)?)?)
+    text(key.decrypt(SETTING, &codec::decode(&bytes)?)?)
 }
 
 /// Encrypts the secrets in a settings patch with the tenant's key.
@@ -29,44 +39,44 @@ pub fn encrypt_settings(
     patch: &Value,
 ) -> Result<Value, RequestError> {
     let mut patch = patch.clone();
-    encrypt_secrets(&mut patch, |secret| {
+    replace_secrets(&mut patch, |secret| {
         let encrypted = key.encrypt(clock.random(), SETTING, secret.as_bytes())?;
         Ok(URL_SAFE_NO_PAD.encode(codec::encode(&encrypted)?))
     })?;
     Ok(patch)
 }
 
-/// Replaces the secrets in a patch by the result of `encrypt`.
-pub(super) fn encrypt_secrets(
+/// Replaces the secrets in a patch by the result of `replace`.
+pub(super) fn replace_secrets(
     patch: &mut Value,
-    encrypt: impl Fn(&str) -> Result<String, RequestError>,
+    replace: impl Fn(&str) -> Result<String, RequestError>,
 ) -> Result<(), RequestError> {
     let mut secrets = Vec::new();
     if let Some(Value::Object(providers)) = patch.get_mut("oauth") {
         secrets.extend(providers.values_mut().filter_map(|one| one.get_mut("clientSecret")));
     }
     for secret in secrets {
-        encrypt_text(secret, &encrypt)?;
+        replace_text(secret, &replace)?;
     }
     for path in ["/mail/smtpUrl", "/mail/secret"] {
         match patch.pointer_mut(path) {
             Some(secret) if secret.as_str() == Some("") => *secret = Value::Null,
-            Some(secret) => encrypt_text(secret, &encrypt)?,
+            Some(secret) => replace_text(secret, &replace)?,
             None => {}
         }
     }
     match patch.get_mut("sms").and_then(|sms| sms.get_mut("secret")) {
-        Some(secret) => encrypt_text(secret, &encrypt),
+        Some(secret) => replace_text(secret, &replace),
         None => Ok(()),
     }
 }
 
-fn encrypt_text(
+fn replace_text(
     secret: &mut Value,
-    encrypt: &impl Fn(&str) -> Result<String, RequestError>,
+    replace: &impl Fn(&str) -> Result<String, RequestError>,
 ) -> Result<(), RequestError> {
     if let Value::String(text) = secret {
-        *text = encrypt(text)?;
+        *text = replace(text)?;
     }
     Ok(())
 }

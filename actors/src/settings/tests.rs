@@ -3,7 +3,7 @@
 use janua_state::frame::command::Rejection;
 use serde_json::json;
 
-use super::secrets::encrypt_secrets;
+use super::secrets::replace_secrets;
 use super::*;
 
 #[test]
@@ -21,7 +21,7 @@ fn secrets_are_encrypted_and_never_serialized() {
         "oauth": { "google": { "clientId": "a", "clientSecret": "hush" } },
         "sms": { "secret": "hush" },
     });
-    encrypt_secrets(&mut patch, |text| Ok(format!("encrypted {}", text.len()))).expect("encrypted");
+    replace_secrets(&mut patch, |text| Ok(format!("encrypted {}", text.len()))).expect("encrypted");
     let settings = Settings::default().merged(&patch).expect("a good patch");
     assert_eq!(settings.oauth["google"].client_secret.as_deref(), Some("encrypted 4"));
     assert_eq!(settings.sms.secret.as_deref(), Some("encrypted 4"));

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use janua_base::dependencies::{self, Dependencies};
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::TenantNumber;
+use janua_base::secret::Secret;
 use janua_state::frame::command::Rejection;
+use janua_state::frame::ended_secret::{EncryptedSecret, EndedSecretKey, keyed_hash};
 use janua_state::identity::tenants::{Pause, SigningKey, Suspension, Tenant};
 
 use super::TenantInner;
@@ -32,6 +34,8 @@ pub struct CachedTenant {
     pub(crate) signing: SigningKey,
     /// The key that encrypts the tenant's readable secrets.
     pub key: Key,
+    /// The decrypted [`EndedSecretKey`].
+    pub ended_secret_key: Key,
     pub(crate) idempotency: Key,
 }
 
@@ -51,6 +55,17 @@ impl CachedTenant {
             self.dependencies.inherit();
         }
         is_current
+    }
+
+    /// Encrypts the secret of a webhook or hook. Decryption requires the same `context`.
+    pub fn encrypt_secret(
+        &self,
+        nonce: [u8; 12],
+        context: &[u8],
+        secret: &Secret,
+    ) -> Result<EncryptedSecret, RequestError> {
+        let encrypted = self.key.encrypt(nonce, context, secret.expose().as_bytes())?;
+        Ok(EncryptedSecret { encrypted, hash: keyed_hash(&self.ended_secret_key, secret.hash()) })
     }
 
     fn read(shared: &TenantInner) -> Result<Self, RequestError> {
@@ -77,6 +92,10 @@ impl CachedTenant {
         let signing = stored.iter().find(|key| key.number == tenant.signing_key).cloned();
         let signing = signing.ok_or_else(|| RequestError::unavailable("no key to sign with"))?;
         let keys = Keys::decrypt(&stored, tenant.signing_key, &key, issuer, tenant.id.as_str())?;
+        let ended_secret_key = match view.get::<EndedSecretKey>(())? {
+            Some(EndedSecretKey(stored)) => Tenant::decrypt_key(&key, &stored)?,
+            None => EndedSecretKey::derive(&key),
+        };
         let idempotency = key.derive("idempotency");
         Ok(Self {
             dependencies: Dependencies::default(),
@@ -87,6 +106,7 @@ impl CachedTenant {
             keys,
             signing,
             key,
+            ended_secret_key,
             idempotency,
         })
     }

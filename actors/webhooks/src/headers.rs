@@ -84,7 +84,7 @@ impl CustomHeaders {
         let mut headers = Vec::new();
         for (name, value) in self.0 {
             let value =
-                key.encrypt(nonce(), &context(webhook, &name), value.expose().as_bytes())?;
+                key.encrypt(nonce(), &webhook.header_context(&name), value.expose().as_bytes())?;
             headers.push(Header { name, value });
         }
         Ok(headers)
@@ -95,7 +95,7 @@ impl CustomHeaders {
 pub(crate) fn decrypt(key: &Key, webhook: &Webhook) -> Result<HeaderMap, RequestError> {
     let mut headers = HeaderMap::new();
     for Header { name, value } in &webhook.headers {
-        let value = key.decrypt(&context(webhook.id, name), value)?;
+        let value = key.decrypt(&webhook.id.header_context(name), value)?;
         let (Ok(name), Ok(mut value)) = (HeaderName::try_from(name), HeaderValue::try_from(value))
         else {
             return Err(RequestError::unavailable("a stored header is invalid"));
@@ -110,8 +110,4 @@ fn is_reserved(name: &HeaderName) -> bool {
     // Servers that follow CGI treat an underscore as a dash.
     let name = name.as_str().replace('_', "-");
     RESERVED.iter().any(|one| name == *one || one.ends_with('-') && name.starts_with(one))
-}
-
-pub(crate) fn context(webhook: WebhookId, name: &str) -> Vec<u8> {
-    [b"webhook header".as_slice(), webhook.as_bytes(), name.as_bytes()].concat()
 }

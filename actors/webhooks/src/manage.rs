@@ -92,9 +92,9 @@ impl Webhooks {
         id: WebhookId,
     ) -> Result<(Webhook, Secret), RequestError> {
         let rotated = self.tenant.propose_with(context, async {
-            let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
+            let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
             let secret = signature::generate(&clock.random());
-            let encrypted = signature::encrypt(&key, clock.random(), id, &secret)?;
+            let encrypted = cached.encrypt_secret(clock.random(), &id.secret_context(), &secret)?;
             let rotate = RotateSecret { id, secret: encrypted, grace_ms: GRACE.as_millis() as u64 };
             Ok(PreparedCommand::new(&rotate)?.with_secrets(secret))
         });

@@ -10,7 +10,7 @@ use janua_state::frame::event_type::{EventType, matches};
 use janua_state::frame::feature_set::Feature;
 use janua_webhooks_state::{Changes, Create, Ordering, Update, Webhook, WebhookId};
 
-use crate::{CustomHeaders, Webhooks, headers, signature};
+use crate::{CustomHeaders, Webhooks, signature};
 
 /// Maximum number of webhooks of a tenant itself.
 const MAX_OF_TENANT: u32 = 1000;
@@ -62,7 +62,7 @@ impl Webhooks {
     ) -> Result<(Create, Secret), RequestError> {
         self.check_url(context, &new.url).await?;
         check_events(&new.events)?;
-        let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
+        let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
         let (ms, random) = clock.id_bits();
         let id = WebhookId::new(ms, random);
         let secret = new.secret.unwrap_or_else(|| signature::generate(&clock.random()));
@@ -71,8 +71,8 @@ impl Webhooks {
             url: new.url,
             events: new.events,
             description: new.description,
-            secret: signature::encrypt(&key, clock.random(), id, &secret)?,
-            headers: new.headers.encrypt(&key, || clock.random(), id)?,
+            secret: cached.encrypt_secret(clock.random(), &id.secret_context(), &secret)?,
+            headers: new.headers.encrypt(&cached.key, || clock.random(), id)?,
             is_active: new.is_active,
             ordering: new.ordering,
             max: self.max_webhooks(context),
@@ -95,12 +95,12 @@ impl Webhooks {
             self.check_url(context, url).await?;
         }
         check_events(changes.events.as_deref().unwrap_or_default())?;
-        let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
-        let encrypt = |secret| signature::encrypt(&key, clock.random(), id, &secret);
+        let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
+        let encrypt = |secret| cached.encrypt_secret(clock.random(), &id.secret_context(), &secret);
         let WebhookChanges { url, events, description, secret, headers, is_active, ordering } =
             changes;
         let secret = secret.map(encrypt).transpose()?;
-        let headers = headers.map(|headers| headers.encrypt(&key, || clock.random(), id));
+        let headers = headers.map(|headers| headers.encrypt(&cached.key, || clock.random(), id));
         let headers = headers.transpose()?;
         let changes = Changes { url, events, description, secret, headers, is_active, ordering };
         Ok(Update { id, changes })
@@ -109,7 +109,7 @@ impl Webhooks {
     /// Returns the hash of a webhook's current secret.
     pub fn secret_hash(key: &Key, webhook: &Webhook) -> Result<SecretHash, RequestError> {
         Ok(SecretHash::of_bytes(
-            &key.decrypt(&signature::context(webhook.id), &webhook.secret.encrypted)?,
+            &key.decrypt(&webhook.id.secret_context(), &webhook.secret.encrypted)?,
         ))
     }
 
@@ -117,7 +117,7 @@ impl Webhooks {
     pub fn headers_hash(key: &Key, webhook: &Webhook) -> Result<Option<SecretHash>, RequestError> {
         let mut hashes: Vec<u8> = Vec::new();
         for header in &webhook.headers {
-            let value = key.decrypt(&headers::context(webhook.id, &header.name), &header.value)?;
+            let value = key.decrypt(&webhook.id.header_context(&header.name), &header.value)?;
             hashes.extend(SecretHash::of(&header.name).0);
             hashes.extend(SecretHash::of_bytes(&value).0);
         }

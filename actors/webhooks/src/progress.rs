@@ -125,7 +125,7 @@ pub(crate) fn name(event: &Event) -> &str {
 impl Progress {
     /// Reads the progress of a webhook.
     pub fn load(view: &View<'_>, webhook: WebhookId) -> Result<Self, StorageError> {
-        let cursor = view.get::<Cursor>(webhook)?.unwrap_or_default();
+        let cursor = Cursor::load(view, webhook)?;
         let failed = Delivery::failed(view, webhook)?.into_iter();
         let retrying = failed.filter(|delivery| delivery.state != DeliveryState::Dead);
         Ok(Self {

@@ -8,8 +8,7 @@ use janua_base::ids::EventId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_services::outbound;
-use janua_state::frame::ended_secret::EncryptedSecret;
-use janua_webhooks_state::{Webhook, WebhookId};
+use janua_webhooks_state::Webhook;
 use subtle::ConstantTimeEq;
 
 use janua_actors::error::RequestError;
@@ -32,27 +31,13 @@ pub(crate) fn generate(random: &[u8; 32]) -> Secret {
     Secret::given(&format!("{PREFIX}{}", STANDARD.encode(random)))
 }
 
-/// Encrypts a secret for its webhook.
-pub(crate) fn encrypt(
-    key: &Key,
-    nonce: [u8; 12],
-    webhook: WebhookId,
-    secret: &Secret,
-) -> Result<EncryptedSecret, RequestError> {
-    Ok(EncryptedSecret::new(key, nonce, &context(webhook), secret)?)
-}
-
-pub(crate) fn context(webhook: WebhookId) -> Vec<u8> {
-    [b"webhook".as_slice(), webhook.as_bytes()].concat()
-}
-
 impl Secrets {
     /// Decrypts the secrets that are valid at this time.
     pub fn decrypt(key: &Key, webhook: &Webhook, now: Timestamp) -> Result<Self, RequestError> {
         let previous = webhook.previous_secret.iter().filter(|previous| previous.expires > now);
         let encrypted =
             [&webhook.secret].into_iter().chain(previous.map(|previous| &previous.secret));
-        let context = context(webhook.id);
+        let context = webhook.id.secret_context();
         let secrets = encrypted.map(|secret| text(key.decrypt(&context, &secret.encrypted)?));
         secrets.collect::<Result<_, _>>().map(Self)
     }

@@ -39,6 +39,8 @@ pub struct Plan<'r> {
     pub context: &'r Context,
     /// The key that encrypts the readable secrets of the tenant.
     pub key: Key,
+    /// The key of the hashes of ended secrets.
+    pub ended_secret_key: Key,
     /// The planned settings.
     pub settings: Arc<Settings>,
     /// The secret that was generated for the current resource. The response returns it.
@@ -68,6 +70,7 @@ impl<'r> Plan<'r> {
             tenant,
             context,
             key: cached.key.clone(),
+            ended_secret_key: cached.ended_secret_key.clone(),
             settings: cached.settings.clone(),
             generated_secret: None,
             given_secret: None,

@@ -110,6 +110,9 @@ impl Hook {
     /// Name of the section in a configuration document.
     pub const SECTION: &str = "hooks";
 
+    /// Associated data of an encrypted secret.
+    pub const SECRET_CONTEXT: &[u8] = b"hook";
+
     /// Reads the hook of a point, if it is enabled.
     pub fn enabled(view: &View<'_>, point: Point) -> Result<Option<Self>, StorageError> {
         Ok(view.get::<Self>(point.name())?.filter(|hook| hook.settings.is_enabled))

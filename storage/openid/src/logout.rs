@@ -7,7 +7,7 @@ use janua_base::ids::{SessionId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Command};
 use janua_state::frame::context::ApplyContext;
-use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::record::{Bound, Record, Restoration};
 use janua_state::identity::organizations::Timeouts;
 use janua_state::identity::sessions::{EndReason, Session};
 use serde::{Deserialize, Serialize};
@@ -109,6 +109,7 @@ pub struct Logout {
 impl Record for Logout {
     const KIND: u16 = 215;
     const BOUND: Bound = Bound::Per("Event");
+    const RESTORATION: Restoration = Restoration::Queue;
     /// The queue and the sequence.
     type Key<'a> = (bool, u64);
 }

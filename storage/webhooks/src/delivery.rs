@@ -5,8 +5,9 @@ use janua_base::ids::EventId;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
-use janua_state::frame::record::{self, Bound, Record};
+use janua_state::frame::record::{self, Bound, Record, Restoration};
 use janua_state::frame::view::View;
+use janua_state::identity::tenants::InheritedEvents;
 use serde::{Deserialize, Serialize};
 
 use crate::history::require_history;
@@ -35,7 +36,19 @@ pub struct Cursor {
 impl Record for Cursor {
     const KIND: u16 = 92;
     const BOUND: Bound = Bound::Per("Webhook");
+    const RESTORATION: Restoration = Restoration::Queue;
     type Key<'a> = WebhookId;
+}
+
+impl Cursor {
+    /// Reads the cursor of a webhook. A copy of a tenant has none at first, and starts with its own events.
+    pub fn load(view: &View<'_>, webhook: WebhookId) -> Result<Self, StorageError> {
+        if let Some(cursor) = view.get::<Self>(webhook)? {
+            return Ok(cursor);
+        }
+        let InheritedEvents(position) = view.get::<InheritedEvents>(())?.unwrap_or_default();
+        Ok(Self { position, ..Self::default() })
+    }
 }
 
 /// Repetition of the events of a time span.
@@ -141,6 +154,7 @@ pub struct FailedDelivery(pub Delivery);
 impl Record for FailedDelivery {
     const KIND: u16 = 93;
     const BOUND: Bound = Bound::Count(2 * MAX_FAILED_DELIVERIES);
+    const RESTORATION: Restoration = Restoration::Queue;
     type Key<'a> = (WebhookId, DeliveryId);
 
     fn expires(&self) -> Option<Timestamp> {
@@ -242,7 +256,7 @@ pub(crate) fn end_replay(
     context: &mut ApplyContext<'_, '_>,
     webhook: WebhookId,
 ) -> Result<(), StorageError> {
-    let cursor = context.get::<Cursor>(webhook)?.unwrap_or_default();
+    let cursor = Cursor::load(&context.view(), webhook)?;
     context.put::<Cursor>(webhook, &Cursor { replay: None, ..cursor })
 }
 
@@ -296,7 +310,7 @@ impl Command for ReplayEvents {
         if !webhook.is_active {
             return Err(Rejection::InvalidInput.into());
         }
-        let mut cursor = context.get::<Cursor>(webhook.id)?.unwrap_or_default();
+        let mut cursor = Cursor::load(&context.view(), webhook.id)?;
         // Later events are new to the webhook anyway.
         let last = self.last.min(cursor.position);
         let replay = Replay { requested: context.now, position: self.after, last };

@@ -23,7 +23,7 @@ pub struct Health {
 impl Webhook {
     /// Reads the health from the recorded progress.
     pub fn health(&self, view: &View<'_>) -> Result<Health, StorageError> {
-        let cursor = view.get::<Cursor>(self.id)?.unwrap_or_default();
+        let cursor = Cursor::load(view, self.id)?;
         let DeliveryLog(delivered) = view.get(self.id)?.unwrap_or_default();
         // An inactive webhook continues with the next event after its activation.
         let backlog =
@@ -34,7 +34,7 @@ impl Webhook {
 
     /// Returns the size of the backlog and the time of its first event; `None` if it is empty.
     pub fn backlog(&self, view: &View<'_>) -> Result<Option<(u64, Timestamp)>, StorageError> {
-        let (filter, cursor) = (self.filter(), view.get::<Cursor>(self.id)?.unwrap_or_default());
+        let (filter, cursor) = (self.filter(), Cursor::load(view, self.id)?);
         let count = view.count_events(&filter, cursor.position)?;
         if count == 0 {
             return Ok(None);

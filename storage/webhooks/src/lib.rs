@@ -101,6 +101,18 @@ janua_base::declare_ids! {
     DeliveryId = "dlv_";
 }
 
+impl WebhookId {
+    /// Associated data of the webhook's encrypted secrets.
+    pub fn secret_context(self) -> Vec<u8> {
+        [b"webhook".as_slice(), self.as_bytes()].concat()
+    }
+
+    /// Associated data of the encrypted value of a header.
+    pub fn header_context(self, name: &str) -> Vec<u8> {
+        [b"webhook header".as_slice(), self.as_bytes(), name.as_bytes()].concat()
+    }
+}
+
 /// A header that the deliveries of a webhook contain, for the receiver's own authentication.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {

@@ -73,7 +73,7 @@ fn record(
     let Some(reported) = report.cursor.filter(|cursor| cursor.position <= last) else {
         return Ok(());
     };
-    let known = context.get::<Cursor>(webhook.id)?.unwrap_or_default();
+    let known = Cursor::load(&context.view(), webhook.id)?;
     // A replay that was requested meanwhile is not the one that the report is about.
     let replay = match (known.replay, reported.replay) {
         (Some(known), Some(reported)) if known.requested == reported.requested => Some(reported),

@@ -13,7 +13,7 @@ use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
 use janua_services::hashing::Plaintext;
 use janua_state::features::mfa::{
-    Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, VERIFICATION_TTL,
+    Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, Totp, VERIFICATION_TTL,
 };
 use janua_state::frame::command::Rejection;
 use zeroize::Zeroizing;
@@ -21,9 +21,6 @@ use zeroize::Zeroizing;
 use super::Mfa;
 use super::codes::{Seed, generate_backup_codes, hash_of_backup_code, letters_of, qr_code};
 use crate::reauthentication::Reauthentication;
-
-/// Context under which the seed of an app is encrypted.
-const SEED: &[u8] = b"totp seed";
 
 /// Secret for an authenticator app, in three forms.
 #[derive(Debug, Clone)]
@@ -70,7 +67,7 @@ impl Mfa<'_> {
         let clock = &*self.tenant.node().clock;
         Ok(self.tenant.cached().await?.key.encrypt(
             clock.random(),
-            SEED,
+            Totp::SEED_CONTEXT,
             &Seed::generate(clock).0,
         )?)
     }
@@ -222,7 +219,7 @@ impl Mfa<'_> {
     }
 
     pub(crate) async fn decrypt_seed(self, seed: &Encrypted) -> Result<Seed, RequestError> {
-        Ok(Seed(Zeroizing::new(self.tenant.cached().await?.key.decrypt(SEED, seed)?)))
+        Ok(Seed(Zeroizing::new(self.tenant.cached().await?.key.decrypt(Totp::SEED_CONTEXT, seed)?)))
     }
 
     /// Encrypts the seed of an imported user. The nonce derives from address and seed, so that a repeated import
@@ -235,7 +232,7 @@ impl Mfa<'_> {
         let cached = self.tenant.cached().await?;
         let message = Zeroizing::new([email.as_bytes(), b"\0", &seed.0].concat());
         let bits = cached.key.derive("nonce of an imported seed").mac(&message);
-        Ok(cached.key.encrypt(std::array::from_fn(|at| bits[at]), SEED, &seed.0)?)
+        Ok(cached.key.encrypt(std::array::from_fn(|at| bits[at]), Totp::SEED_CONTEXT, &seed.0)?)
     }
 }
 

@@ -20,6 +20,7 @@ use janua_state::cluster::restores::{
 };
 use janua_state::cluster::tenant_registry::{ClaimName, Publish, Rename, TenantRegistryEntry};
 use janua_state::frame::command::{Command, Rejection};
+use janua_state::frame::ended_secret::EndedSecret;
 use janua_state::frame::record::{self, Record, Restoration};
 use janua_state::frame::residence::ResidenceState;
 use janua_state::identity::api_keys::ApiKeyKind;
@@ -89,8 +90,12 @@ impl Restore {
                 Restoration::ApiKey => {
                     self.plan.keeps_credentials && !self.plan.copy.present.has_records()
                 }
-                Restoration::Status => !self.plan.copy.present.has_records(),
-                Restoration::Restored | Restoration::Credential(_) => {
+                // A replaced `default` of a new cluster lacks the ended secrets of the backup.
+                Restoration::Status => {
+                    !self.plan.copy.present.has_records()
+                        || record::type_of(&key).is_some_and(|(_, kind)| kind == EndedSecret::KIND)
+                }
+                Restoration::Restored | Restoration::Queue | Restoration::Credential(_) => {
                     !self.plan.absorb(&key, &value)?
                 }
             };
@@ -133,7 +138,8 @@ impl Restore {
             return Err(ended(Rejection::Stale.into()));
         }
         let ends_credentials = !self.plan.keeps_credentials;
-        if self.repeat(&EndAccess { copy: self.plan.copy, ends_credentials }).await? {
+        let (copy, drops_queues) = (self.plan.copy, self.plan.original.is_some());
+        if self.repeat(&EndAccess { copy, ends_credentials, drops_queues }).await? {
             self.plan.kept = Some(restores::digest(&self.kept_records().await?));
         }
         Ok(false)
@@ -210,6 +216,7 @@ impl Restore {
             signing_key,
             api_keys: new_keys.map(|(secret, kind)| api_key_record(&node, &secret, kind)).collect(),
             is_paused: self.plan.is_copy,
+            audit_keys: self.plan.audit_keys.clone(),
         };
         self.propose(shard, &finish).await?;
         let Present::Elsewhere(source) = copy.present else { return Ok(true) };

@@ -14,8 +14,8 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::record::{self, Record};
 use janua_state::frame::residence::{Residence, ResidenceState};
 use janua_state::frame::view::View;
-use janua_state::identity::audit::Epoch;
-use janua_state::identity::tenants::{LostTenant, Tenant};
+use janua_state::identity::audit::{AuditKey, Epoch};
+use janua_state::identity::tenants::{AuditKeyChange, LostTenant, Tenant};
 use janua_state::space::TenantStorage;
 use serde::{Deserialize, Serialize};
 
@@ -31,6 +31,8 @@ pub struct RestoreRequest {
     pub source: Tenant,
     /// The tenant's own key.
     pub key: Key,
+    /// The former public key of audit heads, if `key` is new.
+    pub previous_audit_key: Option<String>,
     /// Id of the cluster that wrote the backup, and the version of its records.
     pub cluster: [u8; 16],
     pub data_version: u32,
@@ -64,6 +66,7 @@ pub(super) struct Plan {
     pub takes_quota: bool,
     /// True if the tenant has another id, or is in another cluster.
     pub is_copy: bool,
+    pub audit_keys: Option<AuditKeyChange>,
     /// True if the credentials of the backup stay valid.
     pub keeps_credentials: bool,
     /// Random bytes of a new publishable key and a new secret key.
@@ -113,6 +116,12 @@ impl Restore {
         let registered = find(node, &request.target).await?;
         let (id, slug) =
             registered.as_ref().map_or((id, slug), |entry| (entry.id.clone(), entry.slug.clone()));
+        let next = AuditKey::derive(&key)?.public_key();
+        let audit_keys =
+            request.previous_audit_key.map(|previous| AuditKeyChange { previous, next });
+        if id != source.id && audit_keys.is_none() {
+            return Err(RequestError::field("key", "must be new for a copy under another id"));
+        }
         let is_copy = request.cluster != cluster || id != source.id;
         let number = match &registered {
             Some(entry) => entry.number,
@@ -172,6 +181,7 @@ impl Restore {
             storage: TenantStorage { used: 0, quota },
             takes_quota: !is_copy && replaced.is_none(),
             is_copy,
+            audit_keys,
             keeps_credentials: !is_copy && number == source.number,
             new_keys: [node.clock.random(), node.clock.random()],
         };

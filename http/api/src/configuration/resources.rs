@@ -210,7 +210,9 @@ impl Planner<'_> {
             let Some(text) = fields.get(name).and_then(Value::as_str) else { continue };
             let hash = SecretHash::of(text);
             let stored = secrets.iter().find(|one| one.0 == name).map(|one| one.1);
-            if stored == Some(hash) || !self.plan.view().is_ended_secret(&self.plan.key, hash)? {
+            if stored == Some(hash)
+                || !self.plan.view().is_ended_secret(&self.plan.ended_secret_key, hash)?
+            {
                 continue;
             }
             if stored.is_none() {

@@ -59,6 +59,7 @@ async fn begin(
     let request = RestoreRequest {
         source: decode("record", &body.record, |bytes| record::decode(&bytes).ok())?,
         key: Key::new(decode("key", &body.key, |bytes| bytes.try_into().ok())?),
+        previous_audit_key: body.previous_audit_key,
         cluster: decode("cluster", &body.cluster, |bytes| bytes.try_into().ok())?,
         data_version: body.data_version,
         target: body.target.value()?,
@@ -155,6 +156,10 @@ pub struct BeginRestoreRequest {
     #[garde(skip)]
     #[schema(example = "n4bQgYhMfWWaL+qgxVrQFaO/TxsrC4Is0V1sFbDwCgg=")]
     key: String,
+    /// The former public key of audit heads, if `key` is new.
+    #[garde(skip)]
+    #[schema(example = "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo")]
+    previous_audit_key: Option<String>,
     /// Id of the cluster that wrote the backup: 16 bytes in Base64.
     #[garde(skip)]
     #[schema(example = "Wz8PbpodTHuK4vEGxNk3UQ==")]

@@ -22,7 +22,9 @@ use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKey, CurrentSecret, Usage};
 use crate::identity::hooks::application_rules;
 use crate::identity::sessions::{self, EndReason};
-use crate::identity::tenants::{Cause, LostTenant, Pause, SigningKey, Suspension, Tenant};
+use crate::identity::tenants::{
+    AuditKeyChange, Cause, InheritedEvents, LostTenant, Pause, SigningKey, Suspension, Tenant,
+};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -96,6 +98,8 @@ pub struct EndAccess {
     pub copy: RestoredCopy,
     /// True if the [credentials](Restoration::Credential) end too.
     pub ends_credentials: bool,
+    /// True if the copy drops its [queues](Restoration::Queue), and sends no earlier event.
+    pub drops_queues: bool,
 }
 
 /// The last step of a copy. It then serves, unless it waits for a [`HandOver`].
@@ -107,6 +111,7 @@ pub struct FinishRestore {
     /// New API keys, for a tenant whose own ones have ended.
     pub api_keys: Vec<ApiKey>,
     pub is_paused: bool,
+    pub audit_keys: Option<AuditKeyChange>,
 }
 
 /// Ends the service of a replaced tenant. The move's remaining steps activate the copy, and erase these records.
@@ -271,9 +276,12 @@ impl Command for EndAccess {
         if sessions::end_some(context, ENDED_AT_ONCE, EndReason::Restored)? > 0 {
             return Ok(false);
         }
-        let is_credential =
-            |known: &&RecordType| matches!(known.restoration, Restoration::Credential(_));
-        for known in registry().records().filter(is_credential).filter(|_| self.ends_credentials) {
+        let ends = |known: &&RecordType| match known.restoration {
+            Restoration::Credential(_) => self.ends_credentials,
+            Restoration::Queue => self.drops_queues,
+            _ => false,
+        };
+        for known in registry().records().filter(ends) {
             let range = record::kind_range(context.tenant, known.kind);
             let keys = context.first_keys(&range, ENDED_AT_ONCE)?;
             if keys.is_empty() {
@@ -286,6 +294,10 @@ impl Command for EndAccess {
                 }
             }
             return Ok(false);
+        }
+        if self.drops_queues {
+            let inherited = InheritedEvents(context.last_sequence()?);
+            context.put((), &inherited)?;
         }
         Ok(true)
     }
@@ -312,7 +324,12 @@ impl Command for FinishRestore {
         context.delete::<PartialErasure>(tenant);
         context.delete::<LostTenant>(tenant);
         context.tenant = tenant;
-        Tenant::announce_epoch(context, &self.signing_key, Cause::Restored)?;
+        Tenant::announce_epoch(
+            context,
+            &self.signing_key,
+            Cause::Restored,
+            self.audit_keys.as_ref(),
+        )?;
         self.api_keys.iter().try_for_each(|key| key.create(context))?;
         if let Some(rules) = application_rules() {
             rules.adopt_keys(context)?;

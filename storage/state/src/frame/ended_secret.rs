@@ -6,7 +6,7 @@
 
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::error::StorageError;
-use janua_base::secret::{Secret, SecretHash};
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::command::{ApplyError, Rejection};
@@ -29,25 +29,31 @@ impl Record for EndedSecret {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EncryptedSecret {
     pub encrypted: Encrypted,
-    /// Its hash in the set. It depends on the tenant's key, because a short secret could otherwise be guessed.
+    /// Its hash in the set. It depends on a key, because a short secret could otherwise be guessed.
     pub hash: SecretHash,
 }
 
-impl EncryptedSecret {
-    /// Encrypts a secret with the tenant's key. Decryption requires the same `context`.
-    pub fn new(
-        key: &Key,
-        nonce: [u8; 12],
-        context: &[u8],
-        secret: &Secret,
-    ) -> Result<Self, StorageError> {
-        let encrypted = key.encrypt(nonce, context, secret.expose().as_bytes())?;
-        Ok(Self { encrypted, hash: keyed_hash(key, secret.hash()) })
+/// The key of the hashes in the set, encrypted with the tenant's key. A tenant stores it once its own key has changed,
+/// because the hashes cannot be computed again.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct EndedSecretKey(pub Encrypted);
+
+impl Record for EndedSecretKey {
+    const KIND: u16 = 177;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+impl EndedSecretKey {
+    /// Derives the key from the first key of its tenant.
+    pub fn derive(tenant: &Key) -> Key {
+        tenant.derive("ended secret")
     }
 }
 
-fn keyed_hash(key: &Key, hash: SecretHash) -> SecretHash {
-    SecretHash(key.derive("ended secret").mac(&hash.0))
+/// The hash of an [`EncryptedSecret`]. `key` is the [`EndedSecretKey`].
+pub fn keyed_hash(key: &Key, hash: SecretHash) -> SecretHash {
+    SecretHash(key.mac(&hash.0))
 }
 
 impl ApplyContext<'_, '_> {
@@ -63,7 +69,7 @@ impl ApplyContext<'_, '_> {
 }
 
 impl View<'_> {
-    /// True if a secret of any kind is in the set. `key` is the tenant's key.
+    /// True if a secret of any kind is in the set. `key` is the [`EndedSecretKey`].
     pub fn is_ended_secret(&self, key: &Key, hash: SecretHash) -> Result<bool, StorageError> {
         Ok(self.contains::<EndedSecret>(hash)?
             || self.contains::<EndedSecret>(keyed_hash(key, hash))?)

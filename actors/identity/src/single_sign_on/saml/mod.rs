@@ -115,7 +115,8 @@ impl<'a> Saml<'a> {
         let pool = &node.extension::<SamlRuntime>()?.pool;
         let pair = pool.run(payer, move || KeyPair::generate(now)).await?.map_err(unavailable)?;
         let (cached, nonce) = (self.tenant.cached().await?, node.clock.random());
-        let private_key = cached.key.encrypt(nonce, &key_context(id), &pair.private_key)?;
+        let private_key =
+            cached.key.encrypt(nonce, &SamlSettings::key_context(id), &pair.private_key)?;
         Ok(SamlSettings::new(private_key, pair.certificate))
     }
 
@@ -125,15 +126,12 @@ impl<'a> Saml<'a> {
         let key = &self.tenant.cached().await?.key;
         Ok(Peers {
             urls: self.service_provider_urls(connection.id, saml),
-            private_key: key.decrypt(&key_context(connection.id), &saml.private_key)?.into(),
+            private_key: key
+                .decrypt(&SamlSettings::key_context(connection.id), &saml.private_key)?
+                .into(),
             idp: identity_provider(idp.clone()),
         })
     }
-}
-
-/// The associated data of an encrypted key. It differs from that of a client secret, which providers receive.
-fn key_context(id: ConnectionId) -> Vec<u8> {
-    [b"saml", id.as_bytes().as_slice()].concat()
 }
 
 /// Derives the `ID` of a flow's request from its `state`. It has 160 random bits (SAML Core §1.3.4).

@@ -86,6 +86,9 @@ impl Factors {
 }
 
 impl Totp {
+    /// Associated data of an encrypted seed.
+    pub const SEED_CONTEXT: &[u8] = b"totp seed";
+
     /// Accepts the code of a time step, which must be later than that of any earlier code. A time
     /// step long before the last one is accepted as well, because the clock must have been set
     /// back.

@@ -24,7 +24,7 @@ use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::ended_secret::EndedSecret;
+use crate::frame::ended_secret::{EndedSecret, EndedSecretKey};
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::permission::{Permission, Permissions};
@@ -49,6 +49,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Generation>(),
         RecordType::of::<ReplacedSecret>(),
         RecordType::of::<EndedSecret>(),
+        RecordType::of::<EndedSecretKey>(),
         RecordType::of::<Usage>(),
         RecordType::of::<KeyRoute>(),
         RecordType::of::<RoutedKeys>(),

@@ -30,7 +30,24 @@ pub const RESTORED: EventType =
             TENANT_ID,
             DetailType::text("cause", "The reason: `restored` or `recovered`", "restored"),
             DetailType::number("epoch", "Number of the new epoch of the audit log", 2),
+            DetailType::text(
+                "previousAuditKey",
+                "Former public key of audit heads, if it has changed",
+                "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo",
+            ),
+            DetailType::text(
+                "auditKey",
+                "New public key of audit heads, if it has changed",
+                "PUAXw-hDiVqStwqnTRt-vJyYLM8uxJaMwM1V8Sr0Zgw",
+            ),
         ]);
+
+/// The public keys of the audit heads of a tenant that has received a new key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuditKeyChange {
+    pub previous: String,
+    pub next: String,
+}
 
 /// A step of the epoch change of a tenant. It ends sessions and single-use tokens.
 ///
@@ -94,7 +111,7 @@ impl Command for ChangeEpoch {
         }
         let epoch = context.view().audit_epoch()?.next(context.now);
         context.put::<Epoch>((), &epoch)?;
-        Tenant::announce_epoch(context, &self.key, cause)?;
+        Tenant::announce_epoch(context, &self.key, cause, None)?;
         let next = context.view().tenant_after(context.tenant)?;
         PendingEpochChange::continue_at(context, next, cause)?;
         Ok(0)
@@ -107,10 +124,16 @@ impl Tenant {
         context: &mut ApplyContext<'_, '_>,
         key: &SigningKey,
         cause: Cause,
+        audit_keys: Option<&AuditKeyChange>,
     ) -> Result<(), ApplyError> {
         let tenant = Self::replace_keys(context, key)?;
         let number = Detail::Number(context.view().audit_epoch()?.number);
-        context.record(tenant.event(RESTORED).with("cause", cause.as_str()).with("epoch", number));
+        let mut event = tenant.event(RESTORED).with("cause", cause.as_str()).with("epoch", number);
+        if let Some(AuditKeyChange { previous, next }) = audit_keys {
+            event =
+                event.with("previousAuditKey", previous.as_str()).with("auditKey", next.as_str());
+        }
+        context.record(event);
         Ok(())
     }
 }

@@ -10,13 +10,13 @@ mod suspension;
 mod texts;
 
 pub use configuration::{Configure, is_secret_setting, is_switched_off, setting_values};
-pub use epoch_change::{ChangeEpoch, Erase, RESTORED};
+pub use epoch_change::{AuditKeyChange, ChangeEpoch, Erase, RESTORED};
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
 pub use logos::{RemoveLogo, SetLogo};
 pub use records::{
-    Algorithm, Cause, Logo, LostTenant, OwnLanguages, OwnTexts, Pause, PendingEpochChange,
-    SigningKey, Suspension, Tenant,
+    Algorithm, Cause, InheritedEvents, Logo, LostTenant, OwnLanguages, OwnTexts, Pause,
+    PendingEpochChange, SigningKey, Suspension, Tenant,
 };
 use serde::{Deserialize, Serialize};
 pub use sign_out::{EndSessions, SignOut};
@@ -70,6 +70,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<SigningKey>(),
         RecordType::of::<PartialErasure>(),
         RecordType::of::<PendingEpochChange>(),
+        RecordType::of::<InheritedEvents>(),
         RecordType::of::<LostTenant>(),
         RecordType::of::<Suspension>(),
         RecordType::of::<Pause>(),

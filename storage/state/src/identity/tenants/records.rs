@@ -156,6 +156,16 @@ impl Record for Pause {
     type Key<'a> = ();
 }
 
+/// The sequence up to which the events of a copy are those of its original. No webhook of the copy sends them.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct InheritedEvents(pub u64);
+
+impl Record for InheritedEvents {
+    const KIND: u16 = 168;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
 /// The content of an image file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Logo(#[serde(with = "codec::bytes")] pub Vec<u8>);

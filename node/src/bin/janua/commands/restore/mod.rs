@@ -1,6 +1,7 @@
 //! `janua restore`: creates the data directory of a new cluster from a backup.
 
 mod consequences;
+mod key_change;
 mod source;
 pub mod tenant;
 

@@ -13,6 +13,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use clap::Args;
 use janua_base::codec;
+use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::TenantId;
 use janua_base::timestamp::Timestamp;
@@ -21,6 +22,7 @@ use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::cluster::moves::CopiedRecord;
 use janua_state::cluster::restores::{check_record, credential_name};
+use janua_state::frame::ended_secret::EndedSecretKey;
 use janua_state::frame::record::{self, Record, Restoration};
 use janua_state::identity::tenants::Tenant;
 use janua_storage::restore::tenant::{Selection, read_tenant};
@@ -31,6 +33,7 @@ use tokio::runtime::Handle;
 use tokio::signal::unix::SignalKind;
 use tokio::time::{Instant, sleep};
 
+use super::key_change::KeyChange;
 use crate::commands::backup::{KeySource, save_tenant};
 use crate::failure::{Failure, failed};
 use crate::output::print_error;
@@ -81,6 +84,9 @@ pub struct RestoreTenant {
     /// Accept a backup of the cluster with this signer; the file is then trusted like the operator
     #[arg(long, value_name = "FINGERPRINT")]
     signer: Option<String>,
+    /// Encrypt its secrets under a new key, for example after a theft; a copy always has one
+    #[arg(long)]
+    new_key: bool,
     #[command(flatten)]
     key: KeySource,
 }
@@ -126,6 +132,24 @@ impl Spool {
         Ok(writeln!(self.file, "{}", STANDARD.encode(records))?)
     }
 
+    /// Converts the records, and that of their tenant, to a new key.
+    fn convert(&mut self, change: &mut KeyChange, tenant: &mut Tenant) -> Result<(), StorageError> {
+        let mut converted = Self::new()?;
+        for line in self.lines()? {
+            let bytes = STANDARD.decode(line?).map_err(io::Error::other)?;
+            let records: Vec<CopiedRecord> = codec::decode(&bytes)?;
+            for CopiedRecord { key, value } in records {
+                converted.add(&key, &change.convert(&key, value)?)?;
+            }
+        }
+        if let Some(added) = change.added_record()? {
+            converted.add(&record::key::<EndedSecretKey>(tenant.number, ()), &added.encode()?)?;
+        }
+        converted.write_request()?;
+        *self = converted;
+        change.convert_settings(tenant)
+    }
+
     fn lines(&mut self) -> io::Result<impl Iterator<Item = io::Result<String>>> {
         self.file.rewind()?;
         Ok(BufReader::new(self.file.get_ref()).lines())
@@ -145,11 +169,17 @@ impl RestoreTenant {
         signers.extend(self.signer.clone());
         let scratch = tempfile::tempdir().map_err(temporary)?;
         remove_on_interruption(scratch.path().into())?;
-        let (head, tenant, mut spool) = self.read(&key, &signers, scratch.path())?;
+        let (head, mut tenant, mut spool) = self.read(&key, &signers, scratch.path())?;
         drop(scratch);
         let time = self.at.map(|at| format!(", with its changes up to {at}")).unwrap_or_default();
         print_error(&format!("restoring {} from the backup of {}{time}", self.tenant, head.begun));
-        let mut request = self.request(&head, &tenant)?;
+        let has_other_id = self.restored_id(node, &tenant).await? != tenant.id.as_str();
+        let mut change = (self.new_key || has_other_id)
+            .then(|| KeyChange::new(Key::new(head.key), has_other_id));
+        if let Some(change) = &mut change {
+            spool.convert(change, &mut tenant).map_err(failed)?;
+        }
+        let mut request = self.request(&head, &tenant, change.as_ref())?;
         let mut saved = None;
         let mut ticket = if let Some(ticket) = self.begin_unless_present(node, &request).await? {
             ticket
@@ -176,6 +206,7 @@ impl RestoreTenant {
         let restored =
             restored.unwrap_or_else(|_| json!({ "id": result["id"], "slug": result["id"] }));
         let (mut restored, mut lines) = report(restored, &result, &spool.credentials);
+        lines.extend(change.map(|change| change.report(&mut restored)));
         if let Some(file) = saved {
             let undo = self.undo_command(&file, remote);
             lines = format!("{lines}To undo this restore, run:\n\n  {undo}\n");
@@ -226,8 +257,23 @@ impl RestoreTenant {
         self.copy.as_ref().unwrap_or(&self.tenant)
     }
 
+    /// The id that the restored tenant receives. A present tenant keeps its own.
+    async fn restored_id(&self, node: &OperatorClient, tenant: &Tenant) -> Result<String, Failure> {
+        let path = format!("/admin/tenants/{}", self.target());
+        let response = node.send_with_retries(|| node.request(Method::GET, &path)).await?;
+        if response.status() == StatusCode::NOT_FOUND {
+            return Ok(self.copy.as_ref().unwrap_or(&tenant.id).to_string());
+        }
+        Ok(text(&node.data_of(response).await?["id"]))
+    }
+
     /// The body of the first request.
-    fn request(&self, head: &RangeHead, tenant: &Tenant) -> Result<Value, Failure> {
+    fn request(
+        &self,
+        head: &RangeHead,
+        tenant: &Tenant,
+        change: Option<&KeyChange>,
+    ) -> Result<Value, Failure> {
         let own = [tenant.id.as_str(), &tenant.slug];
         let [id, slug] = self.copy.as_ref().map_or(own, |name| [name.as_str(); 2]);
         Ok(json!({
@@ -237,7 +283,8 @@ impl RestoreTenant {
             "name": if self.copy.is_some() { slug } else { &tenant.name },
             "replace": false,
             "record": STANDARD.encode(tenant.encode().map_err(failed)?),
-            "key": STANDARD.encode(head.key),
+            "key": STANDARD.encode(change.map_or(&head.key, |change| change.key.expose())),
+            "previousAuditKey": change.map(KeyChange::previous_audit_key).transpose().map_err(failed)?,
             "cluster": STANDARD.encode(head.cluster),
             "dataVersion": head.data_version,
         }))

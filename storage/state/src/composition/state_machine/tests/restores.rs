@@ -31,6 +31,7 @@ fn finish(copy: RestoredCopy) -> FinishRestore {
         signing_key: remaining_commands::key(2),
         api_keys: Vec::new(),
         is_paused: true,
+        audit_keys: None,
     }
 }
 
@@ -43,7 +44,7 @@ impl World {
         let step = CopyRecords { tenant, generation, step: CLEARED + 1, records: records.to_vec() };
         assert_eq!(self.propose_for(CLUSTER, step), Ok(()));
         while !self
-            .propose_for(CLUSTER, EndAccess { copy, ends_credentials: true })
+            .propose_for(CLUSTER, EndAccess { copy, ends_credentials: true, drops_queues: true })
             .expect("a step")
         {}
     }

@@ -380,7 +380,7 @@ fn digest(view: &View<'_>, user: &User) -> Result<SecretHash, StorageError> {
     let identities = view.list::<Identity>(*id)?;
     let login_methods = (
         user.password.as_ref().map(|password| &password.phc),
-        view.get::<Factors>(*id)?.and_then(|factors| factors.totp).map(|app| app.seed),
+        view.get::<Factors>(*id)?.and_then(|factors| factors.totp).map(|app| app.generation),
         identities.iter().map(|identity| identity.account.digest()).collect::<Vec<_>>(),
         view.list::<Passkey>(*id)?.is_empty(),
     );

@@ -59,6 +59,11 @@ impl SamlSettings {
         }
     }
 
+    /// Associated data of the encrypted key. It differs from that of a client secret, which providers receive.
+    pub fn key_context(id: ConnectionId) -> Vec<u8> {
+        [b"saml", id.as_bytes().as_slice()].concat()
+    }
+
     /// The warnings at a time.
     pub fn warnings(&self, now: Timestamp) -> Vec<Warning> {
         let of_certificates = match self.metadata.as_ref().and_then(IdpMetadata::expires) {

@@ -1,0 +1,245 @@
+//! A new key for the records of a backup. The cluster then never receives the former one.
+//!
+//! Invariant: [`KeyChange::convert`] has a case for each restored record with an encrypted value. Single-use tokens,
+//! messages and signing keys are not restored.
+
+use std::collections::BTreeMap;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use janua_actors::settings::{decrypt_settings, encrypt_settings};
+use janua_base::encryption::{Encrypted, Key};
+use janua_base::error::StorageError;
+use janua_base::secret::SecretHash;
+use janua_hooks_state::Hook;
+use janua_ldap_state::LdapConnection;
+use janua_openid_state::Client;
+use janua_saml::KeyPair;
+use janua_services::clock::{Clock, SystemClock};
+use janua_state::features::mfa::{Factors, Totp};
+use janua_state::frame::ended_secret::{EncryptedSecret, EndedSecretKey};
+use janua_state::frame::record::{self, Record};
+use janua_state::identity::audit::AuditKey;
+use janua_state::identity::single_sign_on::saml::SamlSettings;
+use janua_state::identity::single_sign_on::{Connection, Protocol};
+use janua_state::identity::tenants::{Tenant, is_secret_setting, setting_values};
+use janua_state::identity::users::User;
+use janua_webhooks_state::{Header, Webhook};
+use serde_json::Value;
+
+/// The secrets that a holder of the former key may know: their names in JSON and in text.
+const EXPOSED: [(&str, &str); 9] = [
+    ("authenticatorSeeds", "authenticator seeds"),
+    ("passwordHashes", "password hashes"),
+    // Janua stores none.
+    ("providerTokens", "users' tokens of providers"),
+    ("clientSecrets", "secrets of clients"),
+    ("webhookSecrets", "secrets of webhooks"),
+    ("hookSecrets", "secrets of hooks"),
+    ("mailSecrets", "secrets of mail and text messages"),
+    ("providerSecrets", "secrets of providers"),
+    ("directorySecrets", "secrets of directories"),
+];
+
+/// The conversion of one tenant's records.
+pub struct KeyChange {
+    former: Key,
+    pub key: Key,
+    /// True for a copy under another id. It receives random secrets for its receivers.
+    has_other_id: bool,
+    clock: Box<dyn Clock>,
+    exposed: BTreeMap<&'static str, u64>,
+    certificates: u64,
+    has_ended_secret_key: bool,
+}
+
+impl KeyChange {
+    /// Generates the new key.
+    pub fn new(former: Key, has_other_id: bool) -> Self {
+        let clock: Box<dyn Clock> = Box::new(SystemClock::default());
+        let (key, exposed) = (Key::new(clock.random()), BTreeMap::new());
+        Self {
+            former,
+            key,
+            has_other_id,
+            clock,
+            exposed,
+            certificates: 0,
+            has_ended_secret_key: false,
+        }
+    }
+
+    /// The public key of the audit heads before the change.
+    pub fn previous_audit_key(&self) -> Result<String, StorageError> {
+        Ok(AuditKey::derive(&self.former)?.public_key())
+    }
+
+    /// Returns the value of a record under the new key, and counts its secrets.
+    pub fn convert(&mut self, key: &[u8], value: Vec<u8>) -> Result<Vec<u8>, StorageError> {
+        match record::type_of(key).map(|(_, kind)| kind) {
+            Some(Webhook::KIND) => edit(&value, |webhook| self.convert_webhook(webhook)),
+            Some(Connection::KIND) => edit(&value, |one| self.convert_connection(one)),
+            Some(Hook::KIND) => edit(&value, |hook: &mut Hook| {
+                self.count("hookSecrets", !self.has_other_id);
+                if let Some((previous, _)) = &mut hook.previous_secret {
+                    self.convert_signing_secret(Hook::SECRET_CONTEXT, previous)?;
+                }
+                self.convert_signing_secret(Hook::SECRET_CONTEXT, &mut hook.secret)
+            }),
+            Some(Factors::KIND) => edit(&value, |factors: &mut Factors| {
+                for app in factors.totp.iter_mut().chain(&mut factors.pending) {
+                    self.count("authenticatorSeeds", true);
+                    self.reencrypt(Totp::SEED_CONTEXT, &mut app.seed)?;
+                }
+                Ok(())
+            }),
+            Some(LdapConnection::KIND) => edit(&value, |connection: &mut LdapConnection| {
+                self.count("directorySecrets", true);
+                self.reencrypt(LdapConnection::PASSWORD_CONTEXT, &mut connection.bind_password)
+            }),
+            Some(EndedSecretKey::KIND) => edit(&value, |key: &mut EndedSecretKey| {
+                self.has_ended_secret_key = true;
+                self.reencrypt(Tenant::KEY_CONTEXT, &mut key.0)
+            }),
+            Some(User::KIND) => {
+                // The account of a directory has an empty hash.
+                let password = record::decode::<User>(&value)?.password;
+                self.count("passwordHashes", password.is_some_and(|one| !one.phc.is_empty()));
+                Ok(value)
+            }
+            Some(Client::KIND) => {
+                self.count("clientSecrets", record::decode::<Client>(&value)?.secret.is_some());
+                Ok(value)
+            }
+            _ => Ok(value),
+        }
+    }
+
+    /// Returns the record that the first change of a tenant's key adds, once all others are converted.
+    pub fn added_record(&self) -> Result<Option<EndedSecretKey>, StorageError> {
+        let key = EndedSecretKey::derive(&self.former);
+        let encrypted = self.encrypt(Tenant::KEY_CONTEXT, key.expose())?;
+        Ok((!self.has_ended_secret_key).then_some(EndedSecretKey(encrypted)))
+    }
+
+    /// Adds the counts to the report of a restore, and returns them as text.
+    pub fn report(&self, report: &mut Value) -> String {
+        let mut text =
+            String::from("It has a new key. A thief of the former one may still know:\n");
+        for (name, label) in EXPOSED {
+            let count = self.exposed.get(name).copied().unwrap_or_default();
+            report["exposed"][name] = count.into();
+            text += &format!("  {label}: {count}\n");
+        }
+        report["replacedCertificates"] = self.certificates.into();
+        if let count @ 1.. = self.certificates {
+            text +=
+                &format!("New SAML certificates: {count}. Give each to its identity provider.\n");
+        }
+        if self.has_other_id {
+            text += "Its webhooks, hooks, emails and text messages have random secrets. Set your own.\n";
+        }
+        text
+    }
+
+    /// Converts the tenant's own record, which a restore sends apart from the others.
+    pub fn convert_settings(&mut self, tenant: &mut Tenant) -> Result<(), StorageError> {
+        let mut settings =
+            decrypt_settings(&self.former, tenant.own_settings()).map_err(damaged)?;
+        let values = setting_values(&settings).into_iter().filter(|(_, value)| value.is_string());
+        for (path, _) in values.filter(|(path, _)| is_secret_setting(path)) {
+            match path.split_once('.') {
+                Some((section, "secret")) if self.has_other_id => {
+                    settings[section]["secret"] = self.random_secret().into();
+                }
+                Some(("oauth", _)) => self.count("providerSecrets", true),
+                _ => self.count("mailSecrets", true),
+            }
+        }
+        let settings = encrypt_settings(&self.key, &*self.clock, &settings).map_err(damaged)?;
+        tenant.settings = settings.to_string();
+        Ok(())
+    }
+
+    fn convert_webhook(&mut self, webhook: &mut Webhook) -> Result<(), StorageError> {
+        self.count("webhookSecrets", !self.has_other_id);
+        for Header { name, value } in &mut webhook.headers {
+            let context = webhook.id.header_context(name);
+            // A receiver may verify only a header.
+            if self.has_other_id {
+                *value = self.encrypt(&context, self.random_secret().as_bytes())?;
+            } else {
+                self.reencrypt(&context, value)?;
+            }
+        }
+        let context = webhook.id.secret_context();
+        if let Some(previous) = &mut webhook.previous_secret {
+            self.convert_signing_secret(&context, &mut previous.secret)?;
+        }
+        self.convert_signing_secret(&context, &mut webhook.secret)
+    }
+
+    fn convert_connection(&mut self, connection: &mut Connection) -> Result<(), StorageError> {
+        match &mut connection.protocol {
+            Protocol::Oidc(oidc) => {
+                if let Some(secret) = &mut oidc.client_secret {
+                    self.count("providerSecrets", true);
+                    self.reencrypt(connection.id.as_bytes(), secret)?;
+                }
+            }
+            Protocol::Saml(saml) => {
+                let pair = KeyPair::generate(self.clock.now()).map_err(damaged)?;
+                let context = SamlSettings::key_context(connection.id);
+                saml.private_key = self.encrypt(&context, &pair.private_key)?;
+                saml.certificate = pair.certificate;
+                self.certificates += 1;
+            }
+        }
+        Ok(())
+    }
+
+    fn convert_signing_secret(
+        &self,
+        context: &[u8],
+        secret: &mut EncryptedSecret,
+    ) -> Result<(), StorageError> {
+        if !self.has_other_id {
+            return self.reencrypt(context, &mut secret.encrypted);
+        }
+        // Nobody can guess this secret, so its hash needs no key.
+        let random = self.random_secret();
+        let encrypted = self.encrypt(context, random.as_bytes())?;
+        *secret = EncryptedSecret { encrypted, hash: SecretHash::of(&random) };
+        Ok(())
+    }
+
+    fn reencrypt(&self, context: &[u8], value: &mut Encrypted) -> Result<(), StorageError> {
+        *value = self.encrypt(context, &self.former.decrypt(context, value)?)?;
+        Ok(())
+    }
+
+    fn encrypt(&self, context: &[u8], secret: &[u8]) -> Result<Encrypted, StorageError> {
+        self.key.encrypt(self.clock.random(), context, secret)
+    }
+
+    fn random_secret(&self) -> String {
+        format!("whsec_{}", STANDARD.encode(self.clock.random::<32>()))
+    }
+
+    fn count(&mut self, name: &'static str, is_exposed: bool) {
+        *self.exposed.entry(name).or_default() += u64::from(is_exposed);
+    }
+}
+
+fn edit<R: Record>(
+    value: &[u8],
+    change: impl FnOnce(&mut R) -> Result<(), StorageError>,
+) -> Result<Vec<u8>, StorageError> {
+    let mut record = record::decode::<R>(value)?;
+    change(&mut record)?;
+    record.encode()
+}
+
+fn damaged(error: impl ToString) -> StorageError {
+    StorageError::Damaged(error.to_string())
+}

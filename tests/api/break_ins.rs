@@ -1,0 +1,209 @@
+//! The remedies after a break-in, and the separation of a copy from its original.
+
+use janua_base::secret::Secret;
+use janua_services::outbound::standard_signature;
+use janua_tests::command::{Backup, Janua};
+use janua_tests::customers::Customer;
+use janua_tests::ldap::{self, BIND_DN, ScriptedDirectory};
+use janua_tests::node::answer;
+use janua_tests::oauth_client::OAuthClient;
+use janua_tests::users::User;
+use janua_tests::webhook_receiver::Received;
+use janua_tests::{Node, Response, WebhookReceiver, wait};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+const ENDED: &str = "whsec_0fKQ9r8GKYqrTwjUPD8ILPZIo2LaLaS0";
+
+async fn send(node: &Node, tenant: &str, method: Method, path: &str, body: Value) -> Response {
+    let request = node.api.for_tenant(tenant).request(method, path);
+    answer(request.bearer_auth(node.keys().operator).json(&body)).await
+}
+
+async fn run(node: &Node, arguments: &str) {
+    Janua::command(arguments.split(' ')).against(node).run().await.expect_success();
+}
+
+/// A tenant with a receiver of each kind, and a directory.
+struct Scene {
+    node: Node,
+    receiver: WebhookReceiver,
+    directory: ScriptedDirectory,
+    connection: String,
+}
+
+impl Scene {
+    async fn start() -> Self {
+        let node = ldap::start_node().await;
+        let (receiver, directory) =
+            tokio::join!(WebhookReceiver::start(), ScriptedDirectory::start());
+        directory.add_user("ada");
+        let connection = ldap::connect(&node, directory.connection()).await;
+        let relay = |name| json!({ "webhookUrl": receiver.url_of(name), "secret": SECRET });
+        node.configure(json!({ "mail": relay("mail"), "sms": relay("sms") })).await;
+        let scene = Self { node, receiver, directory, connection };
+        scene.apply(ENDED).await;
+        scene.apply(SECRET).await;
+        scene
+    }
+
+    async fn apply(&self, secret: &str) {
+        let webhook = json!({
+            "url": self.receiver.url_of("webhook"), "events": ["user.deleted", "session.revoked"],
+            "secret": secret, "headers": { "Authorization": SECRET },
+        });
+        let hook =
+            json!({ "url": self.receiver.url_of("hook"), "secret": secret, "enabled": false });
+        let document =
+            json!({ "source": "git", "webhooks": { "crm": webhook }, "hooks": { "login": hook } });
+        self.node.manage(Method::PUT, "/tenant/configuration", document).await.expect_ok(200);
+    }
+
+    /// Waits for the first call of a receiver that contains `text`.
+    async fn call(&self, path: &str, text: &str) -> Received {
+        let matches = |call: &Received| call.path == path && call.text.contains(text);
+        wait::until(path, async || self.receiver.received().into_iter().find(matches)).await
+    }
+
+    /// Causes a webhook, a hook, a mail and a text message.
+    async fn calls_of(&self, tenant: &str) -> [Received; 4] {
+        let user = User::register(self.node.api.for_tenant(tenant), "tester").await;
+        user.session
+            .put("/users/me", json!({ "phoneNumber": "+14155550123" }))
+            .await
+            .expect_ok(200);
+        user.session.post("/users/me/verify-phone/send", json!({})).await.expect_ok(200);
+        let (mail, sms) = (self.call("/mail", &user.email).await, self.call("/sms", "").await);
+        send(&self.node, tenant, Method::POST, "/hooks/login/test", json!({})).await.expect_ok(200);
+        let deletion = json!({ "password": user.password, "confirmation": "DELETE" });
+        user.session.delete_with("/users/me", deletion).await.expect_ok(200);
+        [self.call("/webhook", "user.deleted").await, self.call("/hook", "").await, mail, sms]
+    }
+}
+
+fn is_signed(call: &Received, secret: &str) -> bool {
+    let header = |name: &str| call.headers.get(name).map_or("", String::as_str);
+    let standard = standard_signature(
+        &Secret::given(secret),
+        header("webhook-id"),
+        header("webhook-timestamp").parse().unwrap_or_default(),
+        &call.text,
+    );
+    call.is_signed_with(secret) || header("webhook-signature").contains(&standard)
+}
+
+#[tokio::test]
+async fn secrets_work_under_a_new_key_and_ended_ones_stay_ended() {
+    let scene = Scene::start().await;
+    let node = &scene.node;
+    let acme = Customer::create(node, "acme").await;
+    let saml = acme.connect_saml(json!({ "enabled": false })).await;
+    let oidc = json!({ "type": "oidc", "enabled": false, "clientSecret": "at-the-provider" });
+    acme.send(Method::POST, "/connections", oidc).await.expect_ok(201);
+    node.configure(json!({ "oauth": { "google": { "clientId": "1", "clientSecret": "2" } } }))
+        .await;
+    OAuthClient::create(node, json!({})).await;
+    let mut app = acme.owner.enrol_app().await;
+    let metadata =
+        async || node.api.get(&saml.path_of("spMetadataUrl")).await.expect_http(200).text;
+    let before = metadata().await;
+
+    // The second change can decrypt only what the first one has converted.
+    for _ in 0..2 {
+        let backup = Backup::of_tenant(node, "default").await;
+        let restore = backup.restore_tenant(node, "default").and("--replace").and("--no-save");
+        let report = restore.and("--new-key").run().await.expect_success().json();
+        let exposed = json!({
+            "authenticatorSeeds": 1, "passwordHashes": 1, "providerTokens": 0, "clientSecrets": 1,
+            "webhookSecrets": 1, "hookSecrets": 1, "mailSecrets": 2, "providerSecrets": 2,
+            "directorySecrets": 1,
+        });
+        assert_eq!((&report["exposed"], &report["replacedCertificates"]), (&exposed, &json!(1)));
+        std::fs::remove_file(backup.file).unwrap();
+    }
+
+    assert_ne!(metadata().await, before);
+    acme.owner.log_in_with(&mut app).await;
+    let token = acme.owner.enter_password().await;
+    node.api.send_backup_code(&token, &app.backup_codes[0]).await.expect_ok(200);
+    ldap::log_in(node, "ada").await.expect_ok(200);
+    scene.apply(ENDED).await;
+    let calls = scene.calls_of("default").await;
+    assert!(calls.iter().all(|call| is_signed(call, SECRET)), "{calls:?}");
+    assert!(calls[0].is_signed_with(SECRET) && calls[0].headers["authorization"] == SECRET);
+}
+
+#[tokio::test]
+async fn a_copy_sends_nothing_of_its_original_and_signs_with_none_of_its_secrets() {
+    let scene = Scene::start().await;
+    let Scene { node, receiver, directory, connection } = &scene;
+    let alice = node.register("alice").await;
+    let client = json!({ "backchannelLogoutUri": receiver.url_of("logout") });
+    let client = OAuthClient::create(node, client).await;
+    client.tokens(&mut node.signed_in(&alice).await, "openid").await;
+    scene.call("/mail", &alice.email).await;
+    receiver.will_answer(&[500; 3]);
+    alice.session.log_out().await.expect_ok(200);
+    scene.call("/webhook", &alice.id).await;
+    let backup = Backup::of_tenant(node, "default").await;
+    let audit_keys = node.api.get("/.well-known/audit-keys.json").await.body;
+    run(node, "tenant delete default --purge").await;
+
+    backup.restore_tenant(node, "default").and("--as=staging").run().await.expect_success();
+    let own_keys = node.api.for_tenant("staging").get("/.well-known/audit-keys.json").await;
+    assert_ne!(own_keys.expect_http(200).body["keys"][0]["x"], audit_keys["keys"][0]["x"]);
+    let (earlier, binds) = (receiver.received().len(), directory.binds(BIND_DN));
+    let login = json!({ "username": "ada", "password": ldap::PASSWORD });
+    for (path, body) in [
+        ("/tenant/mail/test", json!({ "to": "test@example.com" })),
+        ("/hooks/login/test", json!({})),
+        (format!("/ldap-connections/{connection}/test").as_str(), login),
+    ] {
+        let tested = send(node, "staging", Method::POST, path, body).await;
+        assert!([200, 503].contains(&tested.status), "{}", tested.text);
+    }
+    assert_eq!((receiver.received().len(), directory.binds(BIND_DN)), (earlier, binds));
+
+    run(node, "tenant resume staging").await;
+    scene.calls_of("staging").await;
+    for call in &receiver.received()[earlier..] {
+        assert!(!is_signed(call, SECRET) && !is_signed(call, ENDED), "{call:?}");
+        assert!(call.headers.values().all(|value| value != SECRET), "{call:?}");
+        assert!(call.path != "/logout" && !call.text.contains(&alice.id), "{call:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_sign_out_ends_sessions_and_tokens_but_no_api_key_and_no_epoch() {
+    let node = Node::start().await;
+    run(&node, "tenant create other").await;
+    let other = User::register(node.api.for_tenant("other"), "bob").await;
+    let alice = node.register_verified("alice").await;
+    let grants = ["authorization_code", "refresh_token", "client_credentials"];
+    let client = OAuthClient::create(&node, json!({ "grantTypes": grants })).await;
+    let mut browser = node.signed_in(&alice).await;
+    let tokens = client.tokens(&mut browser, "openid offline_access").await;
+    let code = client.code(&mut browser, &[("scope", "openid")]).await;
+    let link = node.magic_link(&alice.email).await;
+    // More single-use tokens than one step ends.
+    for _ in 0..260 {
+        node.api.begin_passkey_login(json!({})).await;
+    }
+    let keys = node.api.get("/.well-known/jwks.json").await.body;
+
+    run(&node, "tenant sign-out default").await;
+
+    alice.session.me().await.expect_http(401);
+    alice.session.refresh().await.expect_error(401, "session_revoked");
+    assert!(!client.is_active(tokens.member("access_token")).await);
+    client.refresh(tokens.member("refresh_token")).await.expect_oauth_error(400, "invalid_grant");
+    answer(client.redemption(&code)).await.expect_oauth_error(400, "invalid_grant");
+    assert_eq!(node.api.post("/auth/magic-link/verify", link).await.code(), "invalid_token");
+    let published = node.api.get("/.well-known/jwks.json").await.text;
+    assert!(!published.contains(keys["keys"][0]["kid"].as_str().unwrap()));
+    let events = answer(node.server(Method::GET, "/events?after=0&types=tenant.signed_out")).await;
+    assert_eq!(events.expect_ok(200).data()["events"][0]["epoch"], 1);
+    other.session.expect_active().await;
+    alice.log_in().await.expect_active().await;
+}
