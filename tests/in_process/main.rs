@@ -28,6 +28,7 @@ mod pages;
 mod pipeline;
 mod proof_of_work;
 mod protocols;
+mod restores;
 mod round_trips;
 mod schemas;
 mod scim_syntax;
