@@ -242,7 +242,7 @@ test('organization', async () => {
   await act(
     'Edit',
     { Description: 'Reads the log' },
-    visitor.card('Custom roles').getByRole('row', { name: /Auditor/ }),
+    visitor.card('Tenant roles and custom roles').getByRole('row', { name: /Auditor/ }),
   );
   await act('Delete', {}, visitor.row('Reads the log'));
   await open(`${path}/single-sign-on`);
@@ -445,6 +445,42 @@ test('permissions', async () => {
   await act('Edit', { Viewer: true }, visitor.row('projects:read'));
   const { permissions } = await api('GET /permissions');
   assert.deepEqual([permissions.at(-1).roles, permissions.some(({ id }) => id === 'campaigns:read')], [['viewer'], false]);
+});
+
+test('a tenant role is found, defined, given and deleted', async () => {
+  async function find(text, name) {
+    await page.keyboard.press('Control+k');
+    await dialog.getByRole('textbox').fill(text);
+    await dialog.getByRole('button', { name }).first().click();
+  }
+  await open('users');
+  await find('roles', 'Tenant roles');
+  await page.getByRole('heading', { name: 'Tenant roles' }).waitFor();
+  await act('Create role', { Key: 'clerk', Name: 'Clerk', 'billing:read': true });
+  await act('Edit', { Name: 'Accountant' }, visitor.row('clerk'));
+
+  const { id } = await api('POST /organizations', { name: 'Umbrella' });
+  const { sdk } = await api('POST /clients', { name: 'Portal', sdk: { origin: 'https://portal.acme.example' } });
+  const redirectUrl = `${sdk.origin}/welcome`;
+  await open(`organizations/${id}`);
+  await act('Invite member', { 'Email address': 'uma@example.com', Role: { option: 'Accountant' }, 'Redirect URL': redirectUrl });
+  await find('Uma@example.com', 'Umbrella');
+  await visitor.row(redirectUrl).getByText('Accountant').waitFor();
+
+  await open(`organizations/${id}/roles`);
+  await page.getByRole('row', { name: 'Accountant' }).getByRole('link', { name: 'View tenant role' }).click();
+  await act('Delete', {}, visitor.row('clerk'));
+  assert.deepEqual((await api('GET /tenant/roles')).roles.map(({ key }) => key), ['analyst']);
+});
+
+test('the audit log names who removed a member', async () => {
+  const { id } = await api('POST /organizations', { name: 'Wayne' });
+  const member = await api('POST /users', { email: 'rita@example.com', firstName: 'Rita' });
+  await api(`POST /organizations/${id}/members`, { userId: member.id });
+  await open(`organizations/${id}`);
+  await act('Remove', {}, visitor.row('Rita'));
+  await open('audit');
+  await visitor.see('Olivia Park removed Rita from Wayne');
 });
 
 test('audit log and administrators', async () => {

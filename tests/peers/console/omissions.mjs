@@ -43,6 +43,7 @@ export const OMISSIONS = {
     'PATCH /ldap-connections/{ldapId} preset',
     'PATCH /organizations/{orgId}/connections/{connectionId} type',
     'PATCH /resource-servers/{resourceServerId} identifier',
+    'PATCH /tenant/roles/{key} key',
     'PATCH /trusted-issuers/{issuerId} issuer',
   ],
   'Janua generates the value. Only a migration or a script needs to choose it.': [

@@ -116,6 +116,7 @@ async function seedOrganization({ api }, users, mark) {
     description: mark('Pays the invoices'),
     permissions: ['billing:read', 'billing:write'],
   };
+  await api('POST /tenant/roles', { key: 'analyst', name: mark('Analyst'), permissions: ['analytics:read'] });
   const role = await api('POST /roles', billing, { 'X-Organization-ID': organization.id });
   for (const [index, member] of [
     [3, 'admin'],
@@ -163,6 +164,7 @@ export const LISTS = [
   'applications?view=apis',
   'applications?view=issuers',
   'permissions',
+  'roles',
   'ldap',
   'api-keys',
   'webhooks',

@@ -155,6 +155,22 @@ export function useOrganizationMatches(text) {
   return { label: t('Organizations'), icon: 'building', query, matches };
 }
 
+/**
+ * Only a complete email address finds its invitations.
+ * @type {typeof useUserMatches}
+ */
+export function useInvitationMatches(text = '') {
+  const search = { invitedEmail: text, limit: LIMIT };
+  const query = useQuery(
+    /^\S+@\S+\.[^\s.]{2,}$/.test(text) ? request('GET /organizations', { query: search }) : undefined,
+  );
+  const matches = query.data?.organizations.map(({ id, name }) => {
+    return { id, name: text, detail: name, href: link(`organizations/${id}/invitations`, { search: text }) };
+  });
+  // An invalid address has no invitation, and is no failure of the search.
+  return { label: t('Invitations'), icon: 'mail', query: query.error?.status === 400 ? undefined : query, matches };
+}
+
 /** @type {typeof useUserMatches} */
 export function useGroupMatches(text) {
   const search = { search: text, limit: LIMIT };

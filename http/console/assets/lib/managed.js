@@ -14,7 +14,7 @@ export function storeMarks(resource, data) {
   const [path = ''] = resource.split('?');
   marks.set(path, data.managedBy);
   for (const item of Object.values(data).filter(Array.isArray).flat()) {
-    const key = `${path}/${item?.point ?? item?.id}`;
+    const key = `${path}/${path.endsWith('/tenant/roles') ? item.key : (item?.point ?? item?.id)}`;
     if (item?.managedBy) marks.set(key, item.managedBy);
     else marks.delete(key);
   }

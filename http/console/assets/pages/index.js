@@ -19,6 +19,7 @@ import { Permissions } from './permissions.js';
 import { Branding, brandingPlaces } from './settings/branding.js';
 import { SignIn, signInPlaces } from './settings/sign-in.js';
 import { Texts } from './settings/texts.js';
+import { TenantRoles } from './tenant-roles.js';
 import { Tenants } from './tenants.js';
 import { Users } from './users/list.js';
 import { User } from './users/user.js';
@@ -153,6 +154,15 @@ export const NAVIGATION = [
         icon: 'lock',
         role: 'viewer',
         component: Permissions,
+      },
+      {
+        name: 'roles',
+        help: 'behaviour/roles',
+        label: t('Tenant roles'),
+        icon: 'user',
+        role: 'viewer',
+        component: TenantRoles,
+        places: () => [{ label: t('Create role'), keywords: 'RBAC' }],
       },
       {
         name: 'api-keys',

@@ -47,7 +47,7 @@ export const TENANT_EVENTS = {
   'organization.storage_quota_warning': t('{organization} uses 80% of its quota'),
   'organization.deleted': t('An organization was deleted'),
   'organization.member_added': t('{user} joined {organization} as {role}'),
-  'organization.member_removed': t('{user} left {organization}'),
+  'organization.member_removed': t('{actor} removed {user} from {organization}'),
   'organization.member_suspended': t('{user} was suspended in {organization}'),
   'organization.member_reactivated': t('{user} was reactivated in {organization}'),
   'organization.role_changed': t('{user} received the role {role} in {organization}'),
@@ -172,7 +172,8 @@ export function methodName(method) {
  * @param {Record<string, string>} names
  */
 function sentence({ eventType, userId, organizationId, details }, names) {
-  const template = TENANT_EVENTS[eventType] ?? CONSOLE_EVENTS[eventType];
+  const hasLeft = eventType === 'organization.member_removed' && !details.actor;
+  const template = hasLeft ? t('{user} left {organization}') : (TENANT_EVENTS[eventType] ?? CONSOLE_EVENTS[eventType]);
   if (!template) return html`<code>${eventType}</code>`;
   // An erased value is a digest, not a text.
   const text = (/** @type {unknown} */ value) =>
@@ -181,7 +182,9 @@ function sentence({ eventType, userId, organizationId, details }, names) {
   const someone = text(details.email ?? details.username) ?? (userId ? t('a deleted user') : t('an unknown user'));
   return fill(template, {
     user: named(userId, names) ?? someone,
-    organization: named(organizationId, names) ?? t('a deleted organization'),
+    organization:
+      named(organizationId, names) ?? (organizationId ? t('a deleted organization') : t('all organizations')),
+    actor: named(String(details.actor), names) ?? t('A deleted account or key'),
     email: someone,
     provider,
     method: provider ?? methodName(details.method),

@@ -181,7 +181,7 @@ const SUBJECTS = {
  */
 function typeChoices(sentences) {
   /** @type {Record<string, string>} */
-  const general = { user: t('a user'), organization: t('an organization') };
+  const general = { actor: t('somebody'), user: t('a user'), organization: t('an organization') };
   const nameOf = (/** @type {string} */ sentence) =>
     capitalize(sentence.replace(/: {fields}$/, '').replace(/{(\w+)}/g, (_, name) => general[name] ?? '…'));
   const choices = Object.entries(SUBJECTS).flatMap(([prefix, group]) => {

@@ -183,7 +183,10 @@ function Invitations({ organization: { id: orgId }, params: { search, role, curs
         rows: query.data?.invites,
         filters: ['search', 'role'],
         columns: [
-          { label: t('Email address'), cell: ({ email }) => subject({ name: email, icon: 'mail' }) },
+          {
+            label: t('Email address'),
+            cell: ({ email, redirectUrl }) => subject({ name: email, detail: redirectUrl, icon: 'mail' }),
+          },
           { label: t('Role'), cell: (invitation) => roleName(invitation.role, roles) },
           { label: t('Sent'), cell: (invitation) => time(invitation.createdAt) },
           { label: t('Expires'), cell: (invitation) => time(invitation.expiresAt) },
@@ -215,6 +218,12 @@ function invite(orgId, roles) {
       { name: 'email', label: t('Email address'), type: 'email', isRequired: true },
       { name: 'role', label: t('Role'), type: 'select', choices: roleChoices(roles) },
       { name: 'message', label: t('Message'), type: 'textarea', hint: t('Optional. It appears in the email.') },
+      {
+        name: 'redirectUrl',
+        label: t('Redirect URL'),
+        type: 'url',
+        hint: t('Optional. The page of your application at which the new member arrives.'),
+      },
     ],
     success: ({ email }) => t('Invitation sent to {email}.', { email }),
   });

@@ -11,9 +11,14 @@ import {
   subject,
   table,
 } from '../../components/index.js';
-import { action, html, request, t, useQuery } from '../../lib/index.js';
+import { action, html, link, request, t, useQuery } from '../../lib/index.js';
 
-/** @typedef {Field<'name' | 'description' | 'permissions'>[]} RoleFields */
+/** @type {Field<'name' | 'description' | 'permissions'>[]} */
+export const ROLE_FIELDS = [
+  { name: 'name', label: t('Name'), isRequired: true },
+  { name: 'description', label: t('Description') },
+  { name: 'permissions', label: t('Permissions'), type: 'checks', useChoices: usePermissionChoices },
+];
 
 const SYSTEM_ROLES = new Map([
   ['owner', t('Owner')],
@@ -22,17 +27,26 @@ const SYSTEM_ROLES = new Map([
   ['viewer', t('Viewer')],
 ]);
 
+/** The tenant's own permissions come first. Only they have `roles`. */
+function usePermissionChoices() {
+  const permissions = useQuery(request('GET /permissions', {})).data?.permissions ?? [];
+  return permissions
+    .toSorted((first, second) => Number(!first.roles) - Number(!second.roles))
+    .map(({ id, name, description }) => ({ value: id, label: id, hint: description || name }));
+}
+
 /** @param {string} organization */
 export function useRoles(organization) {
   return useQuery(request('GET /roles', { organization }));
 }
 
 /**
- * @param {string} role the name of a system role, or an id
+ * @param {string} role the key of a system role or tenant role, or an id
  * @param {Api.Role[]} [roles]
  */
 export function roleName(role, roles) {
-  return SYSTEM_ROLES.get(role.replace(/^role_/, '')) ?? roles?.find(({ id }) => id === role)?.name ?? role;
+  const key = role.replace(/^role_/, '');
+  return SYSTEM_ROLES.get(key) ?? roles?.find(({ id }) => id === `role_${key}`)?.name ?? role;
 }
 
 /**
@@ -40,7 +54,7 @@ export function roleName(role, roles) {
  * @returns {Choice[]}
  */
 export function roleChoices(roles = []) {
-  const custom = roles.filter((role) => !role.isSystem).map(({ id, name }) => ({ value: id, label: name }));
+  const custom = roles.filter((role) => !role.isSystem).map(({ id, key, name }) => ({ value: key ?? id, label: name }));
   return [...[...SYSTEM_ROLES].map(([value, label]) => ({ value, label })), ...custom];
 }
 
@@ -54,25 +68,13 @@ export function roleFilter(roles) {
 export function Roles({ organization: { id: organization } }) {
   const query = useRoles(organization);
   const catalogue = useQuery(request('GET /permissions', {}));
-  const choices = catalogue.data?.permissions.map(({ id, description }) => ({
-    value: id,
-    label: id,
-    hint: description,
-  }));
-
-  /** @type {RoleFields} */
-  const fields = [
-    { name: 'name', label: t('Name'), isRequired: true },
-    { name: 'description', label: t('Description') },
-    { name: 'permissions', label: t('Permissions'), type: 'checks', choices },
-  ];
   const createRole = action({
     operation: 'POST /roles',
     organization,
     role: 'admin',
     label: t('Create role'),
     icon: 'plus',
-    fields,
+    fields: ROLE_FIELDS,
     success: ({ name }) => t('Created {name}.', { name }),
   });
   const description = t('Every organization has four system roles. They cannot be changed.');
@@ -80,14 +82,14 @@ export function Roles({ organization: { id: organization } }) {
     <${Card} title=${t('Permissions')} description=${description} actions=${actionButton(createRole, 'primary')}>
       ${loaded(catalogue, ({ permissions }) => query.data && matrix(query.data.roles, permissions))}
     <//>
-    <${Card} title=${t('Custom roles')}>
+    <${Card} title=${t('Tenant roles and custom roles')}>
       ${table({
         query,
         rows: query.data?.roles.filter((role) => !role.isSystem),
         columns: [
           { label: t('Role'), cell: ({ name, description }) => subject({ name, detail: description, icon: 'shield' }) },
           { label: t('Members'), cell: (role) => role.memberCount ?? none() },
-          { label: t('Actions'), isActions: true, cell: (role) => roleActions(organization, role, fields) },
+          { label: t('Actions'), isActions: true, cell: (role) => roleActions(organization, role) },
         ],
         empty: {
           icon: 'shield',
@@ -133,9 +135,10 @@ function matrix(roles, permissions) {
 /**
  * @param {string} organization
  * @param {Api.Role} role
- * @param {RoleFields} fields
  */
-function roleActions(organization, role, fields) {
+function roleActions(organization, role) {
+  if (role.isTenantRole)
+    return html`<a class="button ghost small" href=${link('roles', { search: role.name })}>${t('View tenant role')}</a>`;
   const path = { roleId: role.id };
   return rowActions(
     action({
@@ -147,7 +150,7 @@ function roleActions(organization, role, fields) {
       submitLabel: t('Save'),
       title: t('Edit role'),
       current: role,
-      fields,
+      fields: ROLE_FIELDS,
       success: t('Saved {name}.', { name: role.name }),
     }),
     action({
