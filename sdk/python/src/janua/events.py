@@ -94,6 +94,7 @@ if TYPE_CHECKING:
                 "tenant.updated",
                 "tenant.deleted",
                 "tenant.signing_keys_revoked",
+                "tenant.signed_out",
                 "tenant.restored",
                 "tenant.suspended",
                 "tenant.reactivated",

@@ -589,6 +589,7 @@ class Event(Model):
             "tenant.updated",
             "tenant.deleted",
             "tenant.signing_keys_revoked",
+            "tenant.signed_out",
             "tenant.restored",
             "tenant.suspended",
             "tenant.reactivated",
@@ -1508,9 +1509,15 @@ class Role(Model):
     id: str
     """Id of the role. System roles have fixed ids, such as `role_admin`."""
     is_system: bool = Field(..., alias="isSystem")
-    """True for the roles that every organization has. They cannot be changed."""
+    """True for the four built-in roles. They cannot be changed."""
+    is_tenant_role: bool | None = Field(None, alias="isTenantRole")
+    """True for a role that the tenant defines for all organizations. Absent otherwise."""
+    key: str | None = None
+    """Key of a tenant role, as `role` fields and claims name it. Absent for other roles."""
+    managed_by: str | None = Field(None, alias="managedBy")
+    """At `/tenant/roles`: the `source` of the configuration document that manages the role. Absent if none does."""
     member_count: int | None = Field(None, alias="memberCount")
-    """Number of members with the role. A new role has none."""
+    """Number of members with the role. Absent for a new role, and at `/tenant/roles`."""
     name: str
     """Display name of the role."""
     permissions: list[str]
@@ -1518,10 +1525,10 @@ class Role(Model):
 
 
 class Roles(Model):
-    """The roles of an organization."""
+    """A list of roles."""
 
     roles: list[Role]
-    """System roles and custom roles of the organization."""
+    """System roles, tenant roles and custom roles, in this order."""
 
 
 class ScimState(Model):
@@ -1557,6 +1564,8 @@ class SentInvitation(Model):
     """Time at which the invitation expires, seven days after it was last sent."""
     invite_id: str = Field(..., alias="inviteId")
     """Unique id of the invitation."""
+    redirect_url: str | None = Field(..., alias="redirectUrl")
+    """Page of your application at which the new member arrives; `null` for the tenant's default."""
     role: str
     """Main role of the new member."""
 
@@ -1617,6 +1626,17 @@ class Session(Model):
     """User agent of the login; `null` if it is unknown."""
 
 
+class SessionOrganization(Model):
+    """The organization in which a session acts."""
+
+    id: str
+    """Unique id of the organization."""
+    name: str
+    """Display name of the organization."""
+    slug: str
+    """Name of the organization in URLs."""
+
+
 class SessionTokens(Refreshable):
     """The tokens of a session."""
 
@@ -1648,6 +1668,8 @@ class ShownInvitation(Model):
     """Message to the invited person; `null` if there is none."""
     organization: InvitingOrganization
     """The organization that the person is invited to."""
+    redirect_url: str | None = Field(..., alias="redirectUrl")
+    """Page of your application at which the new member arrives; `null` for the tenant's default."""
     role: str
     """Main role of the new member: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
     role_name: str = Field(..., alias="roleName")
@@ -1703,7 +1725,7 @@ class TenantRestore(Model):
     """State of the restore of a tenant."""
 
     done: bool
-    """False if the request must be repeated."""
+    """False if the request must be repeated, with the new ticket."""
     tenant: RestoreResult | None = None
     """The result, once the restore is complete."""
     ticket: str
@@ -2560,6 +2582,16 @@ class CreationOptions(Model):
     """The account that the passkey will belong to."""
 
 
+class CurrentSession(Model):
+    """The current session with its present rights."""
+
+    access_token: str | None = Field(..., alias="accessToken")
+    """Replacement for the presented token, with the present claims and the same expiry; `null` if no claim has changed."""
+    organization: SessionOrganization | None = Field(...)
+    user: Profile
+    """Profile of the user."""
+
+
 class Delivery(Model):
     """One event for one webhook."""
 
@@ -3316,6 +3348,8 @@ class Cluster(Model):
     """
     shards: list[ClusterShard]
     """Shards of the cluster, with their leaders and replicas."""
+    signer: str
+    """Fingerprint of the key that signs the backups of the cluster."""
     tolerated_failures: int = Field(..., alias="toleratedFailures")
     """Number of further nodes that may fail, whichever they are."""
     tolerated_zone_failures: int = Field(..., alias="toleratedZoneFailures")
@@ -3408,15 +3442,3 @@ class JoinedOrganization(LoginProgress):
     """Tokens of a new account. A user who was signed in keeps the session."""
     user: NewUser
     """The new member: the current user, or the account that the request has created."""
-
-
-class SessionOrganization(Model):
-    id: str
-    name: str
-    slug: str
-
-
-class CurrentSession(Model):
-    access_token: str | None = Field(None, alias="accessToken")
-    organization: SessionOrganization | None = None
-    user: Profile

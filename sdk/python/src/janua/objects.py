@@ -110,9 +110,15 @@ class Role(TypedDict):
     id: str
     """Id of the role. System roles have fixed ids, such as `role_admin`."""
     isSystem: bool
-    """True for the roles that every organization has. They cannot be changed."""
+    """True for the four built-in roles. They cannot be changed."""
+    isTenantRole: NotRequired[bool]
+    """True for a role that the tenant defines for all organizations. Absent otherwise."""
+    key: NotRequired[str]
+    """Key of a tenant role, as `role` fields and claims name it. Absent for other roles."""
+    managedBy: NotRequired[str]
+    """At `/tenant/roles`: the `source` of the configuration document that manages the role. Absent if none does."""
     memberCount: NotRequired[int]
-    """Number of members with the role. A new role has none."""
+    """Number of members with the role. Absent for a new role, and at `/tenant/roles`."""
     name: str
     """Display name of the role."""
     permissions: list[str]
@@ -128,6 +134,8 @@ class SentInvitation(TypedDict):
     """Time at which the invitation expires, seven days after it was last sent."""
     inviteId: str
     """Unique id of the invitation."""
+    redirectUrl: str | None
+    """Page of your application at which the new member arrives; `null` for the tenant's default."""
     role: str
     """Main role of the new member."""
 

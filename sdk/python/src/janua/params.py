@@ -141,6 +141,8 @@ class BeginRestoreRequest(TypedDict):
     """The tenant's encryption key: 32 bytes in Base64."""
     name: str
     """Name of the restored tenant."""
+    previous_audit_key: NotRequired[str | None]
+    """The former public key of audit heads, if `key` is new."""
     record: str
     """The tenant's own record in the backup, in Base64."""
     replace: bool
@@ -497,12 +499,25 @@ class CreateRoleRequest(TypedDict):
     description: NotRequired[str | None]
     """Note on the purpose of the role; empty by default."""
     name: str
-    """Display name of the role. It cannot be that of a system role."""
+    """Display name of the role. It cannot be that of a system role or a tenant role."""
     permissions: NotRequired[list[str] | None]
     """
     Permissions that the role grants; none by default. Wildcards such as `content:*` are
     allowed.
     """
+
+
+class CreateTenantRoleRequest(TypedDict):
+    """Request to create a tenant role."""
+
+    description: NotRequired[str | None]
+    """Note on the purpose of the role, which members see; empty by default."""
+    key: str
+    """Permanent name of the role in `role` fields and claims. Its id is `role_<key>`."""
+    name: str
+    """Display name of the role. Like the key, it cannot be that of a system role."""
+    permissions: NotRequired[list[str] | None]
+    """Permissions that the role grants; none by default. Wildcards such as `billing:*` are allowed."""
 
 
 class CreateUserRequest(TypedDict):
@@ -630,6 +645,7 @@ class CreateWebhookRequest(TypedDict):
             "tenant.updated",
             "tenant.deleted",
             "tenant.signing_keys_revoked",
+            "tenant.signed_out",
             "tenant.restored",
             "tenant.suspended",
             "tenant.reactivated",
@@ -858,6 +874,11 @@ class InviteRequest(TypedDict):
     """Message to the invited person. The mail omits it if it could contain a link or a telephone number."""
     permissions: NotRequired[list[str] | None]
     """Permissions of the new member that no role grants."""
+    redirect_url: NotRequired[str | None]
+    """
+    Page at which the new member arrives. It needs the origin of `applicationUrl`, or of an enabled client's `homeUrl` or
+    `sdk.origin`. The default is the `homeUrl` of the session's application.
+    """
     role: NotRequired[str | None]
     """Main role of the new member; `member` by default."""
 
@@ -1494,7 +1515,7 @@ class TenantSettingsRequest(TypedDict):
 
 
 class TenantStatusRequest(TypedDict):
-    """Request to suspend, reactivate or resume a tenant. It has no fields."""
+    """Request to suspend, reactivate, resume or sign out a tenant. It has no fields."""
 
 
 class TestMailRequest(TypedDict):
@@ -1734,6 +1755,19 @@ class UpdateRoleRequest(TypedDict):
     description: NotRequired[str | None]
     """New note on the purpose of the role."""
     name: NotRequired[str | None]
+    """New display name of the role. It cannot be that of a system role or a tenant role."""
+    permissions: NotRequired[list[str] | None]
+    """Permissions that the role grants. They replace the previous ones."""
+
+
+class UpdateTenantRoleRequest(TypedDict):
+    """Changes to a tenant role: absent fields stay unchanged."""
+
+    description: NotRequired[str | None]
+    """New note on the purpose of the role; `null` clears it."""
+    key: NotRequired[str | None]
+    """A request may repeat the key, but not change it."""
+    name: NotRequired[str | None]
     """New display name of the role. It cannot be that of a system role."""
     permissions: NotRequired[list[str] | None]
     """Permissions that the role grants. They replace the previous ones."""
@@ -1865,6 +1899,7 @@ class UpdateWebhookRequest(TypedDict):
                 "tenant.updated",
                 "tenant.deleted",
                 "tenant.signing_keys_revoked",
+                "tenant.signed_out",
                 "tenant.restored",
                 "tenant.suspended",
                 "tenant.reactivated",
@@ -2310,6 +2345,8 @@ class OrganizationsQuery(TypedDict):
     """
     external_id: NotRequired[str]
     """Id in the tenant's application."""
+    invited_email: NotRequired[str]
+    """An email address with an invitation to the organization. Only for a server, and not with `userId`."""
     limit: NotRequired[int]
     """Maximum number of items; 50 by default."""
     offset: NotRequired[int]

@@ -35,6 +35,7 @@ export interface Operations {
   'DELETE /sessions': { input: types.DeleteSessionsData; output: types.DeleteSessionsResponse };
   'DELETE /sessions/{sessionId}': { input: types.DeleteSessionsSessionIdData; output: types.DeleteSessionsSessionIdResponse };
   'DELETE /tenant/logos/{scheme}': { input: types.DeleteTenantLogosSchemeData; output: types.DeleteTenantLogosSchemeResponse };
+  'DELETE /tenant/roles/{key}': { input: types.DeleteTenantRolesKeyData; output: types.DeleteTenantRolesKeyResponse };
   'DELETE /tenant/texts/{language}': { input: types.DeleteTenantTextsLanguageData; output: types.DeleteTenantTextsLanguageResponse };
   'DELETE /trusted-issuers/{issuerId}': { input: types.DeleteTrustedIssuersIssuerIdData; output: types.DeleteTrustedIssuersIssuerIdResponse };
   'DELETE /users/me': { input: types.DeleteUsersMeData; output: types.DeleteUsersMeResponse };
@@ -134,6 +135,7 @@ export interface Operations {
   'GET /sessions/current/stream': { input: types.GetSessionsCurrentStreamData; output: types.GetSessionsCurrentStreamResponse };
   'GET /tenant': { input: types.GetTenantData; output: types.GetTenantResponse };
   'GET /tenant/configuration': { input: types.GetTenantConfigurationData; output: types.GetTenantConfigurationResponse };
+  'GET /tenant/roles': { input: types.GetTenantRolesData; output: types.GetTenantRolesResponse };
   'GET /tenant/stats': { input: types.GetTenantStatsData; output: types.GetTenantStatsResponse };
   'GET /tenant/texts': { input: types.GetTenantTextsData; output: types.GetTenantTextsResponse };
   'GET /tenant/texts/{language}': { input: types.GetTenantTextsLanguageData; output: types.GetTenantTextsLanguageResponse };
@@ -183,6 +185,7 @@ export interface Operations {
   'PATCH /scim/v2/Groups/{groupId}': { input: types.PatchScimV2GroupsGroupIdData; output: types.PatchScimV2GroupsGroupIdResponse };
   'PATCH /scim/v2/Users/{userId}': { input: types.PatchScimV2UsersUserIdData; output: types.PatchScimV2UsersUserIdResponse };
   'PATCH /tenant': { input: types.PatchTenantData; output: types.PatchTenantResponse };
+  'PATCH /tenant/roles/{key}': { input: types.PatchTenantRolesKeyData; output: types.PatchTenantRolesKeyResponse };
   'PATCH /trusted-issuers/{issuerId}': { input: types.PatchTrustedIssuersIssuerIdData; output: types.PatchTrustedIssuersIssuerIdResponse };
   'PATCH /users/{userId}': { input: types.PatchUsersUserIdData; output: types.PatchUsersUserIdResponse };
   'PATCH /webhooks/{webhookId}': { input: types.PatchWebhooksWebhookIdData; output: types.PatchWebhooksWebhookIdResponse };
@@ -203,6 +206,7 @@ export interface Operations {
   'POST /admin/tenants/{tenantId}/move': { input: types.PostAdminTenantsTenantIdMoveData; output: types.PostAdminTenantsTenantIdMoveResponse };
   'POST /admin/tenants/{tenantId}/reactivate': { input: types.PostAdminTenantsTenantIdReactivateData; output: types.PostAdminTenantsTenantIdReactivateResponse };
   'POST /admin/tenants/{tenantId}/resume': { input: types.PostAdminTenantsTenantIdResumeData; output: types.PostAdminTenantsTenantIdResumeResponse };
+  'POST /admin/tenants/{tenantId}/sign-out': { input: types.PostAdminTenantsTenantIdSignOutData; output: types.PostAdminTenantsTenantIdSignOutResponse };
   'POST /admin/tenants/{tenantId}/signing-keys/revoke': { input: types.PostAdminTenantsTenantIdSigningKeysRevokeData; output: types.PostAdminTenantsTenantIdSigningKeysRevokeResponse };
   'POST /admin/tenants/{tenantId}/signing-keys/rotate': { input: types.PostAdminTenantsTenantIdSigningKeysRotateData; output: types.PostAdminTenantsTenantIdSigningKeysRotateResponse };
   'POST /admin/tenants/{tenantId}/suspend': { input: types.PostAdminTenantsTenantIdSuspendData; output: types.PostAdminTenantsTenantIdSuspendResponse };
@@ -272,6 +276,7 @@ export interface Operations {
   'POST /scim/v2/Users': { input: types.PostScimV2UsersData; output: types.PostScimV2UsersResponse };
   'POST /scim/v2/Users/.search': { input: types.PostScimV2UsersSearchData; output: types.PostScimV2UsersSearchResponse };
   'POST /tenant/mail/test': { input: types.PostTenantMailTestData; output: types.PostTenantMailTestResponse };
+  'POST /tenant/roles': { input: types.PostTenantRolesData; output: types.PostTenantRolesResponse };
   'POST /tenant/signing-keys/rotate': { input: types.PostTenantSigningKeysRotateData; output: types.PostTenantSigningKeysRotateResponse };
   'POST /trusted-issuers': { input: types.PostTrustedIssuersData; output: types.PostTrustedIssuersResponse };
   'POST /users': { input: types.PostUsersData; output: types.PostUsersResponse };
@@ -334,6 +339,7 @@ export type ErrorCode =
   | 'email_domain_not_allowed'
   | 'email_not_verified'
   | 'email_required'
+  | 'epoch_changed'
   | 'external_id_taken'
   | 'feature_not_enabled'
   | 'headers_too_large'

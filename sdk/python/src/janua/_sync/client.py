@@ -36,7 +36,7 @@ from .ldap import LdapConnections
 from .me import Passkeys, Sessions
 from .oauth_clients import Claims, Clients, ResourceServers, TrustedIssuers
 from .organizations import Organizations
-from .roles import Permissions, Roles
+from .roles import Permissions, Roles, TenantRoles
 from .scim import Scim
 from .service import Service
 from .session import MAX_REFRESHES, Session
@@ -96,6 +96,7 @@ class JanuaClient:
         self.passkeys = Passkeys(transport)
         self.organizations = Organizations(transport)
         self.roles = Roles(transport)
+        self.tenant_roles = TenantRoles(transport)
         self.permissions = Permissions(transport)
         self.access_keys = AccessKeys(transport)
         self.api_keys = ApiKeys(transport)

@@ -41,6 +41,27 @@ class Roles(Resource):
         return self._call(models.Member, "DELETE", f"/roles/{segment(role_id)}/members/{segment(user_id)}")
 
 
+class TenantRoles(Resource):
+    """Roles that every organization has."""
+
+    def list(self) -> List[models.Roles, models.Role]:
+        """List the tenant roles."""
+        return self._list(models.Roles, "roles", "/tenant/roles")
+
+    def create(self, **fields: Unpack[params.CreateTenantRoleRequest]) -> models.Role:
+        """Create a tenant role; the owners of every organization can give it."""
+        return self._call(models.Role, "POST", "/tenant/roles", encode(params.CreateTenantRoleRequest, fields))
+
+    def update(self, role_key: str, **fields: Unpack[params.UpdateTenantRoleRequest]) -> models.Role:
+        """Change a tenant role; the change applies in every organization at once."""
+        path = f"/tenant/roles/{segment(role_key)}"
+        return self._call(models.Role, "PATCH", path, encode(params.UpdateTenantRoleRequest, fields))
+
+    def delete(self, role_key: str) -> None:
+        """Delete a tenant role; all its grants end at once."""
+        self._run("DELETE", f"/tenant/roles/{segment(role_key)}")
+
+
 class Permissions(Resource):
     """Permissions that roles can grant."""
 
