@@ -81,12 +81,20 @@ test("a check judges the visitor's IP address, and a page of Next.js keeps the r
   const [inside, outside] = await Promise.all([visit('203.0.113.7'), visit('198.51.100.7')]);
   assert.deepEqual([inside.organization.id, outside.organization], [id, undefined]);
 
-  const next = () => new Response(null, { headers: { 'x-middleware-next': '1' } });
+  const next = () => Object.assign(new Response(null, { headers: { 'x-middleware-next': '1' } }), { cookies: {} });
   const proxy = auth.middleware(next, () => ({ clientAddress: '203.0.113.7' }));
   const response = await proxy(new Request(appUrl, { headers }));
   const page = await auth.authenticate(new Headers({ Cookie: response.headers.get('x-middleware-request-cookie') }));
   assert.equal(page.organization.id, id);
   assert.doesNotMatch(response.headers.get('Set-Cookie'), /receipt/);
+
+  // The page's own guard must not pass by the IP address of the application's server.
+  await organizations.update(id, { settings: { allowedIpRanges: ['127.0.0.0/8', '::1/128'] } });
+  const Cookie = (await proxy(new Request(appUrl, { headers }))).headers.get('x-middleware-request-cookie');
+  assert.equal((await (await auth.authenticate(new Headers({ Cookie }))).guard('members:read'))?.status, 403);
+
+  const gateway = auth.middleware(() => new Response(null, { headers: { 'x-middleware-rewrite': '/en' } }));
+  assert.equal((await gateway(new Request(appUrl, { headers }))).headers.get('x-middleware-request-cookie'), null);
 });
 
 test('the 403 of a page leads home, and the application can replace it', async () => {

@@ -23,6 +23,8 @@ const RECEIPT = 'receipt';
  */
 interface Receipt {
   tokenId?: string;
+  /** For a refresh that the page starts. */
+  clientAddress?: string;
   expiresAt: number;
 }
 
@@ -87,8 +89,9 @@ export class JanuaAuth {
       const response = await this.handle(request, options);
       if (response) return response;
       const visitor = await this.#authenticate(request, options);
-      const page = withHeaders(await next(request, visitor), visitor.headers);
-      if (continuesToPage(page)) forwardCookies(request, page, await this.#cookiesForPage(visitor));
+      const answer = await next(request, visitor);
+      const page = withHeaders(answer, visitor.headers);
+      if (continuesToPage(answer)) forwardCookies(request, page, await this.#cookiesForPage(visitor, options));
       return page;
     };
   }
@@ -99,14 +102,18 @@ export class JanuaAuth {
    */
   async authenticate(source: RequestHead | Pick<Headers, 'get'>, options?: AuthenticateOptions): Promise<Visitor> {
     const request = 'url' in source ? source : { method: 'GET', url: this.#settings.origin, headers: source };
-    const receipt = await new Cookies(this.#settings, request.headers.get('Cookie')).get(RECEIPT);
-    return this.#authenticate(request, options, receipt as Receipt | undefined);
+    const cookies = new Cookies(this.#settings, request.headers.get('Cookie'));
+    const receipt = (await cookies.get(RECEIPT)) as Receipt | undefined;
+    if (!receipt || Date.now() >= receipt.expiresAt) return this.#authenticate(request, options);
+    const clientAddress = options?.clientAddress ?? receipt.clientAddress;
+    return this.#authenticate(request, { ...options, clientAddress }, receipt);
   }
 
-  async #cookiesForPage({ claims, headers }: Visitor): Promise<string[]> {
+  async #cookiesForPage({ claims, error, headers }: Visitor, options?: AuthenticateOptions): Promise<string[]> {
     const cookies = new Cookies(this.#settings, null);
-    const receipt: Receipt = { tokenId: claims?.jti, expiresAt: Date.now() + RECEIPT_LIFETIME * 1000 };
-    if (claims) await cookies.set(RECEIPT, receipt, RECEIPT_LIFETIME);
+    const expiresAt = Date.now() + RECEIPT_LIFETIME * 1000;
+    const receipt: Receipt = { tokenId: claims?.jti, clientAddress: addressOf(options), expiresAt };
+    if (claims || error) await cookies.set(RECEIPT, receipt, RECEIPT_LIFETIME);
     return [...headers.getSetCookie(), ...cookies.headers.getSetCookie()];
   }
 
@@ -129,9 +136,7 @@ export class JanuaAuth {
     };
     const call = callOptions(options);
     const refresh = async (session: CookieSession) => store(session, await this.#sessions.refreshEarly(session, call));
-    if (receipt && receipt.tokenId === claimsOf(stored).jti && Date.now() < receipt.expiresAt) {
-      return visitor({ session: stored, refresh });
-    }
+    if (receipt && receipt.tokenId === claimsOf(stored).jti) return visitor({ session: stored, refresh });
     try {
       return visitor({ session: await store(stored, await this.#sessions.renew(stored, call)), refresh });
     } catch (error) {

@@ -3,7 +3,10 @@ import type { RequestHead } from './responses.js';
 const OVERRIDE = 'x-middleware-override-headers';
 
 /** True if Next.js renders a page after this response of its proxy. */
-export function continuesToPage({ headers }: Response): boolean {
+export function continuesToPage(response: Response): boolean {
+  const { headers, body } = response;
+  // Only a `NextResponse` has `cookies`. Any other response goes to the browser, whatever headers it has.
+  if (body || !('cookies' in response)) return false;
   return headers.has('x-middleware-next') || headers.has('x-middleware-rewrite');
 }
 
