@@ -1564,8 +1564,8 @@ class SentInvitation(Model):
     """Time at which the invitation expires, seven days after it was last sent."""
     invite_id: str = Field(..., alias="inviteId")
     """Unique id of the invitation."""
-    redirect_url: str | None = Field(..., alias="redirectUrl")
-    """Page of your application at which the new member arrives; `null` for the tenant's default."""
+    redirect_url: str | None = Field(None, alias="redirectUrl")
+    """Page of your application at which the new member arrives; absent for the tenant's default."""
     role: str
     """Main role of the new member."""
 
@@ -1668,8 +1668,8 @@ class ShownInvitation(Model):
     """Message to the invited person; `null` if there is none."""
     organization: InvitingOrganization
     """The organization that the person is invited to."""
-    redirect_url: str | None = Field(..., alias="redirectUrl")
-    """Page of your application at which the new member arrives; `null` for the tenant's default."""
+    redirect_url: str | None = Field(None, alias="redirectUrl")
+    """Page of your application at which the new member arrives; absent for the tenant's default."""
     role: str
     """Main role of the new member: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
     role_name: str = Field(..., alias="roleName")

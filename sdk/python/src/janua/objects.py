@@ -134,8 +134,8 @@ class SentInvitation(TypedDict):
     """Time at which the invitation expires, seven days after it was last sent."""
     inviteId: str
     """Unique id of the invitation."""
-    redirectUrl: str | None
-    """Page of your application at which the new member arrives; `null` for the tenant's default."""
+    redirectUrl: NotRequired[str]
+    """Page of your application at which the new member arrives; absent for the tenant's default."""
     role: str
     """Main role of the new member."""
 

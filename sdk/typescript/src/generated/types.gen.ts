@@ -8168,9 +8168,9 @@ export type SentInvitation = {
      */
     inviteId: string;
     /**
-     * Page of your application at which the new member arrives; `null` for the tenant's default.
+     * Page of your application at which the new member arrives; absent for the tenant's default.
      */
-    redirectUrl: string | null;
+    redirectUrl?: string;
     /**
      * Main role of the new member.
      */
@@ -8462,9 +8462,9 @@ export type ShownInvitation = {
      */
     organization: InvitingOrganization;
     /**
-     * Page of your application at which the new member arrives; `null` for the tenant's default.
+     * Page of your application at which the new member arrives; absent for the tenant's default.
      */
-    redirectUrl: string | null;
+    redirectUrl?: string;
     /**
      * Main role of the new member: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
      */
