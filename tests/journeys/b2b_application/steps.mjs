@@ -150,6 +150,7 @@ async function runCompany(context, url) {
   await founder.click('link', 'Create or select an organization');
   await founder.createOrganization(url, 'Northwind');
   await founder.addProject('Website relaunch');
+  const northwind = await founder.page.locator('input[name=organization]').first().inputValue();
   await founder.sees('Northwind Projects');
 
   // She invites a colleague, who arrives in another browser.
@@ -211,6 +212,9 @@ async function runCompany(context, url) {
   await founder.click('menuitem', 'Create organization');
   await founder.createOrganization(url, 'Southwind');
   await founder.sees('Southwind Projects');
+  // A tab that still shows the first company adds nothing to the second.
+  const submit = (organization) => fetch('/projects', { method: 'POST', body: new URLSearchParams({ organization, name: 'Late' }) }).then(({ status }) => status);
+  assert.equal(await founder.page.evaluate(submit, northwind), 409);
   assert.equal(await founder.item('Website relaunch').count(), 0);
   await founder.click('button', 'Organization: Southwind');
   await founder.click('menuitemradio', 'Northwind');

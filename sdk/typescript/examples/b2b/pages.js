@@ -50,16 +50,21 @@ export const problem = (text) => message('That did not work', text);
 
 function person({ firstName, lastName, email, username }, detail) {
   const name = [firstName, lastName].filter(Boolean).join(' ') || email || username;
-  return html`<div class="person"><i aria-hidden="true">${[...name][0]}</i><div>${name}<small>${detail}</small></div></div>`;
+  return html`<div class="person"><i aria-hidden="true">${[...name][0]}</i><div>${name}<small>${detail !== name && detail}</small></div></div>`;
 }
 
-const projectCard = ({ id, name, lead, isFinished }, may) => html`
+const shownIn = ({ id }) => html`<input type="hidden" name="organization" value="${id}">`;
+
+const projectCard = (organization, { id, name, lead, isFinished }, may) => html`
   <li class="card">
     <span class="tag ${!isFinished && 'active'}">${isFinished ? 'Finished' : 'Active'}</span>
     <h2>${name}</h2>
     <div class="row">
       ${lead ? person(lead) : html`<small>No lead</small>`}
-      ${may.finish && !isFinished && html`<form method="post" action="/projects/${id}/finish"><button>Finish</button></form>`}
+      ${may.finish && !isFinished && html`<form method="post" action="/projects/${id}/finish">
+        ${shownIn(organization)}
+        <button>Finish</button>
+      </form>`}
     </div>
   </li>`;
 
@@ -67,11 +72,12 @@ export const projects = (organization, all, may) => layout('Projects', html`
   <div class="row">
     <h1><small>${organization.name}</small> Projects</h1>
     ${may.create && html`<form method="post">
+      ${shownIn(organization)}
       <input name="name" aria-label="Project name" placeholder="Project name" maxlength="80" required>
       <button class="primary">Add project</button>
     </form>`}
   </div>
-  <ul class="grid">${all.map((project) => projectCard(project, may))}</ul>`);
+  <ul class="grid">${all.map((project) => projectCard(organization, project, may))}</ul>`);
 
 export function billing(organization, all) {
   const active = all.filter(({ isFinished }) => !isFinished).length;
@@ -94,11 +100,12 @@ const roleSelect = (roles, selected) => html`
     ${roles.map((role) => html`<option value="${keyOf(role)}" ${keyOf(role) === selected && 'selected'}>${role.name}</option>`)}
   </select>`;
 
-const memberRow = (member, roles, isEditable) => html`
+const memberRow = (organization, member, roles, isEditable) => html`
   <li class="row">
     ${person(member, member.email)}
     ${isEditable
       ? html`<form method="post" action="/members/${member.id}/role">
+          ${shownIn(organization)}
           ${roleSelect(roles, member.role)}
           <button>Save</button>
           <button class="danger" formaction="/members/${member.id}/remove">Remove</button>
@@ -110,6 +117,7 @@ export const members = ({ organization, user, members, roles, may, done }) => la
   <div class="row">
     <h1><small>${organization.name}</small> Members</h1>
     ${may.invite && html`<form method="post">
+      ${shownIn(organization)}
       <input name="email" type="email" aria-label="Email address" placeholder="Email address" required>
       ${roleSelect(roles, 'contributor')}
       <button class="primary">Invite</button>
@@ -119,5 +127,5 @@ export const members = ({ organization, user, members, roles, may, done }) => la
   <ul class="list">
     ${members
       .toSorted((a, b) => (a.email ?? a.username).localeCompare(b.email ?? b.username))
-      .map((member) => memberRow(member, roles, may.manage && member.id !== user.id))}
+      .map((member) => memberRow(organization, member, roles, may.manage && member.id !== user.id))}
   </ul>`);

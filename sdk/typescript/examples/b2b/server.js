@@ -22,20 +22,26 @@ app.get('/', ({ visitor }, response) => {
 // These pages are for signed-in users. A guard with a permission would also admit access keys.
 app.use(['/projects', '/billing', '/members'], requireAuth());
 
+// Another tab may have switched the organization since a form was shown.
+function sameOrganization({ visitor, body }, response, next) {
+  if (body?.organization === visitor.organization.id) return next();
+  response.status(409).send(pages.problem('Your organization has changed. Reload the page.'));
+}
+
 // The organization always comes from the visitor, never from the URL or a form.
 app.get('/projects', requireAuth('projects:view'), async ({ visitor }, response) => {
   const may = { create: await visitor.has('projects:create'), finish: await visitor.has('projects:finish') };
   response.send(pages.projects(visitor.organization, projects.list(visitor.organization.id), may));
 });
 
-app.post('/projects', requireAuth('projects:create'), ({ visitor, body }, response) => {
+app.post('/projects', requireAuth('projects:create'), sameOrganization, ({ visitor, body }, response) => {
   const name = String(body?.name ?? '').trim();
   if (!name || name.length > 80) return response.status(400).send(pages.problem('A name has 1 to 80 characters.'));
   projects.create(visitor.organization.id, name, visitor.user);
   response.redirect(303, '/projects');
 });
 
-app.post('/projects/:id/finish', requireAuth('projects:finish'), ({ visitor, params }, response) => {
+app.post('/projects/:id/finish', requireAuth('projects:finish'), sameOrganization, ({ visitor, params }, response) => {
   projects.finish(visitor.organization.id, params.id);
   response.redirect(303, '/projects');
 });
@@ -45,7 +51,7 @@ app.get('/billing', requireAuth('billing:read'), ({ visitor }, response) => {
 });
 
 // `visitor.client` acts as the user, so Janua decides who may give which role.
-app.get('/members', requireAuth('members:read'), async ({ visitor, query }, response) => {
+app.get('/members', requireAuth('members:read'), requireAuth('roles:read'), async ({ visitor, query }, response) => {
   const { client, organization, user } = visitor;
   const members = [];
   for await (const member of client.organizations.members.list(organization.id)) members.push(member);
@@ -54,17 +60,17 @@ app.get('/members', requireAuth('members:read'), async ({ visitor, query }, resp
   response.send(pages.members({ organization, user, members, roles, may, done: query.done }));
 });
 
-app.post('/members', requireAuth('invites:write'), async ({ visitor, body }, response) => {
+app.post('/members', requireAuth('invites:write'), sameOrganization, async ({ visitor, body }, response) => {
   await visitor.client.organizations.invites.create(visitor.organization.id, { email: body?.email, role: body?.role });
   response.redirect(303, '/members?done=invited');
 });
 
-app.post('/members/:id/role', requireAuth('members:write'), async ({ visitor, params, body }, response) => {
+app.post('/members/:id/role', requireAuth('members:write'), sameOrganization, async ({ visitor, params, body }, response) => {
   await visitor.client.organizations.members.updateRole(visitor.organization.id, params.id, { role: body?.role });
   response.redirect(303, '/members?done=saved');
 });
 
-app.post('/members/:id/remove', requireAuth('members:write'), async ({ visitor, params }, response) => {
+app.post('/members/:id/remove', requireAuth('members:write'), sameOrganization, async ({ visitor, params }, response) => {
   await visitor.client.organizations.members.remove(visitor.organization.id, params.id);
   response.redirect(303, '/members?done=removed');
 });
