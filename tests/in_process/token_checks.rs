@@ -283,7 +283,7 @@ async fn replace_token(server: &TestServer, check: &mut Check) -> Value {
 
 #[tokio::test]
 async fn unchanged_checks_of_rights_write_nothing_and_cost_their_session_an_ordinary_check() {
-    let Scene { machine, server, checks: [session, ..], .. } = Scene::new().await;
+    let Scene { machine, server, checks: [session, permission, ..], .. } = Scene::new().await;
     let client = json!({ "name": "Shop", "sdk": { "origin": "https://shop.example" } });
     let key = text(&manage(&server, "POST", "/clients", client).await["secretKey"]);
     let claims = json!([{ "name": "failing", "value": "user.appMetadata.absent" }]);
@@ -315,6 +315,7 @@ async fn unchanged_checks_of_rights_write_nothing_and_cost_their_session_an_ordi
     };
     let first = remaining(&check).await;
     assert_eq!(remaining(&session).await, first - 1);
+    assert_eq!(remaining(&permission.with("x-api-key", &key)).await, first - 2);
 }
 
 #[tokio::test]

@@ -119,6 +119,7 @@ pub(crate) async fn counter<B: Stream>(
     let is_reload = || request.headers.get(CACHE_CONTROL).is_some_and(|value| value == "no-cache");
     match (endpoint.counted_for, &caller.credential) {
         (CountedFor::Session, Credential::Session(_)) => Counter::Caller,
+        (CountedFor::Session, _) if endpoint.is_token_check => Counter::Caller,
         (CountedFor::Session, _) => {
             of_refresh_token(&body).map_or(Counter::Caller, Counter::Visitor)
         }

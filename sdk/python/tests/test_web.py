@@ -163,6 +163,8 @@ def test_a_member_keeps_a_right_at_most_for_the_check_interval(monkeypatch: pyte
     assert admin.organization.model_dump() == {"id": organization.id, "name": "Acme", "slug": organization.slug}
     cookie = "; ".join(f"{one.name}={one.value}" for one in admin.cookies)
     assert visit(120, cookie, "198.51.100.7").organization is None
+    assert admin.has("members:write", resource_id="a")
+    assert not visit(120, cookie, "198.51.100.7").has("members:write", organization_id=organization.id)
     SERVER.organizations.members.update_role(organization.id, user, role="viewer")
     assert [visit(seconds, cookie).has("members:write") for seconds in (60, 120)] == [True, False]
     SERVER.organizations.members.remove(organization.id, user)

@@ -158,12 +158,25 @@ export class JanuaClient {
     const claims = this.#hasForeignToken
       ? await this.verifyAccessToken(accessToken, { allowRestricted: true })
       : claimsOf({ accessToken });
+    return this.hasWith(claims, permission, context);
+  }
+
+  /**
+   * Checks a permission with claims that are known to be those of this client's token.
+   * @internal
+   */
+  async hasWith(
+    claims: ReturnType<typeof claimsOf>,
+    permission: string,
+    context: PermissionContext = {},
+    options?: CallOptions,
+  ): Promise<boolean> {
     const { organizationId = claims.org, resourceId } = context;
     if (claims.permissions && organizationId === claims.org && !resourceId)
       return covers(claims.permissions, permission);
     try {
       const check = { permissions: [permission], context: { organizationId, resourceId } };
-      return (await this.users.checkPermissions(claims.sub!, check)).results[0]?.granted === true;
+      return (await this.users.checkPermissions(claims.sub!, check, options)).results[0]?.granted === true;
     } catch (error) {
       if (!(error instanceof JanuaError)) throw error;
       // A user of several organizations has selected none, or a rule of the organization rejects the session.

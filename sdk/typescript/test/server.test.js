@@ -80,6 +80,8 @@ test("a check judges the visitor's IP address, and a page of Next.js keeps the r
   await organizations.update(id, { settings: { allowedIpRanges: ['203.0.113.0/24'] } });
   const [inside, outside] = await Promise.all([visit('203.0.113.7'), visit('198.51.100.7')]);
   assert.deepEqual([inside.organization.id, outside.organization], [id, undefined]);
+  const mayRead = (visitor) => visitor.has('members:read', { organizationId: id, resourceId: 'a' });
+  assert.deepEqual([await mayRead(inside), await mayRead(outside)], [true, false]);
 
   const next = () => Object.assign(new Response(null, { headers: { 'x-middleware-next': '1' } }), { cookies: {} });
   const proxy = auth.middleware(next, () => ({ clientAddress: '203.0.113.7' }));
@@ -90,6 +92,7 @@ test("a check judges the visitor's IP address, and a page of Next.js keeps the r
 
   // The page's own guard must not pass by the IP address of the application's server.
   await organizations.update(id, { settings: { allowedIpRanges: ['127.0.0.0/8', '::1/128'] } });
+  assert.equal(await mayRead(outside), false);
   const Cookie = (await proxy(new Request(appUrl, { headers }))).headers.get('x-middleware-request-cookie');
   assert.equal((await (await auth.authenticate(new Headers({ Cookie }))).guard('members:read'))?.status, 403);
 

@@ -10,6 +10,7 @@ use janua_http::capability::Capability;
 use janua_http::checks::ForUser;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
+use janua_http::limits::visitors::CountedFor;
 use janua_http::openapi::Tag;
 use janua_http::pipeline::access;
 use janua_http::request::input::{Empty, Json};
@@ -78,6 +79,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Check permissions of the current user, or of another one with `users:read`")
             .reads()
             .token_check()
+            .counted_for(CountedFor::Session)
             .allows_restricted_session()
             .errors(IN_ORGANIZATION),
     ]

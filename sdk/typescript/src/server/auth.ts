@@ -119,8 +119,9 @@ export class JanuaAuth {
 
   async #authenticate(request: RequestHead, options?: AuthenticateOptions, receipt?: Receipt): Promise<Visitor> {
     const cookies = new Cookies(this.#settings, request.headers.get('Cookie'));
+    const call = callOptions(options);
     const visitor = (result: Omit<Authentication, 'headers'>) =>
-      new Visitor({ ...result, headers: cookies.headers }, request, this.#settings, this.#sessions);
+      new Visitor({ ...result, call, headers: cookies.headers }, request, this.#settings, this.#sessions);
     const key = request.headers.get('Authorization')?.match(/^Bearer +(jak_.*)/i)?.[1];
     if (key) {
       cookies.forbidCaching();
@@ -134,7 +135,6 @@ export class JanuaAuth {
       else if (next !== previous) await cookies.set(SESSION, next, SESSION_LIFETIME);
       return next;
     };
-    const call = callOptions(options);
     const refresh = async (session: CookieSession) => store(session, await this.#sessions.refreshEarly(session, call));
     if (receipt && receipt.tokenId === claimsOf(stored).jti) return visitor({ session: stored, refresh });
     try {

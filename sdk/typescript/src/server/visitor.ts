@@ -4,6 +4,7 @@ import type { OrganizationName, SessionUser } from '../elements/source.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
 import type { VerifiedAccessKey } from '../resources/access-keys.js';
 import type { AccessTokenClaims } from '../tokens.js';
+import type { CallOptions } from '../transport.js';
 import {
   acceptsPage,
   failure,
@@ -24,6 +25,8 @@ const RULES = ['mfa_required', 'sso_required', 'reauthentication_required', 'ip_
 export interface Authentication {
   headers: Headers;
   session?: CookieSession;
+  /** Options that state the visitor's IP address. */
+  call?: CallOptions;
   /** Refreshes the session before that is due, and updates the cookie. */
   refresh?(session: CookieSession): Promise<CookieSession | undefined>;
   /** True if the request has an access key, valid or not. Its cookies then do not count. */
@@ -87,7 +90,8 @@ export class Visitor {
       const { organizationId, permissions } = this.accessKey;
       return (context?.organizationId ?? organizationId) === organizationId && permissions.includes(permission);
     }
-    return Boolean(context?.organizationId ?? this.claims?.org) && this.client.has(permission, context);
+    if (!this.claims || !(context?.organizationId ?? this.claims.org)) return false;
+    return this.#checker().hasWith(this.claims, permission, context, this.#authentication.call);
   }
 
   /**
@@ -142,6 +146,11 @@ export class Visitor {
     Object.assign(this, { user: session?.user, organization: session?.organization, claims });
   }
 
+  /** Client for permission checks. With the secret key, Janua judges the visitor's IP address. */
+  #checker(): JanuaClient {
+    return this.#sessions.server.withToken(this.accessToken!);
+  }
+
   #rejectAnonymous(): Response {
     return this.#toLogin({}) ?? reject(this.#request, 401, 'authentication_required', 'Sign in to continue.');
   }
@@ -176,12 +185,12 @@ export class Visitor {
       organizationId = first.id;
     }
     try {
-      await this.client.users.checkPermissions(userId, { permissions: [permission], context: { organizationId } });
+      const check = { permissions: [permission], context: { organizationId } };
+      await this.#checker().users.checkPermissions(userId, check, this.#authentication.call);
       return undefined;
     } catch (error) {
       if (!(error instanceof JanuaError) || ![403, 404].includes(error.status)) throw error;
-      // The check has the IP address of this server. The token proves that the visitor's own is allowed.
-      if (!RULES.includes(error.code) || (isOfToken && error.code === 'ip_not_allowed')) return undefined;
+      if (!RULES.includes(error.code)) return undefined;
       return this.#toLogin({ page: 'continue', organization: organizationId }) ?? failure(this.#request, error);
     }
   }

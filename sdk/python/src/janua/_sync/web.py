@@ -111,7 +111,7 @@ class Visitor:
         organization_id = organization_id or (self.claims.organization_id if self.claims else None)
         if self.access_token is None or organization_id is None:
             return False
-        return self.client._has(self.access_token, permission, organization_id, resource_id)
+        return self._checker()._has(self.access_token, permission, organization_id, resource_id)
 
     def guard(self, permission: str | None = None) -> Reply | None:
         """Returns `None` for a user or access key with the permission, and else the response that rejects the request.
@@ -239,16 +239,19 @@ class Visitor:
                 return self._to_login(page="continue") if found else None
             organization = found[0].id
         try:
-            self.client.users.check_permissions(
+            self._checker().users.check_permissions(
                 user_id, permissions=[permission], context={"organization_id": organization}
             )
         except APIError as error:
             if error.status not in (403, 404):
                 raise
-            # The check has the IP address of this server. The token proves that the visitor's own is allowed.
-            if error.code in RULES and not ("org" in claims and error.code == "ip_not_allowed"):
+            if error.code in RULES:
                 return self._to_login(page="continue", organization=organization) or failure(self._request, error)
         return None
+
+    def _checker(self) -> JanuaClient:
+        """Returns the client for permission checks. With the secret key, Janua judges the visitor's IP address."""
+        return self._auth._sessions.server_for(self._request.client_address).with_options(token=self.access_token)
 
     def _to_login(self, **query: str) -> Reply | None:
         """Returns the redirect to the hosted pages, if the request is for a page."""

@@ -61,7 +61,7 @@ class WebSessions:
     def start(self, code: str, code_verifier: str, address: str | None) -> CookieSession:
         """Exchanges the code of a login."""
         try:
-            login = self._server_for(address).auth.oauth.exchange(code=code, code_verifier=code_verifier)
+            login = self.server_for(address).auth.oauth.exchange(code=code, code_verifier=code_verifier)
         except InvalidTokenError:
             logging.getLogger("janua").warning(
                 "Janua has rejected a login. If that repeats, check that JANUA_SECRET_KEY is this application's key."
@@ -71,7 +71,7 @@ class WebSessions:
         # The owner of another tenant chooses its addresses and permissions.
         if tokens is None or claims_of(tokens.access_token).get("tid") != self._settings.tenant_id:
             raise InvalidTokenError("The code is not from a login of this tenant")
-        return self._check(self._fields_of(tokens), self._server_for(address))
+        return self._check(self._fields_of(tokens), self.server_for(address))
 
     def renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
         """Returns the session after a refresh or check that was due, or `None` if it has ended."""
@@ -114,20 +114,20 @@ class WebSessions:
 
     def switch(self, session: CookieSession, organization_id: str, address: str | None) -> CookieSession:
         """Selects the organization in which the session acts."""
-        user = self._server_for(address).with_options(token=session.access_token)
+        user = self.server_for(address).with_options(token=session.access_token)
         token = (user.organizations.switch(organization_id)).access_token
         return self._check(dict(session, access_token=token, refresh_at=self._refresh_at(token)), user)
 
     def end(self, session: CookieSession, address: str | None) -> None:
         """Revokes the session, and the browser's session at the hosted pages."""
         try:
-            self._server_for(address).auth.logout(refresh_token=session.refresh_token)
+            self.server_for(address).auth.logout(refresh_token=session.refresh_token)
         except APIError as error:
             if not _has_ended(error):
                 raise
 
     def _renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
-        once_at_each_node = self._server_for(address).with_options(max_retries=len(self._settings.base_urls) - 1)
+        once_at_each_node = self.server_for(address).with_options(max_retries=len(self._settings.base_urls) - 1)
         if time.time() < session.refresh_at:
             try:
                 return self._check(dict(session), once_at_each_node)
@@ -143,7 +143,7 @@ class WebSessions:
                 if not _has_ended(error) and error.status != 429:
                     raise
         try:
-            server = self._server_for(address).with_options(idempotency_key=session.refresh_key)
+            server = self.server_for(address).with_options(idempotency_key=session.refresh_key)
             tokens = server.auth.refresh(refresh_token=session.refresh_token)
             self._admit(tokens.access_token)
         except InvalidTokenError:
@@ -166,7 +166,8 @@ class WebSessions:
         if not self._settings.allow_restricted:
             reject_restricted(access_token)
 
-    def _server_for(self, address: str | None) -> JanuaClient:
+    def server_for(self, address: str | None) -> JanuaClient:
+        """Returns the client with the secret key, which states a visitor's IP address."""
         try:
             return self.server.with_options(client_address=str(ipaddress.ip_address(address or "")))
         except ValueError:
