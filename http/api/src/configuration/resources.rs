@@ -185,7 +185,10 @@ impl Planner<'_> {
             self.skip_ended_secrets(inventory, key, &mut fields)?;
         } else if let Value::Object(fields) = &mut fields {
             // Invariant: only a caller who may change the resource learns whether a given secret is or was a stored one.
-            fields.retain(|name, _| !ROTATING_SECRETS.contains(&name.as_str()));
+            let key_field = inventory.section.outline.key_field;
+            fields.retain(|name, _| {
+                key_field == Some(name.as_str()) || !ROTATING_SECRETS.contains(&name.as_str())
+            });
         }
         let saving = (inventory.section.save)(&mut self.plan, key, id, &fields)?;
         let id = saving.await?;
