@@ -15,17 +15,22 @@ use janua_base::ids::UserId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
-use janua_state::features::password_reset::{Complete, CreateLink, Request, Reset};
+use janua_state::features::password_reset::{Complete, CreateLink, Request, Reset, SendWelcome};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::email_verification::MailRequested;
+use janua_state::identity::login_policy::LoginMethod;
 use janua_state::identity::users::{Status, User};
 
 use super::passwords::Rules;
 use crate::email_verification::EmailVerification;
 use crate::passwords::Passwords;
+use crate::users::Users;
 
 /// Validity of a reset token.
 const TTL: Duration = Duration::from_secs(3600);
+
+/// Validity of the token in a welcome mail.
+const WELCOME_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// The reset of passwords in a tenant.
 #[derive(Clone, Copy)]
@@ -80,6 +85,39 @@ impl<'a> PasswordReset<'a> {
         });
         let (link, url) = created.await?.with_secrets()?;
         Ok((url, link.expires))
+    }
+
+    /// Mails a link with which a user sets a password.
+    pub async fn send_welcome(self, context: &Context, user: UserId) -> Result<(), RequestError> {
+        let sent = self.tenant.propose_with(context, async {
+            let profile = Users::of(self.tenant).get(user).await?.profile;
+            let name = profile.first_name.as_deref();
+            PreparedCommand::new(&self.prepare_welcome(user, profile.email(), name).await?)
+        });
+        sent.await.map(drop)
+    }
+
+    /// Writes the welcome mail for an account, which need not exist yet.
+    ///
+    /// # Errors
+    /// `InvalidInput` without an email address, or without the login method `password`.
+    pub(crate) async fn prepare_welcome(
+        self,
+        user: UserId,
+        email: Option<&str>,
+        name: Option<&str>,
+    ) -> Result<SendWelcome, RequestError> {
+        let email =
+            email.ok_or_else(|| RequestError::field("email", "is required for a welcome mail"))?;
+        if !self.tenant.settings().await?.login.methods.contains(&LoginMethod::Password) {
+            let rule = "must contain password for a welcome mail";
+            return Err(RequestError::field("settings.login.methods", rule));
+        }
+        let redirect = PostLoginRedirect::default();
+        let mail =
+            self.tenant.token_mail(MailKind::Welcome, email, name, WELCOME_TTL, &redirect).await?;
+        let limit = self.tenant.node().mail_limits.email_verification;
+        Ok(SendWelcome { user, email: email.into(), mail, limit })
     }
 
     /// Sets a new password with a mailed token, and returns the number of ended sessions. If the

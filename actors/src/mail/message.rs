@@ -75,6 +75,8 @@ pub enum MailKind {
     AccessKeyIssued,
     /// Notice that the backend has reset the account.
     AccountReset,
+    /// Link with which a new user sets a password.
+    Welcome,
 }
 
 impl MailKind {
@@ -249,7 +251,7 @@ impl TenantRef {
         post_login_redirect: &PostLoginRedirect,
     ) -> (Secret, String) {
         let (purpose, page) = match kind {
-            MailKind::PasswordReset => (Purpose::ResetToken, "/ui/reset"),
+            MailKind::PasswordReset | MailKind::Welcome => (Purpose::ResetToken, "/ui/reset"),
             MailKind::MagicLink => (Purpose::MagicLink, "/ui/magic-link"),
             MailKind::Invitation => (Purpose::Invitation, "/ui/invitation"),
             _ => (Purpose::EmailToken, "/ui/verify"),

@@ -102,6 +102,7 @@ fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
             ));
         }
         ("password", Problem::Invalid) => ("password", t.password_guessable.as_str()),
+        ("password", Problem::Conflict) => ("password", t.password_unchanged.as_str()),
         ("currentPassword", _) => ("currentPassword", t.password_missing.as_str()),
         ("confirmation", _) => ("confirmation", t.delete_unconfirmed.as_str()),
         ("phoneNumber", _) => ("phoneNumber", t.phone_invalid.as_str()),

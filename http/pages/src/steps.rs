@@ -1,4 +1,4 @@
-//! Hosted pages for the steps of a login: enrolment of a second factor, and the terms.
+//! Hosted pages for the steps of a login: enrolment of a second factor, a new password, and the terms.
 
 use askama::Template;
 use garde::Validate;
@@ -7,10 +7,10 @@ use janua_actors::context::DeviceInfo;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, LOGIN_STEP};
+use janua_http::error::{Code, Error, LOGIN_STEP, NEW_PASSWORD};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Data, Raw};
-use janua_http::types::fields::{FieldValue, OneTimeCode};
+use janua_http::types::fields::{FieldValue, OneTimeCode, Password};
 use janua_http::types::webauthn::{CreationOptions, Selection};
 use janua_identity::mfa::{Enrolment, Factor, LoginResult, Mfa, OpenLogin, StepResult};
 use janua_identity::passkeys::Passkeys;
@@ -27,6 +27,7 @@ use super::passkeys::{add_passkey_error, attested};
 use super::texts::fill;
 
 const ENROLL: &str = "/ui/mfa/enroll";
+const PASSWORD: &str = "/ui/new-password";
 const TERMS: &str = "/ui/terms";
 const EXPIRED: &str = "/ui/done/expired";
 
@@ -46,6 +47,13 @@ pub fn endpoints() -> Vec<Endpoint> {
         post("/ui/mfa/enroll/passkey", Access::Public, Limit::Authentication, begin_passkey)
             .describes("Start to add a passkey during a hosted login")
             .errors(&[Code::InsufficientPermissions, Code::LoginMethodDisabled]),
+        get(PASSWORD, Access::Public, Limit::Free, show_password)
+            .describes("Hosted page: choose a password in place of a temporary one"),
+        post(PASSWORD, Access::Public, Limit::Authentication, set_password)
+            .describes("Hosted page: continue a login with that password")
+            .errors(LOGIN_STEP)
+            .errors(NEW_PASSWORD)
+            .errors(&[Code::InsufficientPermissions]),
         get(TERMS, Access::Public, Limit::Free, show_terms)
             .describes("Hosted page: the terms that a login requires"),
         post(TERMS, Access::Public, Limit::Authentication, accept_terms)
@@ -62,6 +70,14 @@ struct EnrollPage<'a> {
     /// The app that waits for its first code.
     enrolment: Option<Enrolment>,
     remember: Option<String>,
+}
+
+#[derive(Template)]
+#[template(path = "new_password.html")]
+struct PasswordPage<'a> {
+    page: &'a Frame,
+    /// The name under which a password manager stores the password.
+    login_name: &'a str,
 }
 
 #[derive(Template)]
@@ -83,6 +99,7 @@ pub struct StepForm {
     /// New passkey, as JSON.
     credential: String,
     remember_device: String,
+    password: Password,
     /// The version of the terms that the page has shown.
     version: String,
 }
@@ -128,6 +145,7 @@ pub(super) fn next_page(steps: &[Step]) -> &'static str {
     match steps.first() {
         Some(Step::SecondFactor) => super::mfa::PATH,
         Some(Step::EnrollMfa) => ENROLL,
+        Some(Step::SetPassword) => PASSWORD,
         Some(Step::AcceptTerms) => TERMS,
         None => EXPIRED,
     }
@@ -238,6 +256,41 @@ async fn begin_passkey(
     let pending = Pending::of(&page, &call).await?.ok_or_else(Error::invalid_token)?;
     let begun = Passkeys::of(&page.owner).begin_enrolment(&call.context(), &pending.token).await?;
     Ok(Data(CreationOptions::of(begun, Selection::default())))
+}
+
+async fn show_password(call: Call, _: Empty) -> Result<Raw, Error> {
+    let page = Page::of(&call, PASSWORD).await?;
+    let Some(pending) = Pending::at(&page, &call, PASSWORD).await? else {
+        return go_on(&page, &call).await;
+    };
+    render_password(&page, StatusCode::OK, &pending.open)
+}
+
+fn render_password(page: &Page, status: StatusCode, open: &OpenLogin) -> Result<Raw, Error> {
+    page.show(status, &PasswordPage { page: &page.frame, login_name: open.profile.login_name() })
+}
+
+async fn set_password(call: Call, Form(form): Form<StepForm>) -> Result<Raw, Error> {
+    let mut page = Page::posted(&call, PASSWORD, &form.form_token).await?;
+    let Some(pending) = Pending::at(&page, &call, PASSWORD).await? else {
+        return go_on(&page, &call).await;
+    };
+    let status = match replace_password(&page, &call, &pending.token, &form).await {
+        Ok(step) => return page.continue_login(&call, step.login).await,
+        Err(error) if is_outdated(&error) => return go_on(&page, &call).await,
+        Err(error) => page.add_error(error)?,
+    };
+    render_password(&page, status, &pending.open)
+}
+
+async fn replace_password(
+    page: &Page,
+    call: &Call,
+    token: &Secret,
+    form: &StepForm,
+) -> Result<StepResult, Error> {
+    let password = form.password.checked("password")?;
+    Ok(Mfa::of(&page.owner).set_password(&page.login_context(call), token, password).await?)
 }
 
 async fn show_terms(call: Call, _: Empty) -> Result<Raw, Error> {

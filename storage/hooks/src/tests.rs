@@ -60,7 +60,7 @@ fn a_decision_is_bound_to_its_subject_and_to_the_revision_of_the_hook() {
     decide(&mut world, ALLOW, |world| world.register(1));
     assert_eq!(world.count::<User>(), 0);
     world.register(1).expect("an account");
-    world.propose(accounts::Create { user: new_user(3) }).expect("a server needs no decision");
+    world.propose(accounts::Create::from(new_user(3))).expect("a server needs no decision");
 }
 
 #[test]
@@ -96,7 +96,7 @@ fn a_password_moves_once_and_only_by_the_current_hook() {
     world.propose(accounts::Delete { user: user(1) }).expect("a deletion");
     assert_eq!(world.propose(migrate(decider, true)), Err(Rejection::Stale));
     let marked = NewUser { password_migration: true, ..new_user(1) };
-    world.propose(accounts::Create { user: marked }).expect("an account");
+    world.propose(accounts::Create::from(marked)).expect("an account");
     world.propose(migrate(decider, false)).expect("a password");
     assert!(!world.user(1).password_migration);
 }
@@ -113,7 +113,7 @@ fn an_embedded_handler_restores_no_deleted_account() {
     assert!(!world.user(1).may_belong_to_stranger(), "no rename or undo link may delete it");
     assert!(!world.user(1).has_effective_groups());
     let owner = NewUser { email_verified: true, ..new_user(2) };
-    world.propose(accounts::Create { user: owner }).expect("an account");
+    world.propose(accounts::Create::from(owner)).expect("an account");
     world.propose(accounts::Delete { user: user(2) }).expect("a deletion");
     assert_eq!(world.propose(migrate(2)), Err(Rejection::Stale));
 }

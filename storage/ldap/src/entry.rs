@@ -356,6 +356,7 @@ impl Entry {
             app_metadata: Some(app_metadata),
             password: None,
             password_migration: None,
+            required_actions: None,
         }))
     }
 

@@ -152,6 +152,8 @@ async fn the_account_of_a_directory_has_no_other_way_in() {
         node.api.post(&callback, parameters).await,
         node.manage(Method::PATCH, &user, json!({ "password": new })).await,
         node.manage(Method::PATCH, &user, json!({ "passwordMigration": true })).await,
+        node.manage(Method::PATCH, &user, json!({ "requiredActions": ["set_password"] })).await,
+        node.manage(Method::POST, &format!("{user}/welcome"), json!({})).await,
         node.manage(Method::POST, &format!("{user}/password-link"), json!({})).await,
         node.manage(Method::POST, &format!("{user}/mails"), json!({ "kind": "magic_link" })).await,
     ] {

@@ -7,7 +7,7 @@ use janua_tests::{Node, Response, Session};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-const MANAGED: [&str; 23] = [
+const MANAGED: [&str; 24] = [
     "id",
     "email",
     "firstName",
@@ -24,6 +24,7 @@ const MANAGED: [&str; 23] = [
     "lockedUntil",
     "hasPassword",
     "passwordMigration",
+    "requiredActions",
     "sessionCount",
     "deviceCount",
     "identityCount",

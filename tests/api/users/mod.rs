@@ -5,7 +5,9 @@ mod import_command;
 mod import_realm;
 mod imports;
 mod managed;
+mod required_actions;
 mod usernames;
+mod welcome;
 
 use janua_tests::node::answer;
 use janua_tests::response::{has_exactly, unix_seconds};

@@ -1,19 +1,23 @@
-//! The steps of an unfinished login: enrolment of a factor, and acceptance of the terms.
+//! The steps of an unfinished login: enrolment of a factor, a new password, and acceptance of the terms.
 
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::webauthn::AttestationResponse;
 use janua_base::secret::{Secret, SecretHash};
+use janua_services::hashing::Plaintext;
 use janua_state::features::mfa::{EnrollAtLogin, NewFactor, PrepareAppAtLogin};
 use janua_state::features::passkeys::CeremonyPurpose;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::sessions::{AcceptTerms, Login, LoginOutcome, NewSession, Step};
+use janua_state::identity::sessions::{
+    AcceptTerms, Login, LoginOutcome, NewSession, Progress, ReplaceTemporaryPassword, Step,
+};
 use janua_state::identity::users::{Profile, User};
 
 use super::enrolment::split_codes;
 use super::{Enrolment, LoginResult, Mfa, Seed};
 use crate::passkeys::Passkeys;
+use crate::passwords::Passwords;
 
 /// The current state of the login of a temporary token.
 #[derive(Debug)]
@@ -35,12 +39,17 @@ pub struct StepResult {
 impl Mfa<'_> {
     /// Reads the login of a temporary token, with its open steps.
     pub async fn open_login(self, token: &SecretHash) -> Result<OpenLogin, RequestError> {
+        let (login, user, progress) = self.read_login(token).await?;
+        Ok(OpenLogin { login, profile: user.profile, steps: progress.steps })
+    }
+
+    async fn read_login(self, token: &SecretHash) -> Result<(Login, User, Progress), RequestError> {
         let login = self.first_factor(token).await?;
         let records = self.tenant.read().await?;
         let (view, now) = (self.tenant.view(&records), self.tenant.node().clock.now());
         let user = view.get::<User>(login.user)?.ok_or(Rejection::InvalidToken)?;
-        let steps = login.progress(&view, &view.login_policy()?, &user, now)?.steps;
-        Ok(OpenLogin { login, profile: user.profile, steps })
+        let progress = login.progress(&view, &view.login_policy()?, &user, now)?;
+        Ok((login, user, progress))
     }
 
     /// Creates the seed of an authenticator app for a login. [`Mfa::log_in`] confirms it.
@@ -78,6 +87,26 @@ impl Mfa<'_> {
             let factor = NewFactor::Passkey { challenge, passkey: Box::new(passkey) };
             let (new, seed) = self.session_of(context, &login, &DeviceInfo::default()).await?;
             Ok(PreparedCommand::new(&EnrollAtLogin { temp_token, factor, new })?.with_secrets(seed))
+        })
+        .await
+    }
+
+    /// Continues a login with a password that replaces the temporary one. A rejected password leaves the step open.
+    pub async fn set_password(
+        self,
+        context: &Context,
+        temp_token: &Secret,
+        password: Plaintext,
+    ) -> Result<StepResult, RequestError> {
+        self.take_step(context, temp_token, async {
+            let temp_token = temp_token.hash();
+            let (login, user, progress) = self.read_login(&temp_token).await?;
+            // Before the comparison, with which another kind of login could guess the password.
+            progress.require(Step::SetPassword)?;
+            let password = Passwords::of(self.tenant).hash_replacement(&user, password).await?;
+            let (new, seed) = self.session_of(context, &login, &DeviceInfo::default()).await?;
+            let replace = ReplaceTemporaryPassword { temp_token, password, new };
+            Ok(PreparedCommand::new(&replace)?.with_secrets(seed))
         })
         .await
     }

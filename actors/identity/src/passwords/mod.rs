@@ -19,7 +19,7 @@ use janua_state::identity::passwords;
 use janua_state::identity::passwords::{
     RecordFailedLogin, RecordFailedReauthentication, SetPassword,
 };
-use janua_state::identity::users::User;
+use janua_state::identity::users::{RequiredAction, User};
 pub use policy::{MAX_PASSWORD_LENGTH, Rules};
 
 use self::attempt::{DirectoryEntry, PasswordAttempt, VerifiedPassword};
@@ -180,10 +180,7 @@ impl<'a> Passwords<'a> {
         let ended = self.tenant.propose_with(context, async {
             let confirmed =
                 Reauthentication::of(self.tenant).confirm(context, caller, current).await?;
-            let rules =
-                Rules::of_user(&self.tenant.settings().await?.passwords, &caller.active.user);
-            let payer = Payer::of_user(self.tenant.number(), caller.user());
-            let password = self.hash_new(payer, new, rules).await?;
+            let password = self.hash_replacement(&caller.active.user, new).await?;
             let set = SetPassword {
                 verified: confirmed.verified,
                 password,
@@ -193,6 +190,26 @@ impl<'a> Passwords<'a> {
             Ok(PreparedCommand::new(&set)?.with_permit(confirmed.permit))
         });
         Ok(RevokedSessions { count: ended.await?.reply, cookie })
+    }
+
+    /// Checks and hashes the new password of a user who has presented the old one. It must differ from a temporary one.
+    pub(crate) async fn hash_replacement(
+        self,
+        user: &User,
+        new: Plaintext,
+    ) -> Result<String, RequestError> {
+        let (node, payer) =
+            (self.tenant.node(), Payer::of_user(self.tenant.number(), user.profile.id));
+        if user.required_actions.contains(&RequiredAction::SetPassword)
+            && node.verify_password(payer, new.clone(), user.password.clone()).await?.matches
+        {
+            return Err(RequestError::conflict(
+                "password",
+                "must differ from the temporary password",
+            ));
+        }
+        let rules = Rules::of_user(&self.tenant.settings().await?.passwords, user);
+        self.hash_new(payer, new, rules).await
     }
 
     /// Checks a new password against the policy, and hashes it.

@@ -1,5 +1,7 @@
 //! Management of accounts by administrators.
 
+use std::collections::BTreeSet;
+
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
@@ -13,9 +15,10 @@ use janua_state::features::accounts::{
 };
 use janua_state::frame::command::Rejection;
 use janua_state::identity::users as storage;
-use janua_state::identity::users::{Changes, ManagedUser, User};
+use janua_state::identity::users::{Changes, ManagedUser, RequiredAction, User};
 
 use super::Users;
+use crate::password_reset::PasswordReset;
 use crate::passwords::{Passwords, Rules};
 
 /// The detail for an account without an email address, in a tenant that requires one.
@@ -40,6 +43,9 @@ pub struct NewUser {
     pub external_id: Option<String>,
     /// Metadata that only servers change: a JSON object, as text.
     pub app_metadata: String,
+    pub required_actions: BTreeSet<RequiredAction>,
+    /// True if the user receives a welcome mail.
+    pub sends_welcome: bool,
 }
 
 /// Changes by an administrator; `None` leaves a value unchanged.
@@ -63,6 +69,8 @@ pub struct UserUpdate {
     pub password: Option<Plaintext>,
     /// True if a former server verifies the first password.
     pub password_migration: Option<bool>,
+    /// Actions that replace the present ones.
+    pub required_actions: Option<BTreeSet<RequiredAction>>,
 }
 
 impl Users<'_> {
@@ -114,7 +122,14 @@ impl Users<'_> {
                 username: username.map(String::from),
                 ..storage::NewUser::new(UserId::new(ms, random))
             };
-            Ok(PreparedCommand::new(&Create { user })?.with_permit(Some(permit)))
+            let welcome = if new.sends_welcome {
+                let name = user.profile.first_name.as_ref().and_then(Option::as_deref);
+                Some(PasswordReset::of(self.tenant).prepare_welcome(user.id, email, name).await?)
+            } else {
+                None
+            };
+            let create = Create { user, required_actions: new.required_actions, welcome };
+            Ok(PreparedCommand::new(&create)?.with_permit(Some(permit)))
         });
         Ok(created.await?.reply)
     }
@@ -145,6 +160,7 @@ impl Users<'_> {
                 app_metadata,
                 password,
                 password_migration,
+                required_actions,
             } = update;
             if email == Some(None) || username == Some(None) || email_verified == Some(true) {
                 let profile = self.get(user).await?.profile;
@@ -198,6 +214,7 @@ impl Users<'_> {
                 app_metadata,
                 password,
                 password_migration,
+                required_actions,
             })
         });
         match amended.await {

@@ -276,6 +276,7 @@ mod tests {
             was_verified: false,
             has_left_mfa_group: false,
             needs_kept_factor: false,
+            required_actions: [].into(),
             is_self_registered: false,
             password_removed: false,
             password_migration: false,

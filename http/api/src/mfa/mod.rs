@@ -14,12 +14,12 @@ use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
-use janua_http::error::{Code, Detail, Error, LOGIN_STEP};
+use janua_http::error::{Code, Detail, Error, LOGIN_STEP, NEW_PASSWORD};
 use janua_http::request::input::Json;
 use janua_http::request::{json, validation};
 use janua_http::response::output::Data;
 use janua_http::response::serialize;
-use janua_http::types::fields::{FieldValue, OneTimeCode, Token};
+use janua_http::types::fields::{FieldValue, OneTimeCode, Password, Token};
 use janua_http::types::webauthn::SignedCredential;
 use janua_identity::mfa::{Factor, LoginResult, Mfa, StepResult};
 use janua_state::identity::users::Profile;
@@ -50,6 +50,9 @@ fn endpoints() -> Vec<Endpoint> {
             "Continue a login and remove an authenticator app of somebody else: the app was \
                  enabled before the first login of the address's owner, and was not used since",
         ),
+        post("/auth/login/password", Access::Public, Limit::Authentication, set_password)
+            .describes("Continue a login by replacing its temporary password")
+            .errors(NEW_PASSWORD),
         post("/auth/login/terms", Access::Public, Limit::Authentication, accept_terms)
             .describes("Continue a login by accepting the terms"),
     ];
@@ -112,6 +115,22 @@ pub struct LoginStepRequest {
     #[garde(dive)]
     #[schema(required = true)]
     temp_token: Token,
+}
+
+/// Request to replace a temporary password.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SetPasswordRequest {
+    /// The `tempToken` from the response of the unfinished login.
+    #[serde(default)]
+    #[garde(dive)]
+    #[schema(required = true)]
+    temp_token: Token,
+    /// New password. It must meet the tenant's policy, and differ from the temporary one.
+    #[serde(default)]
+    #[garde(dive)]
+    #[schema(required = true)]
+    password: Password,
 }
 
 /// Request to accept the terms.
@@ -186,6 +205,15 @@ async fn enroll(
     let token = body.temp_token.value()?;
     let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
     Ok(Data(Mfa::of(&tenant).prepare_app(&call.context(), &token).await?.into()))
+}
+
+async fn set_password(
+    call: Call,
+    Json(body): Json<SetPasswordRequest>,
+) -> Result<Data<CompletedLogIn>, Error> {
+    let (token, password) = (body.temp_token.value()?, body.password.value()?);
+    let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
+    Ok(Data(Mfa::of(&tenant).set_password(&call.context(), &token, password).await?.into()))
 }
 
 async fn accept_terms(

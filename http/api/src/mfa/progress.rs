@@ -29,7 +29,7 @@ pub struct LoginProgress {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = json!(["totp", "backup_code"]))]
     mfa_methods: Option<Vec<&'static str>>,
-    /// The open steps after the second factor: `enroll_mfa`, `accept_terms`.
+    /// The open steps after the second factor: `enroll_mfa`, `set_password`, `accept_terms`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = json!(["accept_terms"]))]
     requires_action: Option<Vec<&'static str>>,
@@ -75,6 +75,7 @@ impl LoginProgress {
                             break;
                         }
                         Step::EnrollMfa => "enroll_mfa",
+                        Step::SetPassword => "set_password",
                         Step::AcceptTerms => {
                             progress.terms_version.clone_from(&login.terms_version);
                             "accept_terms"

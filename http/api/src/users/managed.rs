@@ -1,5 +1,7 @@
 //! User management for administrators: servers with a secret key, or the operator.
 
+use std::collections::BTreeSet;
+
 use garde::Validate;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
@@ -18,7 +20,7 @@ use janua_identity::sessions::Sessions;
 use janua_identity::users::{NewUser, Search, UserUpdate, Users};
 use janua_state::features::accounts::Action;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::users::{Changes, Order, Status};
+use janua_state::identity::users::{Changes, Order, RequiredAction, Status};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -108,6 +110,8 @@ async fn create(
         phone_verified: body.phone_verified,
         external_id: body.external_id.value()?,
         app_metadata: body.app_metadata.unwrap_or_default().value()?,
+        required_actions: body.required_actions.unwrap_or_default(),
+        sends_welcome: body.send_welcome.unwrap_or_default(),
     };
     let user = Users::of(call.tenant()?).create(&call.context(), new).await?;
     Ok(Created(ManagedUser(user)))
@@ -310,6 +314,13 @@ pub struct CreateUserRequest {
     /// Custom data that users cannot change.
     #[garde(dive)]
     app_metadata: Option<Metadata>,
+    /// Steps of the next login: `enroll_mfa`, and `set_password` for a temporary password.
+    #[garde(skip)]
+    #[schema(value_type = Option<Vec<String>>, example = json!(["enroll_mfa"]))]
+    required_actions: Option<BTreeSet<RequiredAction>>,
+    /// True sends a welcome mail, whose link sets a password within seven days.
+    #[garde(skip)]
+    send_welcome: Option<bool>,
 }
 
 /// Changes to a user: absent fields stay unchanged, `null` clears a field, `metadata` is replaced.
@@ -370,6 +381,11 @@ pub struct UpdateUserRequest {
     /// True if the hook `password` verifies the next password.
     #[garde(skip)]
     password_migration: Option<bool>,
+    /// Steps of the next login: `enroll_mfa`, and `set_password` for a temporary password. The list is replaced.
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(skip)]
+    #[schema(value_type = Option<Vec<String>>, example = json!(["enroll_mfa"]))]
+    required_actions: Option<BTreeSet<RequiredAction>>,
 }
 
 impl TryFrom<UpdateUserRequest> for UserUpdate {
@@ -393,6 +409,7 @@ impl TryFrom<UpdateUserRequest> for UserUpdate {
             app_metadata: body.app_metadata.value()?,
             password: body.password.value()?,
             password_migration: body.password_migration,
+            required_actions: body.required_actions,
         })
     }
 }

@@ -55,6 +55,9 @@ pub fn endpoints() -> Vec<Endpoint> {
         post("/users/{userId}/mails", SUPPORT, Limit::Api, send_mail)
             .describes("Send a password reset, a verification or a magic link to a user")
             .errors(&[Code::LoginMethodDisabled, Code::ManagedByDirectory]),
+        post("/users/{userId}/welcome", WRITE, Limit::Api, send_welcome)
+            .describes("Send a welcome mail, whose link sets a password within seven days")
+            .errors(&[Code::ValidationError, Code::ManagedByDirectory, Code::AccountSuspended]),
         post("/users/{userId}/password-link", WRITE, Limit::Api, create_password_link)
             .describes("Create a link with which a user sets a password; no mail is sent")
             .errors(&[Code::LoginMethodDisabled, Code::ManagedByDirectory, Code::AccountSuspended]),
@@ -86,6 +89,12 @@ async fn create_password_link(call: Call, _: Empty) -> Result<Data<PasswordLink>
     let (url, expires_at) =
         PasswordReset::of(call.tenant()?).create_link(&call.context(), user).await?;
     Ok(Data(PasswordLink { url: url.expose().into(), expires_at }))
+}
+
+async fn send_welcome(call: Call, _: Empty) -> Result<Done, Error> {
+    let user = call.parameter("userId")?;
+    PasswordReset::of(call.tenant()?).send_welcome(&call.context(), user).await?;
+    Ok(Done("The mail is on its way"))
 }
 
 async fn check_login(

@@ -1,5 +1,7 @@
 //! Representations of a user: for the user, and for administrators.
 
+use std::collections::BTreeSet;
+
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_state::identity::users;
@@ -122,6 +124,9 @@ struct ManagedUserBody<'a> {
     passkey_count: u32,
     /// True if the hook `password` verifies the next password.
     password_migration: bool,
+    /// The steps that the user has yet to take: `enroll_mfa`, `set_password`.
+    #[schema(value_type = Vec<String>, example = json!(["enroll_mfa"]))]
+    required_actions: &'a BTreeSet<users::RequiredAction>,
     /// The directory that verifies the password.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "ldp_01jhmz5ajs9p9tbgc0n4d5x9xq")]
@@ -155,6 +160,7 @@ impl Serialize for ManagedUser {
             providers: &user.providers,
             passkey_count: user.passkeys,
             password_migration: user.password_migration,
+            required_actions: &user.required_actions,
             ldap_connection_id: user.ldap_connection.map(|id| id.to_string()),
             external_id: user.external_id.as_deref(),
             app_metadata: &user.app_metadata,

@@ -151,6 +151,7 @@ pub(super) fn update(
         app_metadata: None,
         password,
         password_migration: None,
+        required_actions: None,
     };
     update_account.apply(context)?;
     Ok(has_password)

@@ -32,6 +32,7 @@ pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Request>(),
         CommandType::of::<CreateLink>(),
+        CommandType::of::<SendWelcome>(),
         CommandType::of::<Complete>(),
     ],
     tokens: &[TokenType::of::<Reset>()],
@@ -63,6 +64,8 @@ pub struct Reset {
     pub email: Option<String>,
     /// Generation of the password. The token ends with another password.
     pub generation: u32,
+    /// True for a password link or a welcome link.
+    pub is_from_backend: bool,
     /// The secret key that has created the link, if one did.
     pub issuer: Option<KeyAuthority>,
 }
@@ -74,9 +77,9 @@ impl TokenPayload for Reset {
         Some(Subject::User(self.user))
     }
 
-    /// A server's link is bound to no address, so it ends with every other proof.
+    /// The backend's link ends with every other proof, so also with the address.
     fn grant(&self) -> Grant {
-        if self.email.is_some() { Grant::Nothing } else { Grant::Login }
+        if self.is_from_backend { Grant::Login } else { Grant::Nothing }
     }
 }
 
@@ -118,6 +121,17 @@ pub struct CreateLink {
     pub user: UserId,
     pub token: SecretHash,
     pub ttl_ms: u64,
+}
+
+/// Mails a token to a user in the name of the backend. It replaces the earlier one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SendWelcome {
+    pub user: UserId,
+    /// The normalized address to which the mail was written.
+    pub email: String,
+    pub mail: TokenMail,
+    /// Limit of these mails for one user.
+    pub limit: ActionLimit,
 }
 
 /// Reply to [`CreateLink`].
@@ -170,6 +184,7 @@ impl Command for Request {
                 user: user.profile.id,
                 email: Some(self.email.clone()),
                 generation,
+                is_from_backend: false,
                 issuer: None,
             };
             self.mail.send_to(context, Subject::Address(&self.email), &payload, Urgency::Urgent)?;
@@ -185,23 +200,54 @@ impl Command for CreateLink {
     type Reply = CreatedLink;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<CreatedLink, ApplyError> {
-        let user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
-        user.require_local()?;
-        context.view().require_method(LoginMethod::Password)?;
-        if user.status == Status::Suspended {
-            return Err(Rejection::AccountSuspended.into());
-        }
-        remove_tokens(context, Subject::User(self.user), |_, token| {
-            Ok(token.payload::<Reset>()?.is_some_and(|reset| reset.email.is_none()))
-        })?;
-        let (generation, issuer) =
-            (user.generation(), KeyAuthority::of_principal(context, &LINK_SCOPE)?);
-        let payload = Reset { user: self.user, email: None, generation, issuer };
+        let payload = replace_link(context, self.user, None)?;
         let expires = OneTimeToken::issue(context, self.token, &payload, self.ttl_ms)?;
         context.record_author::<OneTimeToken>(self.token, Ending::Token)?;
         context.record(PendingEvent::new(LINK_CREATED, self.user));
         Ok(CreatedLink { user: self.user, expires })
     }
+}
+
+impl Command for SendWelcome {
+    const NAME: &'static str = "password_reset.send_welcome";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let payload = replace_link(context, self.user, Some(&self.email))?;
+        // A stranger could use up the count of the address.
+        self.limit.take(context, &self.user.to_string())?;
+        let token = self.mail.token;
+        self.mail.send(context, &self.email, &payload)?;
+        users::record_mail(context, self.user, "welcome");
+        context.record_author::<OneTimeToken>(token, Ending::Token)
+    }
+}
+
+/// Ends the backend's link for a user, and returns the payload of its successor.
+fn replace_link(
+    context: &mut ApplyContext<'_, '_>,
+    id: UserId,
+    email: Option<&str>,
+) -> Result<Reset, ApplyError> {
+    let user = context.get::<User>(id)?.ok_or(Rejection::NotFound)?;
+    user.require_local()?;
+    context.view().require_method(LoginMethod::Password)?;
+    if user.status == Status::Suspended {
+        return Err(Rejection::AccountSuspended.into());
+    }
+    if email.is_some_and(|email| !user.profile.has_email(email)) {
+        return Err(Rejection::Stale.into());
+    }
+    remove_tokens(context, Subject::User(id), |_, token| {
+        Ok(token.payload::<Reset>()?.is_some_and(|reset| reset.is_from_backend))
+    })?;
+    Ok(Reset {
+        user: id,
+        email: email.map(String::from),
+        generation: user.generation(),
+        is_from_backend: true,
+        issuer: KeyAuthority::of_principal(context, &LINK_SCOPE)?,
+    })
 }
 
 impl Command for Complete {
@@ -231,7 +277,7 @@ impl Command for Complete {
         }
         passwords::unlock(context, &user)?;
         device_tokens::end_all(context, reset.user);
-        user.set_password(self.password, context.now)?;
+        user.choose_password(self.password, context.now)?;
         user.profile.pending_email = None;
         proofs::revoke_tokens(context, &user)?;
         context.record(PendingEvent::new(passwords::CHANGED, reset.user));

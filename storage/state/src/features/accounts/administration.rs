@@ -1,8 +1,11 @@
 //! Administration of accounts by other principals.
 
+use std::collections::BTreeSet;
+
 use janua_base::ids::{CredentialId, SessionId, UserId};
 use serde::{Deserialize, Serialize};
 
+use crate::features::password_reset::SendWelcome;
 use crate::features::{email_codes, mfa, passkeys, phones, upstream};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
@@ -12,8 +15,8 @@ use crate::identity::organizations::suspensions;
 use crate::identity::reset::{self, ResetCause};
 use crate::identity::sessions::EndReason;
 use crate::identity::users::{
-    AccountSource, Changes, ManagedUser, NewUser, Status, SuspendedBy, UPDATED, User, reactivate,
-    search, suspend,
+    AccountSource, Changes, ManagedUser, NewUser, RequiredAction, Status, SuspendedBy, UPDATED,
+    User, reactivate, search, suspend,
 };
 use crate::identity::{
     device_tokens, email_verification, organizations, passwords, proofs, sessions, users,
@@ -24,6 +27,14 @@ use crate::identity::{
 pub struct Create {
     /// The account.
     pub user: NewUser,
+    pub required_actions: BTreeSet<RequiredAction>,
+    pub welcome: Option<SendWelcome>,
+}
+
+impl From<NewUser> for Create {
+    fn from(user: NewUser) -> Self {
+        Self { user, required_actions: BTreeSet::new(), welcome: None }
+    }
 }
 
 /// Changes an account.
@@ -48,6 +59,8 @@ pub struct UpdateAccount {
     pub password: Option<String>,
     /// True if a former server verifies the first password.
     pub password_migration: Option<bool>,
+    /// Actions that replace the present ones.
+    pub required_actions: Option<BTreeSet<RequiredAction>>,
 }
 
 impl std::fmt::Debug for UpdateAccount {
@@ -91,8 +104,12 @@ impl Command for Create {
     type Reply = ManagedUser;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
-        let user = self.user.create(context, AccountSource::Server("administrator"))?;
+        let mut user = self.user.create(context, AccountSource::Server("administrator"))?;
+        user.set_required_actions(self.required_actions)?;
         user.save(context)?;
+        if let Some(welcome) = self.welcome {
+            welcome.apply(context)?;
+        }
         Ok(ManagedUser::new(&context.view(), user, context.now)?)
     }
 }
@@ -148,6 +165,10 @@ impl Command for UpdateAccount {
             self.password_migration,
             &mut fields,
         );
+        if let Some(actions) = self.required_actions.filter(|new| *new != user.required_actions) {
+            user.set_required_actions(actions)?;
+            fields.push("requiredActions");
+        }
         if !fields.is_empty() {
             let updated = PendingEvent::new(UPDATED, self.user);
             context.record(updated.with("fields", fields.join(",").as_str()));

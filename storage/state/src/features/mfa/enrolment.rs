@@ -17,7 +17,7 @@ use crate::frame::event::PendingEvent;
 use crate::frame::notice::{Notice, NoticeKind};
 use crate::identity::passwords::{LockoutPolicy, confirmed_user};
 use crate::identity::sessions::{EndReason, Method, NewCookie};
-use crate::identity::users::User;
+use crate::identity::users::{RequiredAction, User};
 use crate::identity::{device_tokens, proofs, sessions, users};
 
 /// Time within which a new app must present its first code.
@@ -107,6 +107,7 @@ impl Command for Enable {
         context.put::<Factors>(id, &factors)?;
         let mut user = context.user()?;
         user.profile.mfa_enabled = true;
+        user.required_actions.remove(&RequiredAction::EnrollMfa);
         user.save(context)?;
         device_tokens::end_all(context, id);
         proofs::revoke_second_factors(context, id)?;
@@ -159,6 +160,7 @@ pub fn replace_app(
     let generation = context.get::<Factors>(id)?.unwrap_or_default().generation + 1;
     let totp = Some(Totp { generation, seed, enrolled: context.now, last_step });
     user.profile.mfa_enabled = true;
+    user.required_actions.remove(&RequiredAction::EnrollMfa);
     context.put::<Factors>(id, &Factors { totp, generation, ..Factors::default() })
 }
 

@@ -23,7 +23,7 @@ use crate::identity::hooks::Hooks;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::reset::ResetCause;
 use crate::identity::sessions::{Login, LoginOutcome, Method, NewCookie, NewSession};
-use crate::identity::users::{MAX_PASSKEYS, Passkey, User};
+use crate::identity::users::{MAX_PASSKEYS, Passkey, RequiredAction, User};
 use crate::identity::{device_tokens, proofs, sessions, users};
 
 /// Registration of the capability.
@@ -245,6 +245,10 @@ impl Command for Register {
         }
         let purpose = CeremonyPurpose::Register { user, session };
         let passkey = self.passkey.register(context, self.challenge, &purpose)?;
+        let mut account = context.user()?;
+        if account.required_actions.remove(&RequiredAction::EnrollMfa) {
+            account.save(context)?;
+        }
         context.add_factor_to_browser(Method::Passkey, self.cookie)?;
         Ok(passkey)
     }

@@ -66,6 +66,7 @@ impl Connection {
             app_metadata: None,
             password: None,
             password_migration: None,
+            required_actions: None,
         };
         update.apply(context)?;
         Ok(context.get::<User>(profile.id)?.ok_or(Rejection::NotFound)?)

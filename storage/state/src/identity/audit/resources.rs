@@ -78,6 +78,7 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
         .with("avatar", profile.avatar)
         .with("hasPassword", user.has_password)
         .with("passwordMigration", user.password_migration)
+        .with("requiredActions", user.required_actions)
         .with("mfaEnabled", profile.mfa_enabled)
         .with("createdAt", profile.created.to_string())
         .with("lastActiveAt", profile.last_active.to_string())

@@ -142,14 +142,15 @@ pub(crate) fn forget_all(
     context.put(user, &DeviceTokens(tokens))
 }
 
-/// Ends all tokens of a user, except that from the login of `session`.
-pub(super) fn end_others(
+/// Ends all tokens of a user, except those that `keeps` accepts.
+pub(super) fn retain(
     context: &mut ApplyContext<'_, '_>,
-    session: &Session,
+    user: UserId,
+    keeps: impl Fn(&DeviceToken) -> bool,
 ) -> Result<(), StorageError> {
-    let Some(DeviceTokens(mut tokens)) = context.get(session.user)? else { return Ok(()) };
-    tokens.retain(|token| token.issued == session.authenticated);
-    context.put(session.user, &DeviceTokens(tokens))
+    let Some(DeviceTokens(mut tokens)) = context.get(user)? else { return Ok(()) };
+    tokens.retain(keeps);
+    context.put(user, &DeviceTokens(tokens))
 }
 
 /// Removes the wrong passwords of a user's devices. Returns true if there were any.

@@ -22,7 +22,7 @@ use crate::identity::hooks::Hooks;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::reset::ResetCause;
 use crate::identity::sessions::{self, EndReason, NewCookie, wrong_proof};
-use crate::identity::users::User;
+use crate::identity::users::{RequiredAction, User};
 use crate::identity::{device_tokens, proofs};
 
 /// Registration of the capability.
@@ -109,6 +109,12 @@ impl User {
         self.require_local()?;
         self.replace_password(phc, now);
         Ok(())
+    }
+
+    /// Sets a password that the user has chosen, so that it is not temporary.
+    pub(crate) fn choose_password(&mut self, phc: String, now: Timestamp) -> Result<(), Rejection> {
+        self.required_actions.remove(&RequiredAction::SetPassword);
+        self.set_password(phc, now)
     }
 
     /// Invariant: no generation is used twice. A user without a password may have had one before;
@@ -239,9 +245,11 @@ impl Command for SetPassword {
         context.view().require_method(LoginMethod::Password)?;
         let mut user = confirmed_user(context, self.verified)?;
         let current = context.session()?;
-        device_tokens::end_others(context, &current)?;
+        device_tokens::retain(context, current.user, |token| {
+            token.issued == current.authenticated
+        })?;
         unlock(context, &user)?;
-        user.set_password(self.password, context.now)?;
+        user.choose_password(self.password, context.now)?;
         context.record(PendingEvent::new(CHANGED, user.profile.id));
         let reason = EndReason::PasswordChanged;
         let session = self.cookie.replace(context, &mut user, reason)?;
@@ -307,6 +315,7 @@ fn remove_password(
     cause: ResetCause,
 ) -> Result<(), ApplyError> {
     user.password_migration = false;
+    user.required_actions.remove(&RequiredAction::SetPassword);
     if user.password.take().is_some() {
         user.password_removed = true;
         let reason = if cause.is_by_mailbox() { "address_proven" } else { "account_reset" };

@@ -13,6 +13,7 @@ mod rotation;
 mod selection;
 mod start;
 mod steps;
+mod temporary_password;
 mod terms;
 mod transfer;
 
@@ -36,6 +37,7 @@ pub use selection::SelectOrganization;
 use serde::{Deserialize, Serialize};
 pub use start::{LoginOutcome, NewSession, StartedSession, start};
 pub use steps::{Login, LoginKind, Progress, Step};
+pub use temporary_password::ReplaceTemporaryPassword;
 pub use terms::{AcceptTerms, TERMS_ACCEPTED};
 pub use transfer::{OrganizationChoice, SessionTransfer, Transfer};
 
@@ -59,6 +61,7 @@ use crate::identity::users::Activity;
 pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<AcceptTerms>(),
+        CommandType::of::<ReplaceTemporaryPassword>(),
         CommandType::of::<Refresh>(),
         CommandType::of::<LogOut>(),
         CommandType::of::<Revoke>(),

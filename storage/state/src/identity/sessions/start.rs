@@ -19,7 +19,7 @@ use crate::identity::decisions;
 use crate::identity::device_tokens::{self, DeviceTokenHashes};
 use crate::identity::login_policy::LoginPolicy;
 use crate::identity::organizations::access::Authentication;
-use crate::identity::users::{AccountSource, Profile, User};
+use crate::identity::users::{AccountSource, Profile, RequiredAction, User};
 
 /// A new session: the values that the proposer generates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -161,6 +161,14 @@ pub fn start(
         login.allows_remembered_device &= former.is_none_or(|former| former.user != login.user);
     }
     let Progress { methods, steps } = login.progress(&view, &policy, user, context.now)?;
+    // A factor that the login has yet to present may be lost, or a stranger's.
+    if user.required_actions.contains(&RequiredAction::EnrollMfa)
+        && !steps.contains(&Step::SecondFactor)
+        && user.count_factors(&view)? > 0
+    {
+        user.required_actions.remove(&RequiredAction::EnrollMfa);
+        user.save(context)?;
+    }
     if !steps.is_empty() {
         let expires = login.pause(context, new.temp_token, &steps)?;
         return Ok(LoginOutcome::Unfinished {

@@ -18,7 +18,7 @@ use crate::frame::view::View;
 use crate::identity::groups::{Group, GroupId, GroupSource, Scope};
 use crate::identity::login_policy::{LoginPolicy, MfaPolicy};
 use crate::identity::organizations::access;
-use crate::identity::users::{Passkey, User};
+use crate::identity::users::{Passkey, RequiredAction, User};
 
 /// Time for the second factor, in milliseconds.
 const SECOND_FACTOR_TTL_MS: u64 = 5 * 60 * 1000;
@@ -34,6 +34,8 @@ pub enum Step {
     /// The user sets up a second factor.
     EnrollMfa,
     AcceptTerms,
+    /// The user replaces the temporary password with which the login began.
+    SetPassword,
 }
 
 /// The request with which a login begins. Append-only.
@@ -194,7 +196,9 @@ impl Login {
         let lacks_factor = if user.profile.mfa_enabled {
             !methods.iter().any(|method| method.is_second_factor())
         } else {
-            !meets_mfa_rule(&methods) && policy.requires_mfa(view, user)?
+            let must_enroll = user.required_actions.contains(&RequiredAction::EnrollMfa)
+                && user.count_factors(view)? == 0;
+            !meets_mfa_rule(&methods) && (must_enroll || policy.requires_mfa(view, user)?)
         };
         if lacks_factor {
             let device = view.device_of_token(self.user, self.device_token)?;
@@ -210,6 +214,11 @@ impl Login {
             } else {
                 steps.push(Step::EnrollMfa);
             }
+        }
+        if self.first_factor == Method::Password
+            && user.required_actions.contains(&RequiredAction::SetPassword)
+        {
+            steps.push(Step::SetPassword);
         }
         if policy
             .terms
@@ -245,8 +254,10 @@ impl Progress {
             Step::SecondFactor if has_factor => Err(Rejection::TokenUsed),
             Step::SecondFactor => Ok(()),
             _ if self.steps.contains(&Step::SecondFactor) => Err(Rejection::MfaRequired),
-            Step::EnrollMfa if !self.steps.contains(&step) => Err(Rejection::InvalidToken),
-            Step::EnrollMfa | Step::AcceptTerms => Ok(()),
+            Step::EnrollMfa | Step::SetPassword if !self.steps.contains(&step) => {
+                Err(Rejection::InvalidToken)
+            }
+            Step::EnrollMfa | Step::SetPassword | Step::AcceptTerms => Ok(()),
         }
     }
 }

@@ -5,7 +5,7 @@
 
 use janua_base::error::StorageError;
 
-use super::{LdapIdentity, UPDATED, User, approve};
+use super::{LdapIdentity, RequiredAction, UPDATED, User, approve};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -48,6 +48,7 @@ impl User {
         self.replace_password(String::new(), context.now);
         self.is_self_registered = false;
         self.password_removed = false;
+        self.required_actions.remove(&RequiredAction::SetPassword);
         self.ldap = Some(identity);
     }
 

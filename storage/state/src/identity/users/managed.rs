@@ -1,14 +1,16 @@
 //! The view of an account that servers and events have.
 
+use std::collections::BTreeSet;
+
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::command::Reply;
+use crate::frame::command::{Rejection, Reply};
 use crate::frame::view::View;
 use crate::identity::passwords::Lockout;
-use crate::identity::users::{Passkey, Profile, Status, User};
+use crate::identity::users::{Passkey, Profile, RequiredAction, Status, User};
 
 /// A user, as administrators see them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,6 +23,8 @@ pub struct ManagedUser {
     pub has_password: bool,
     /// True if a former server verifies the first password.
     pub password_migration: bool,
+    /// The steps that the user has yet to take.
+    pub required_actions: BTreeSet<RequiredAction>,
     /// The connection to the directory of the account.
     pub ldap_connection: Option<LdapConnectionId>,
     /// End of the lockout, if there is one.
@@ -42,6 +46,20 @@ pub struct ManagedUser {
 impl Reply for ManagedUser {
     fn user(&self) -> Option<UserId> {
         Some(self.profile.id)
+    }
+}
+
+impl User {
+    /// Replaces the required actions. The password of a directory cannot be temporary.
+    pub fn set_required_actions(
+        &mut self,
+        actions: BTreeSet<RequiredAction>,
+    ) -> Result<(), Rejection> {
+        if actions.contains(&RequiredAction::SetPassword) {
+            self.require_local()?;
+        }
+        self.required_actions = actions;
+        Ok(())
     }
 }
 
@@ -68,6 +86,7 @@ impl ManagedUser {
             status: user.status,
             has_password: user.password.is_some(),
             password_migration: user.password_migration,
+            required_actions: user.required_actions,
             ldap_connection: user.ldap.map(|identity| identity.connection),
             locked_until,
             sessions: user.sessions,

@@ -21,7 +21,7 @@ pub(crate) use external_ids::DeletedImport;
 pub use managed::ManagedUser;
 pub use records::{
     Device, EmailOwner, LdapIdentity, MAX_METADATA_BYTES, MAX_PASSKEYS, Passkey, PendingEmail,
-    Profile, Status, SuspendedBy, User,
+    Profile, RequiredAction, Status, SuspendedBy, User,
 };
 pub use registration::{NewUser, RegisteredUser, Registration};
 pub use search::Order;

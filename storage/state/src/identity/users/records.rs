@@ -76,6 +76,16 @@ pub enum Status {
     Pending,
 }
 
+/// A step that the backend demands of one user. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RequiredAction {
+    /// New logins follow `login.mfa: required` until the user has a factor.
+    EnrollMfa,
+    /// The password is temporary.
+    SetPassword,
+}
+
 /// A device that a user has logged in from.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Device {
@@ -106,6 +116,8 @@ pub struct User {
     pub devices: Vec<Device>,
     /// The last version of the terms that the user has accepted.
     pub accepted_terms: Option<String>,
+    /// The steps that the user has yet to take.
+    pub required_actions: BTreeSet<RequiredAction>,
     /// Number of active sessions.
     pub sessions: u32,
     /// True once any address of the account was verified, or a former server has accepted its password.

@@ -132,6 +132,7 @@ impl NewUser {
             suspended_by: BTreeSet::new(),
             devices: Vec::new(),
             accepted_terms: None,
+            required_actions: BTreeSet::new(),
             sessions: 0,
             was_verified: self.email_verified,
             has_left_mfa_group: false,

@@ -19,6 +19,8 @@ use crate::table::{self, Column, text};
 
 const PATH: &str = "/users";
 
+const ACTIONS: [&str; 2] = ["enroll_mfa", "set_password"];
+
 const COLUMNS: &[Column] = &[
     ("ID", |user| text(&user["id"])),
     ("EMAIL", |user| text(&user["email"])),
@@ -60,6 +62,12 @@ pub enum UsersCommand {
     /// Print a link with which a user sets a password; it works once, within an hour
     #[command(after_help = "Example:\n  janua users password-link ada --tenant acme")]
     PasswordLink(User),
+    /// Send a welcome mail, whose link sets a password; it works once, within seven days
+    #[command(after_help = "Example:\n  janua users welcome ada@example.com --tenant acme")]
+    Welcome(User),
+    /// Replace the steps that a user must take at the next login
+    #[command(after_help = "Example:\n  janua users require ada@example.com enroll_mfa")]
+    Require(Require),
     /// Print a link that starts a session as a user; it works once, within 60 seconds
     #[command(
         after_help = "Example:\n  janua users impersonate ada@example.com --reason 'Ticket 4711'"
@@ -93,8 +101,24 @@ pub struct Create {
     /// The file with the password, such as /dev/stdin; with `password-link`, the user chooses one
     #[arg(long, value_name = "FILE")]
     password_file: Option<String>,
+    /// A step of the first login; repeat it for several
+    #[arg(long, value_name = "ACTION", value_parser = ACTIONS)]
+    require: Vec<String>,
+    /// Send a welcome mail, whose link sets a password
+    #[arg(long, requires = "email")]
+    welcome: bool,
     #[command(flatten)]
     target: Target,
+}
+
+/// `janua users require`
+#[derive(Debug, Args)]
+pub struct Require {
+    #[command(flatten)]
+    user: User,
+    /// The steps; without any, the present ones are removed
+    #[arg(value_parser = ACTIONS)]
+    actions: Vec<String>,
 }
 
 /// `janua users list`
@@ -141,12 +165,12 @@ pub struct Impersonate {
 /// `janua users …`
 pub fn run(command: &UsersCommand) -> Result<(), Failure> {
     match command {
-UsersCommand::Create(new) => create(new),
-UsersCommand::Delete(User { user, target }) => target.run(async |node| {
-let id = lookup::user_id(node, user).await?;
-node.call(Method::DELETE, &format!("{PATH}/{id}"), None).await?;
-Ok(table::of_deletion("user", &id))
-}),
+        UsersCommand::Create(new) => create(new),
+        UsersCommand::Delete(User { user, target }) => target.run(async |node| {
+            let id = lookup::user_id(node, user).await?;
+            node.call(Method::DELETE, &format!("{PATH}/{id}"), None).await?;
+            Ok(table::of_deletion("user", &id))
+        }),
         UsersCommand::List(list) => list.print(),
         UsersCommand::Get(user) => user.print(),
         UsersCommand::Suspend(user) => user.change(Method::POST, "suspend", |email| {
@@ -166,6 +190,12 @@ Ok(table::of_deletion("user", &id))
             )
         }),
         UsersCommand::PasswordLink(user) => user.print_password_link(),
+        UsersCommand::Welcome(User { user, target }) => target.run(async |node| {
+            let id = lookup::user_id(node, user).await?;
+            node.call(Method::POST, &format!("{PATH}/{id}/welcome"), None).await?;
+            Ok((json!({ "id": id }), format!("The welcome mail to {user} is on its way.\n")))
+        }),
+        UsersCommand::Require(request) => require(request),
         UsersCommand::Impersonate(request) => request.print(),
         UsersCommand::Import(import) => import::run(import),
         UsersCommand::Export(target) => export(target),
@@ -181,11 +211,23 @@ fn create(new: &Create) -> Result<(), Failure> {
         "firstName": new.first_name,
         "lastName": new.last_name,
         "password": password,
+        "requiredActions": new.require,
+        "sendWelcome": new.welcome,
     });
     new.target.run(async |node| {
         let user = node.call(Method::POST, PATH, Some(body)).await?;
         let sentence = format!("Created {} as {}.\n", login_name(&user), text(&user["id"]));
         Ok((user, sentence))
+    })
+}
+
+fn require(Require { user: User { user, target }, actions }: &Require) -> Result<(), Failure> {
+    target.run(async |node| {
+        let path = format!("{PATH}/{}", lookup::user_id(node, user).await?);
+        let body = json!({ "requiredActions": actions });
+        let changed = node.call(Method::PATCH, &path, Some(body)).await?;
+        let list = if actions.is_empty() { "none".into() } else { actions.join(", ") };
+        Ok((changed, format!("Required actions of {user}: {list}.\n")))
     })
 }
 

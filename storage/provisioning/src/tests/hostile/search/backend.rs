@@ -51,6 +51,7 @@ impl State {
             app_metadata: None,
             password: None,
             password_migration: None,
+            required_actions: None,
         };
         self.send(by, update)?;
         self.model.account.is_verified = false;

@@ -53,6 +53,7 @@ fn no_mail_is_sent_to_an_address_that_was_changed() {
         app_metadata: None,
         password: None,
         password_migration: None,
+        required_actions: None,
     };
     assert!(world.propose(update_account).is_ok());
     assert_eq!(world.lengths(), (2, 1));

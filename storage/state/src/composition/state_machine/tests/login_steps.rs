@@ -2,19 +2,26 @@
 
 use super::fixtures::{enable, enroll, passkey};
 use super::*;
+use crate::features::accounts::Create;
 use crate::features::mfa::{
     Disable, Disown, Enable, EnrollAtLogin, GUESSES, NewFactor, PrepareAppAtLogin, Proof,
     RenewBackupCodes, VerifySecondFactor,
 };
 use crate::features::password_login::LogIn;
+use crate::features::password_reset::SendWelcome;
 use crate::features::upstream::LinkIdentity;
+use crate::frame::level::Bucket;
+use crate::frame::outbox::Channel;
 use crate::identity::device_tokens::RemoveDevice;
 use crate::identity::login_policy::{LoginPolicy, MfaPolicy};
 use crate::identity::sessions::Step::{EnrollMfa, SecondFactor};
-use crate::identity::sessions::{AcceptTerms, LoginOutcome, Session, Step};
+use crate::identity::sessions::{
+    AcceptTerms, LoginOutcome, ReplaceTemporaryPassword, Session, Step,
+};
 use crate::identity::statistics;
+use crate::identity::users::RequiredAction;
 use crate::testing::fixtures::accounts::account;
-use crate::testing::fixtures::email_changes::request_change;
+use crate::testing::fixtures::email_changes::{limit, request_change};
 
 const DAY: Duration = Duration::from_secs(86_400);
 
@@ -131,6 +138,32 @@ fn a_change_of_factors_ends_a_login_that_waits_at_the_terms() {
         world.must_all([enroll(), change]);
         assert_eq!(accept(world, 2, "1"), Err(Rejection::InvalidToken));
     }
+}
+
+#[test]
+fn a_login_outlasts_the_temporary_password_that_it_replaces() {
+    let world = &mut World::new();
+    let required_actions = [RequiredAction::EnrollMfa, RequiredAction::SetPassword].into();
+    let new = NewUser { password: Some("temporary".into()), ..new_user(1) };
+    world.must(request(Principal::Operator, &Create { required_actions, ..new.into() }));
+    let (mail, limit) = (mail(1, 40, Channel::Mail), limit(Bucket::EmailVerification, 1));
+    let welcome = SendWelcome { user: user(1), email: email(1), mail, limit };
+    world.must(request(Principal::Operator, &welcome));
+    for login in [2, 3] {
+        assert_eq!(steps(world.log_in(1, login, 100)), Ok(vec![EnrollMfa, Step::SetPassword]));
+    }
+    let replace = |login| ReplaceTemporaryPassword {
+        temp_token: temporary(login),
+        password: "own".into(),
+        new: new_session(login),
+    };
+    assert_eq!(steps(world.propose(replace(2))), Ok(vec![EnrollMfa]));
+    for login in [2, 3] {
+        assert_eq!(steps(world.propose(replace(login))), Err(Rejection::InvalidToken));
+    }
+    assert_eq!(prepare(world, 2), Ok(()));
+    assert_eq!(confirm(world, 2, 2), Ok(vec![]));
+    assert!(world.user(1).required_actions.is_empty());
 }
 
 #[test]

@@ -39,7 +39,7 @@ fn changes_of_accounts_have_events() {
         ),
         request(anonymous, &Claim { state, provider: "acme".into(), claim }),
         request(anonymous, &Release { state, claim, exchanged: None }),
-        request(Principal::Operator, &accounts::Create { user: new_user(2) }),
+        request(Principal::Operator, &accounts::Create::from(new_user(2))),
         request(
             Principal::System,
             &RecordActivity {

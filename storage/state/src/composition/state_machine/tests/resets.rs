@@ -85,7 +85,13 @@ impl World {
             AddressProof::Reset => {
                 self.issue(
                     hash,
-                    &Reset { user: user(1), email: Some(email(1)), generation, issuer: None },
+                    &Reset {
+                        user: user(1),
+                        email: Some(email(1)),
+                        generation,
+                        is_from_backend: false,
+                        issuer: None,
+                    },
                 );
                 let (password, notice) = ("new".into(), notice());
                 self.propose(Complete {

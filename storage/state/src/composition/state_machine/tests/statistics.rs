@@ -16,7 +16,7 @@ impl World {
 #[test]
 fn the_totals_follow_creations_and_deletions() {
     let mut world = World::with_organization(&[]);
-    world.propose(Create { user: new_user(2) }).expect("a user");
+    world.propose(Create::from(new_user(2))).expect("a user");
     assert_eq!(world.register(1).err(), Some(Rejection::EmailAlreadyExists));
     assert_eq!(world.view().totals().expect("totals"), Totals { users: 2, organizations: 1 });
     world.act(Principal::Operator, organizations::Delete).expect("a deletion");

@@ -17,7 +17,7 @@ fn with_usernames() -> World {
 
 fn create(world: &mut World, number: u8, name: &str) -> Result<(), Rejection> {
     let user = NewUser { username: Some(name.into()), ..NewUser::new(user(number)) };
-    world.propose_as(Principal::Operator, Create { user }).map(drop)
+    world.propose_as(Principal::Operator, Create::from(user)).map(drop)
 }
 
 /// Registers in a tenant that hides its accounts.
@@ -56,7 +56,7 @@ fn the_username_of_a_hidden_registration_reveals_no_account() {
 #[test]
 fn a_password_link_replaces_the_earlier_one_and_proves_no_address() {
     let mut world = World::new();
-    world.must(request(Principal::Operator, &Create { user: new_user(1) }));
+    world.must(request(Principal::Operator, &Create::from(new_user(1))));
     let link = |number| {
         request(
             Principal::Operator,

@@ -310,6 +310,7 @@ impl ImportedUser {
                 .clone()
                 .filter(|hash| Some(hash) != present && user.ldap.is_none()),
             password_migration: None,
+            required_actions: None,
         };
         update.apply(context)?;
         let user = context.get::<User>(id_of(&user))?.ok_or(Rejection::NotFound)?;

@@ -42,7 +42,7 @@ fn the_external_id_outlasts_the_erasure_only_in_the_deletion_and_only_without_an
     for (external_id, expected) in [("crm-7", json!("crm-7")), ("saml|a@b.example", Value::Null)] {
         let mut world = World::with_organization(&[]);
         let new = NewUser { external_id: Some(external_id.into()), ..new_user(2) };
-        world.propose_as(Principal::Operator, accounts::Create { user: new }).expect("a user");
+        world.propose_as(Principal::Operator, accounts::Create::from(new)).expect("a user");
         let add = AddMember { user: user(2), role: MEMBER, permissions: Permissions::default() };
         world.act(Principal::Operator, add).expect("a member");
         let seen = world.seen_by(1, |world| world.remove_account(user(2)));
@@ -61,7 +61,7 @@ fn an_erasure_spares_the_account_that_an_import_has_given_the_same_id() {
     let mut world = World::with_organization(&[MEMBER]);
     world.remove_account(user(2));
     let new = NewUser { id: user(2), ..new_user(3) };
-    world.propose_as(Principal::Operator, accounts::Create { user: new }).expect("a user");
+    world.propose_as(Principal::Operator, accounts::Create::from(new)).expect("a user");
     world.complete_steps();
     let created = objects(&world.all_events(), "user.created").pop().expect("an event");
     assert_eq!(created["email"], email(3));
