@@ -11,6 +11,9 @@ use crate::records::{Records, Visit};
 
 type Overlay = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
+/// Number of lookups and scans at which a command counts as an endless loop. The largest ones need far fewer.
+const MAX_LOOKUPS: usize = 5_000_000;
+
 /// A notification from the state machine to its observers. It never leaves the process, and the
 /// engine passes it on unread.
 pub type AnyEffect = Box<dyn Any + Send + Sync>;
@@ -31,6 +34,8 @@ pub struct Transaction<'a> {
     pending: Changes,
     /// The size of the values that the current command has read. It is the same on every node.
     read_bytes: AtomicUsize,
+    /// The number of lookups and scans of the current command.
+    lookups: AtomicUsize,
     /// The size of the keys and values that were accepted.
     written_bytes: usize,
     /// The size beyond which reads fail.
@@ -45,6 +50,7 @@ impl<'a> Transaction<'a> {
             accepted: Changes::default(),
             pending: Changes::default(),
             read_bytes: AtomicUsize::new(0),
+            lookups: AtomicUsize::new(0),
             written_bytes: 0,
             max_read_bytes: usize::MAX,
         }
@@ -75,9 +81,10 @@ impl<'a> Transaction<'a> {
         self.accepted.writes.get(key).cloned().map_or_else(|| self.records.get(key), Ok)
     }
 
-    /// Starts the count of read bytes for a new command.
+    /// Starts the counts of read bytes and lookups for a new command.
     pub fn reset_read_bytes(&mut self) {
         *self.read_bytes.get_mut() = 0;
+        *self.lookups.get_mut() = 0;
     }
 
     /// The size of the values that the current command has read.
@@ -90,6 +97,16 @@ impl<'a> Transaction<'a> {
         let total = self.read_bytes().saturating_add(bytes);
         self.read_bytes.store(total, Ordering::Relaxed);
         if total > self.max_read_bytes { Err(StorageError::ReadLimit) } else { Ok(()) }
+    }
+
+    /// Invariant: each loop that follows references ends, also if damaged records form a cycle.
+    fn count_lookup(&self) -> Result<(), StorageError> {
+        let lookups = self.lookups.load(Ordering::Relaxed);
+        if lookups == MAX_LOOKUPS {
+            return Err(StorageError::Damaged("a command reads records in an endless loop".into()));
+        }
+        self.lookups.store(lookups + 1, Ordering::Relaxed);
+        Ok(())
     }
 
     /// Removes a record, if there is one.
@@ -133,6 +150,7 @@ impl<'a> Transaction<'a> {
 
 impl Records for Transaction<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        self.count_lookup()?;
         let value = match self.overlaid(key) {
             Some(value) => value.clone(),
             None => self.records.get(key)?,
@@ -147,6 +165,7 @@ impl Records for Transaction<'_> {
         after: Option<&[u8]>,
         visit: Visit<'_>,
     ) -> Result<(), StorageError> {
+        self.count_lookup()?;
         let mut counted = Ok(());
         let mut visit = |key: &[u8], value: &[u8]| {
             counted = self.count_read(key.len() + value.len());

@@ -25,7 +25,10 @@ impl Shards {
     pub(super) async fn close_directory(&self, whole: bool) {
         self.space().allow_waiting(false);
         let has_failed = async {
-            while self.fatal_state.reason().is_none() && self.space().has_room(0) {
+            while self.fatal_state.reason().is_none()
+                && self.space().has_room(0)
+                && !self.iter().any(|shard| shard.is_hanging())
+            {
                 sleep(FAILED_DISK_DEADLINE).await;
             }
             sleep(FAILED_DISK_DEADLINE).await;
@@ -34,7 +37,7 @@ impl Shards {
             biased;
             () = self.close_parts(whole) => {}
             () = has_failed => {
-                tracing::warn!("storage does not close on this disk: the next start verifies the state");
+                tracing::warn!("storage does not close: the next start verifies the state");
                 // sled also waits when it is dropped.
                 std::mem::forget(self.shards.clone());
             }

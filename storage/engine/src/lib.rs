@@ -5,6 +5,7 @@
 //! Invariant: log and snapshots are the source of truth; the tree can always be reloaded from them.
 
 mod applied;
+mod apply_failure;
 pub mod backup;
 mod blocking;
 mod catch_up;

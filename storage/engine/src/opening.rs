@@ -12,7 +12,7 @@ use janua_base::version::DataVersions;
 use parking_lot::{Mutex, RwLock};
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, mpsc, watch};
-use tokio::task::JoinHandle;
+use tokio::task::JoinError;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::compaction::{Compactor, Schedule};
@@ -130,6 +130,7 @@ impl Opening {
             progress: ApplyProgress::default(),
             observers: RwLock::default(),
             stopped: Mutex::default(),
+            applying_since: Mutex::default(),
             snapshotting: Mutex::default(),
             closing: AtomicBool::default(),
             snapshot_bytes: AtomicU64::default(),
@@ -215,9 +216,12 @@ pub struct Prepared {
     attempts: StartAttempts,
 }
 
+/// Result of a task that opens a shard.
+type TaskResult<T> = Result<Result<T, OpenError>, JoinError>;
+
 /// Waits for tasks, and returns their results and the first error, if any.
 pub async fn gather<T>(
-    tasks: Vec<JoinHandle<Result<T, OpenError>>>,
+    tasks: Vec<impl Future<Output = TaskResult<T>>>,
     failed: &impl Fn(String) -> OpenError,
 ) -> (Vec<T>, Option<OpenError>) {
     let mut problem = None;
@@ -281,13 +285,30 @@ pub async fn prepare_shard(
     Ok(Prepared { shard, waiting, removal_requests, attempts })
 }
 
+/// Starts a shard on Raft's threads. If it hangs, the start continues in the background.
+pub async fn start_unless_hanging(
+    prepared: Prepared,
+    start: Start,
+    runtime: Handle,
+) -> TaskResult<()> {
+    let shard = prepared.shard.clone();
+    tokio::select! {
+        biased;
+        started = runtime.spawn(start_shard(prepared, start)) => started,
+        () = shard.wait_until_hanging() => Ok(Ok(())),
+    }
+}
+
 /// Starts a shard and its background tasks.
-pub async fn start_shard(prepared: Prepared, start: Start) -> Result<(), OpenError> {
+async fn start_shard(prepared: Prepared, start: Start) -> Result<(), OpenError> {
     let Prepared { shard, waiting, removal_requests, attempts } = prepared;
     let forgotten = shard.core.log.finish_removal().await;
     forgotten.map_err(|error| tree_loading::failed(&shard.core, &error))?;
-    if shard.quarantine_reason().is_none() {
-        start.raft(&shard, attempts).await?;
+    if shard.quarantine_reason().is_none()
+        && let Err(error) = start.raft(&shard, attempts).await
+    {
+        let failure = shard.apply_failure().filter(|_| shard.core.fatal_state.reason().is_none());
+        *shard.phase.lock() = Phase::Stopped(failure.ok_or(error)?);
     }
     let runtime = tokio::runtime::Handle::current();
     runtime.spawn(supervise::supervise(shard.clone(), start, removal_requests));

@@ -158,6 +158,9 @@ impl Shard {
         payload.data_version = self.data_versions.agreed();
         let running = self.serving()?;
         running.check_time(payload.proposed)?;
+        if let Some(failure) = self.apply_failure() {
+            return Err(Unavailable::new(failure));
+        }
         // The instance may have replicated the proposal before its end.
         let ended = || Unavailable::new(self.unavailable().reason);
         let answer = tokio::select! {
@@ -165,7 +168,8 @@ impl Shard {
             answer = running.proposals.propose(payload) => answer.ok_or_else(ended)?,
             () = running.ended() => return Err(ended()),
             () = self.leadership_lost(&running) => {
-                return Err(Unavailable::new("the quorum was lost before the proposal was committed"));
+                let lost = || "the quorum was lost before the proposal was committed".into();
+                return Err(Unavailable::new(self.apply_failure().unwrap_or_else(lost)));
             }
         };
         let answer = answer.map_err(|error| refused(&error))?;
@@ -221,10 +225,10 @@ impl Shard {
         }
     }
 
-    /// Returns once this node no longer leads, or has had no quorum for long. A pending proposal
+    /// Returns once this node no longer leads, hangs, or has had no quorum for long. A pending proposal
     /// may still be applied, but this node will not learn of it soon.
     async fn leadership_lost(&self, running: &Running) {
-        loop {
+        while !self.is_hanging() {
             sleep(LEADERSHIP_POLL).await;
             let metrics = running.metrics.borrow_watched();
             if metrics.state != ServerState::Leader || !lease::within(&metrics, self.lost_after()) {

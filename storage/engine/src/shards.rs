@@ -24,7 +24,7 @@ use super::health::Health;
 use super::heartbeat_scheduler::HeartbeatScheduler;
 use super::link::{Link, Refusal};
 use super::log::Log;
-use super::opening::{Opening, gather, prepare_shard, start_shard};
+use super::opening::{Opening, gather, prepare_shard, start_unless_hanging};
 use super::shard::{Leadership, Shard};
 use super::supervise::Start;
 use super::threads::Threads;
@@ -98,8 +98,9 @@ impl Shards {
             .or_else(|| opening.directory.begin_log().err().map(|error| failed(error.to_string())));
         if problem.is_none() {
             let started = prepared.into_iter();
-            let started = started.map(|shard| runtime.spawn(start_shard(shard, start.clone())));
-            problem = gather(started.collect(), &failed).await.1;
+            let started =
+                started.map(|shard| start_unless_hanging(shard, start.clone(), runtime.clone()));
+            problem = gather(Vec::from_iter(started), &failed).await.1;
         }
         let opening = Arc::into_inner(opening)
             .ok_or_else(|| failed("a shard is still being opened".into()))?;
@@ -238,7 +239,8 @@ impl Shards {
         let disk = self.log.progress().stalled_for().map(|time| {
             format!("the disk has not finished a write for {} seconds", time.as_secs())
         });
-        let own = self.iter().filter_map(|shard| shard.problem().or_else(|| shard.lag_problem()));
+        let applying = self.iter().filter(|shard| shard.apply_failure().is_none());
+        let own = applying.filter_map(|shard| shard.problem().or_else(|| shard.lag_problem()));
         let reasons = stopped.into_iter().chain(disk).chain(own).chain(self.routing_problem());
         let reasons = reasons.collect();
         // Checked last: the failure may have caused the other reasons a moment ago.

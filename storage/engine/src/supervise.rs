@@ -66,6 +66,7 @@ impl Start {
         // A request to an earlier instance may never have been processed.
         let (log, machine) = (core.log.clone(), Machine::new(core.clone(), self.link.clone())?);
         let network = Network::new(shard.id(), self.link.clone());
+        *core.stopped.lock() = None;
         shard.liveness.record_start();
         let raft = match Raft::new(self.node, self.config.clone(), network, log, machine).await {
             Ok(raft) => raft,

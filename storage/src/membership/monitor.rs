@@ -110,6 +110,7 @@ pub async fn run(inner: Arc<Inner>) {
     let mut connections = inner.link.leader_changes();
     loop {
         connections.mark_unchanged();
+        inner.shards.wake_idle_thread();
         inner.observe();
         inner.start_problem();
         // A change and a timeout have the same effect.

@@ -70,6 +70,8 @@ pub struct Core {
     pub observers: RwLock<Vec<Observer>>,
     /// Reason why the shard has stopped, if an entry could not be applied.
     pub stopped: Mutex<Option<String>>,
+    /// Start of the entry that the logic is applying.
+    pub applying_since: Mutex<Option<Instant>>,
     /// Lock that allows one snapshot at a time.
     pub snapshotting: Mutex<()>,
     /// The shard is closing: running snapshots may be cancelled.
@@ -181,6 +183,7 @@ impl Core {
                 return Err(StorageError::Damaged("a log entry has an unexpected index".into()));
             }
             last = Some(entry.log_id);
+            *self.applying_since.lock() = Some(started + in_logic);
             let reply = self.apply_entry(&mut transaction, entry, &mut membership)?;
             let apply_time = started.elapsed().saturating_sub(in_logic);
             in_logic += apply_time;
@@ -188,6 +191,7 @@ impl Core {
             let applied = reply.map(|reply| AppliedEntry { reply, apply_time, written_bytes });
             replies.push((responder, applied));
         }
+        *self.applying_since.lock() = None;
         let changes = transaction.finish();
         self.progress.start(tree.next_index() + replies.len() as u64);
         tree.commit(&changes.writes, last, membership)?;
@@ -225,6 +229,7 @@ impl Core {
     /// Records why no further entry can be applied. A damaged tree is no reason, since it is
     /// reloaded.
     fn stop(&self, tree: &Tree, error: &StorageError) {
+        *self.applying_since.lock() = None;
         if let StorageError::Io(_) = error {
             self.fatal_state.set(&format!("the state cannot be written: {error}"));
         }

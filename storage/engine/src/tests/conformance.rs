@@ -120,6 +120,7 @@ impl StoreBuilder<Types, ShardLog, Filled, ()> for Builder {
         let log = Arc::new(Log::open(options, &disk, &fatal_state).expect("a log"));
         let store = Store::open(&dir.join("state"), 1024 * 1024, 1).expect("a state");
         let core = Core {
+            applying_since: Default::default(),
             supported: janua_base::version::NEWEST,
             node: 1,
             shard: ShardId(0),

@@ -128,8 +128,7 @@ async fn a_fault_in_applying_stops_its_shard_and_no_other() {
     let mut leadership = shard(&shards).leadership();
     leadership.wait_for(|now| now.stopped).await.expect("an end");
     assert!(shard(&shards).read().await.is_err());
-    let reasons = shards.health().reasons;
-    assert!(matches!(reasons.as_slice(), [reason] if reason.contains("a bug")), "{reasons:?}");
+    assert!(shard(&shards).apply_failure().is_some_and(|reason| reason.contains("a bug")));
     let other = shards.of(ShardKey(2));
     other.write(proposal(1)).await.expect("a write");
     shards.close().await;
@@ -146,7 +145,7 @@ async fn an_entry_of_an_unknown_version_stops_its_shard() {
     assert!(shard(&shards).write(proposal(2)).await.is_err());
     let mut leadership = shard(&shards).leadership();
     leadership.wait_for(|now| now.stopped).await.expect("an end");
-    let reasons = shards.health().reasons.concat();
+    let reasons = shard(&shards).apply_failure().expect("a failure");
     assert!(reasons.contains(&format!("a log entry has version {unknown}")), "{reasons}");
     shards.close().await;
 }

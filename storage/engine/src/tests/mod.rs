@@ -25,6 +25,7 @@ mod damage;
 mod data_directory;
 mod durability;
 mod faults;
+mod hanging;
 mod hostile;
 mod journal;
 mod peer_writes;

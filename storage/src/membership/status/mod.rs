@@ -298,11 +298,15 @@ impl Inner {
     pub(super) fn node_report(&self) -> NodeReport {
         self.observe();
         let elections = self.observations.lock().elections.iter().copied().collect();
-        let has_stopped = self.shards.iter().any(|shard| shard.leadership().borrow().stopped);
+        let has_stopped = self
+            .shards
+            .iter()
+            .any(|shard| shard.apply_failure().is_none() && shard.leadership().borrow().stopped);
         let has_stopped = has_stopped || self.link.is_stalled();
         let stopping = self.link.is_stopping().then(|| "the node is stopping".to_owned());
         let shards_that = |holds: fn(&Shard) -> bool| {
-            self.shards.iter().filter(|shard| holds(shard)).map(|shard| shard.id()).collect()
+            let applying = self.shards.iter().filter(|shard| shard.apply_failure().is_none());
+            applying.filter(|shard| holds(shard)).map(|shard| shard.id()).collect()
         };
         let replicas = self.shards.iter().filter(|shard| shard.is_member());
         let voters = replicas.map(|shard| (shard.id(), (shard.applied_position(), shard.voters())));

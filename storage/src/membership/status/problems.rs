@@ -71,7 +71,10 @@ pub(super) fn damage(shards: &Shards) -> Vec<String> {
             file.display()
         )
     });
-    replicas.chain(file).collect()
+    let failures = shards.iter().filter_map(|shard| shard.apply_failure()).map(|failure| {
+        format!("{failure}: see \"A shard that stops or hangs\" in docs/operations/recovery.md")
+    });
+    replicas.chain(file).chain(failures).collect()
 }
 
 /// Describes the nodes that receive no further replicas.
