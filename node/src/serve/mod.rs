@@ -249,6 +249,7 @@ impl Storage {
             zone: config.node.zone.clone(),
             http_address: self.http_address.to_string(),
             public_url: config.http.public_url.as_str().into(),
+            seeds: config.cluster.join.clone(),
             data_dir: directory.clone(),
             identity: self.identity.clone(),
             founded: keys.is_some(),

@@ -7,6 +7,7 @@ pub mod control;
 mod disks;
 mod drain;
 mod exclusions;
+mod foreign_nodes;
 pub mod join;
 mod leader_choice;
 pub mod liveness;
@@ -78,6 +79,8 @@ pub struct NodeOptions {
     pub http_address: String,
     /// The setting `http.public_url`, which a new node must have too.
     pub public_url: String,
+    /// Addresses in `cluster.join`.
+    pub seeds: Vec<String>,
     /// Data directory.
     pub data_dir: PathBuf,
     /// Identity from the data directory at the start.
@@ -146,6 +149,8 @@ struct Inner {
     /// Current secrets of the cluster.
     secrets: Mutex<Secrets>,
     observations: Mutex<Observations>,
+    /// Descriptions of the foreign nodes that the last search has found.
+    foreign_nodes: Mutex<Vec<String>>,
     /// Source of this node's facts.
     describe: OnceLock<Describe>,
     /// This node's samples of the last hour, oldest first.
@@ -216,6 +221,7 @@ impl Membership {
             rebalances: watch::Sender::default(),
             is_drained: AtomicBool::default(),
             observations: Mutex::default(),
+            foreign_nodes: Mutex::default(),
             describe: OnceLock::new(),
             samples: Mutex::default(),
             shards,

@@ -16,7 +16,7 @@ use tokio::time::{sleep, timeout};
 
 use super::reconcile::reconcile;
 use super::version_agreement::agree;
-use super::{Inner, disks, drain, monitor, rebuild, set_time};
+use super::{Inner, disks, drain, foreign_nodes, monitor, rebuild, set_time};
 use crate::replication;
 
 /// Time until the next check, while something is in progress and otherwise.
@@ -47,6 +47,7 @@ async fn run_tasks(inner: &Arc<Inner>) {
     tasks.spawn(agree(inner.clone()));
     tasks.spawn(monitor::run(inner.clone()));
     tasks.spawn(disks::run(inner.clone()));
+    tasks.spawn(foreign_nodes::run(inner.clone()));
     tasks.spawn(renew(inner.clone()));
     tasks.spawn(set_time::report(inner.clone()));
     for shard in inner.shards.iter() {

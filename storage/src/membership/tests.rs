@@ -149,6 +149,7 @@ impl Member {
         let shards =
             Arc::new(Shards::open(options, components).await.expect("an open data directory"));
         let options = NodeOptions {
+            seeds: Vec::new(),
             name: format!("node-{}", identity.node),
             zone: None,
             http_address: String::new(),

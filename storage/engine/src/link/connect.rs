@@ -68,7 +68,8 @@ async fn exchange_hello(
     let mut stream = open(identity, address, channel, hello).await?;
     let connected = async {
         wire::write(&mut stream, hello).await?;
-        match wire::read(&mut stream, wire::MAX_HELLO_BYTES).await? {
+        // In TLS 1.3, the rejection of a client's certificate arrives with the first read.
+        match wire::read(&mut stream, wire::MAX_HELLO_BYTES).await.map_err(explained)? {
             Welcome::Yes(theirs) => Ok((stream, theirs)),
             Welcome::No(reason) => Err(io::Error::other(Rejected(reason))),
         }
@@ -137,14 +138,11 @@ fn explained(error: io::Error) -> io::Error {
             rustls::CertificateError::ExpiredContext { .. }
             | rustls::CertificateError::NotValidYetContext { .. },
         )) => "its certificate is not valid at this time: the clocks are weeks apart",
-        Some(rustls::Error::InvalidCertificate(_)) => {
-            "its certificate comes from another cluster.secret"
-        }
         Some(rustls::Error::AlertReceived(rustls::AlertDescription::NoApplicationProtocol)) => {
             "it supports none of the protocols of this version"
         }
-        Some(rustls::Error::AlertReceived(_)) => {
-            "it refuses this node's certificate: it has another cluster.secret"
+        Some(rustls::Error::InvalidCertificate(_) | rustls::Error::AlertReceived(_)) => {
+            return io::Error::other(Rejected(Refusal::OtherSecret));
         }
         _ => return error,
     };

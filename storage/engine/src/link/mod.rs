@@ -213,6 +213,11 @@ impl Link {
         &self.process.address
     }
 
+    /// Returns the random number of this process.
+    pub fn run(&self) -> u64 {
+        self.process.run
+    }
+
     /// Sets the function that counts the log writes of this node, before its process adds any.
     pub fn count_writes(&self, count: CountWrites) {
         self.writes.set((count(), count)).ok();

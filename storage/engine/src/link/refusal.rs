@@ -69,6 +69,9 @@ pub enum Refusal {
     /// The sender was removed from the cluster.
     #[error("node {0} has been removed from the cluster")]
     Removed(u64),
+    /// One of the two nodes rejects the certificate of the other.
+    #[error("it has another cluster.secret")]
+    OtherSecret,
 }
 
 impl Refusal {

@@ -76,8 +76,8 @@ pub struct NodeReport {
     disk_problem: Option<String>,
     /// Descriptions of the tenants that are lost, beyond their quotas, or in an epoch change.
     tenant_problems: Vec<String>,
-    /// Descriptions of the node's damaged files and bad replicas.
-    damage: Vec<String>,
+    /// Descriptions of the node's damaged files and bad replicas, and of foreign nodes.
+    faults: Vec<String>,
     /// Reason why the node's storage has stopped, in whole or in part, or is about to stop.
     stopped: Option<String>,
     /// Shards whose replicas have caught up.
@@ -231,7 +231,7 @@ impl Membership {
             Some(_)
                 if reports
                     .values()
-                    .any(|report| report.disk_problem.is_some() || !report.damage.is_empty()) =>
+                    .any(|report| report.disk_problem.is_some() || !report.faults.is_empty()) =>
             {
                 Health::Degraded
             }
@@ -322,7 +322,7 @@ impl Inner {
                 .flatten()
                 .flatten()
                 .collect(),
-            damage: problems::damage(&self.shards),
+            faults: [problems::damage(&self.shards), self.foreign_nodes.lock().clone()].concat(),
             topology: self.topology().ok(),
             facts: self.describe.get().map(|describe| describe()).unwrap_or_default(),
             stopped: has_stopped.then(|| self.shards.health().reasons.join("; ")).or(stopping),

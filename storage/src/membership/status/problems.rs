@@ -35,7 +35,7 @@ pub(super) fn warnings(
         all.extend(report.stopped.iter().map(|reason| format!("{}: {reason}", node.name)));
         all.extend(report.disk_problem.iter().map(|problem| format!("{}: {problem}", node.name)));
         all.extend(report.tenant_problems.iter().cloned());
-        all.extend(report.damage.iter().map(|problem| format!("{}: {problem}", node.name)));
+        all.extend(report.faults.iter().map(|problem| format!("{}: {problem}", node.name)));
         for warning in &report.facts.warnings {
             if !reports.values().all(|other| other.facts.warnings.contains(warning)) {
                 all.push(format!("{}: {warning}", node.name));

@@ -22,10 +22,14 @@ pub const RETURNING: [&str; 12] = [
 pub const PAUSED: &str = "Webhooks, mail, text messages and back-channel logouts are paused. If this cluster \
     replaces the original one, start it and resume them with `janua cluster resume`.";
 
-/// Returns both as text.
+/// The way to more nodes.
+pub const OTHER_NODES: &str = "Restore on this machine only. The other machines need empty directories, and join this \
+    node: each further restore creates another cluster.";
+
+/// Returns all of them as text.
 pub fn text() -> String {
     let kinds: String = RETURNING.iter().map(|kind| format!("  - {kind}\n")).collect();
     format!(
-        "Every change after the backup is lost. These return, so revoke or change them again:\n{kinds}\n{PAUSED}\n"
+        "Every change after the backup is lost. These return, so revoke or change them again:\n{kinds}\n{PAUSED}\n{OTHER_NODES}\n"
     )
 }

@@ -259,6 +259,7 @@ fn restore_report(
             "removed": report.removed,
             "returns": consequences::RETURNING,
             "paused": consequences::PAUSED,
+            "otherNodes": consequences::OTHER_NODES,
         });
         return format!("{all}\n");
     }
