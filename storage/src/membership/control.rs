@@ -44,9 +44,9 @@ pub enum ControlRequest {
     Samples,
     /// Allows the sending node to delete its bad replica of this shard, which the receiver leads.
     AllowRebuild(ShardId),
-    /// Reports the shards without a quorum. With the names of the lost nodes, it also performs the next steps of their
+    /// Reports the shards without a quorum. With the ids of the lost nodes, it also performs the next steps of their
     /// recovery. A client without a node id sends it.
-    Recover(Option<Vec<String>>),
+    Recover(Option<Vec<u64>>),
     /// Requests the state of the node's replicas, for a recovery.
     Survey,
     /// Ends all connections with these nodes for good.

@@ -294,3 +294,23 @@ async fn tenants_without_any_replica_are_lost_and_keep_their_names() {
         .await;
     assert!(status.id_of(*lost.last().unwrap()) > Some(4));
 }
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn a_replacement_takes_a_lost_name_during_the_recovery() {
+    let cluster = Cluster::of(3).await;
+    cluster.wait_until_replicated().await;
+    let replaced = cluster.node(3);
+    cluster.node(2).kill_9();
+    replaced.kill_9();
+    fs::remove_dir_all(replaced.data_dir()).unwrap();
+    let recover = async || cluster.recover(1, &[2, 3]).run().await.expect_success();
+    let replace = async {
+        cluster.node(1).log.wait_for("the removal of the lost nodes is recorded").await;
+        replaced.restart().await;
+    };
+    tokio::join!(recover(), replace);
+    assert!(recover().await.stdout.contains("Nothing is left to recover"));
+    let has_joined = |status: &Status| status.is_healthy() && status.id_of(3) > Some(3);
+    cluster.status_when(1, "the replacement is a member", has_joined).await;
+}

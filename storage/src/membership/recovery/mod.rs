@@ -59,13 +59,13 @@ impl From<Unavailable> for RecoveryError {
     }
 }
 
-/// Requests the report of a recovery from the node at this address. With the names or ids of the `lost` nodes, it then
+/// Requests the report of a recovery from the node at this address. With the ids of the `lost` nodes, it then
 /// performs the next steps.
 pub async fn request(
     address: &str,
     secrets: &Secrets,
     now: Timestamp,
-    lost: Option<Vec<String>>,
+    lost: Option<Vec<u64>>,
 ) -> Result<RecoveryReport, RecoveryError> {
     let identity = Identity::new(secrets, 0, now).map_err(io::Error::other)?;
     let (hello, message) =
@@ -80,12 +80,12 @@ pub async fn request(
 
 impl Inner {
     /// Answers the client of a recovery.
-    pub(super) async fn recover(&self, lost: Option<Vec<String>>) -> ControlResponse {
+    pub(super) async fn recover(&self, lost: Option<Vec<u64>>) -> ControlResponse {
         let recovered = async {
             let cluster = self.survey_cluster().await?;
             let report = self.recovery_report(&cluster).map_err(unavailable)?;
-            if let Some(names) = lost {
-                self.perform_steps(&cluster, cluster.lost_nodes(&names)?).await?;
+            if let Some(ids) = lost {
+                self.perform_steps(&cluster, cluster.lost_nodes(&ids)?).await?;
             }
             Ok(report)
         };

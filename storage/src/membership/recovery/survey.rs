@@ -24,12 +24,27 @@ const MAX_TENANTS: usize = 8_000;
 /// State of a cluster, as a recovery finds it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct RecoveryReport {
+    /// All nodes, including removed ones, oldest first.
+    nodes: Vec<Node>,
     /// Members that do not answer.
     pub unreachable: Vec<Node>,
     /// Shards without a quorum.
     pub shards: Vec<ShardLoss>,
     /// All members answer, all shards serve, and the registry is complete.
     pub is_finished: bool,
+}
+
+impl RecoveryReport {
+    /// Returns the id of the lost node with a name or number. A replacement that answers may have the same name.
+    pub fn id_of(&self, name: &str) -> Result<u64, RecoveryError> {
+        let named = self.unreachable.iter().chain(&self.nodes).find(|node| node.name == name);
+        let found = named.or_else(|| self.nodes.iter().find(|node| node.id.to_string() == name));
+        found.map(|node| node.id).ok_or_else(|| {
+            RecoveryError::Rejected(format!(
+                "the cluster has no node {name}: `janua cluster recover` lists the unreachable ones"
+            ))
+        })
+    }
 }
 
 /// Shard without a quorum.
@@ -103,24 +118,15 @@ impl ClusterSurvey {
 
     /// Returns the members that the operator has named, if they are exactly the unreachable ones. A node that is
     /// already removed may be named again.
-    pub fn lost_nodes(&self, names: &[String]) -> Result<BTreeSet<u64>, RecoveryError> {
+    pub fn lost_nodes(&self, ids: &[u64]) -> Result<BTreeSet<u64>, RecoveryError> {
         let mut lost = BTreeSet::new();
-        for name in names {
-            // The last node with a name is the present one.
-            let found = self.nodes.iter().rfind(|node| node.name == *name);
-            let found =
-                found.or_else(|| self.nodes.iter().find(|node| node.id.to_string() == *name));
-            let unknown = || {
-                format!(
-                    "the cluster has no node {name}: `janua cluster recover` lists the unreachable ones"
-                )
-            };
-            let node = found.ok_or_else(|| RecoveryError::Rejected(unknown()))?;
+        for node in self.nodes.iter().filter(|node| ids.contains(&node.id)) {
             if self.answers.values().any(|answer| answer.reaches.contains(&node.id))
                 || self.answers.contains_key(&node.id)
             {
                 return Err(RecoveryError::Rejected(format!(
-                    "{name} still responds: stop it, or omit it from --lost"
+                    "{} still responds: stop it, or omit it from --lost",
+                    node.name
                 )));
             }
             lost.extend((node.state != NodeState::Removed).then_some(node.id));
@@ -132,9 +138,14 @@ impl ClusterSurvey {
             .collect();
         if !others.is_empty() {
             let others = others.join(", ");
-            return Err(RecoveryError::Rejected(format!(
-                "no answer from {others}: start each, or add it to --lost"
-            )));
+            let problem = format!("no answer from {others}: start each, or add it to --lost");
+            // After the removals, a replacement may have joined that is still starting.
+            let are_removed = lost.is_empty() && !ids.is_empty();
+            return Err(if are_removed {
+                RecoveryError::Interrupted(problem)
+            } else {
+                RecoveryError::Rejected(problem)
+            });
         }
         let stopped =
             self.answers.iter().find_map(|(node, answer)| Some((*node, answer.problem.as_ref()?)));
@@ -260,6 +271,6 @@ impl Inner {
             && shards.is_empty()
             && !cluster.is_registry_incomplete()
             && cluster.answers.values().all(|answer| answer.is_serving);
-        Ok(RecoveryReport { unreachable, shards, is_finished })
+        Ok(RecoveryReport { nodes: cluster.nodes.clone(), unreachable, shards, is_finished })
     }
 }

@@ -43,7 +43,7 @@ struct Coordinator {
 
 impl Coordinator {
     /// Sends a request, and repeats it while it is interrupted.
-    async fn request(&self, lost: Option<&[String]>) -> Result<RecoveryReport, RecoveryError> {
+    async fn request(&self, lost: Option<&[u64]>) -> Result<RecoveryReport, RecoveryError> {
         let (deadline, mut shown) = (Instant::now() + PATIENCE, String::new());
         loop {
             let now = SystemClock::default().now();
@@ -61,7 +61,7 @@ impl Coordinator {
     }
 
     /// Repeats the request until all shards serve.
-    async fn complete(&self, lost: &[String]) -> Result<(), Failure> {
+    async fn complete(&self, lost: &[u64]) -> Result<(), Failure> {
         let mut shown = Instant::now();
         loop {
             match self.request(Some(lost)).await {
@@ -107,7 +107,8 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
             }
             return Err(command.not_confirmed());
         }
-        coordinator.complete(&command.lost).await?;
+        let ids: Result<Vec<_>, _> = command.lost.iter().map(|name| report.id_of(name)).collect();
+        coordinator.complete(&ids.map_err(failed)?).await?;
         let (lost, shards) =
             (names(&report), Vec::from_iter(report.shards.iter().map(|loss| loss.shard.0)));
         let text = if lost.is_empty() && shards.is_empty() {
