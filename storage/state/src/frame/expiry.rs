@@ -3,7 +3,7 @@
 //! Invariant: until its removal starts, a record has an entry for its expiry or an earlier time. A record whose expiry
 //! moves to a later time keeps its entry; when the entry is due, it is replaced.
 //!
-//! Decision: an unfinished removal, such as that of old events, moves behind the other due entries. It can take hours, and must not delay them.
+//! Decision: an unfinished removal, such as that of old events, takes turns with the other due entries. Both can take hours, and neither may wait for the other.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -30,6 +30,9 @@ pub const CAPABILITY: Capability = Capability {
 
 /// The cost at which a command removes no further record. It leaves room for a step of the last one.
 const MAX_COST: usize = 1000;
+
+/// The number of other due entries between two steps of an unfinished removal.
+const TURN: usize = 50;
 
 /// Delay of an entry whose tenant accepts no write, because it moves.
 const DURING_MOVE: Duration = Duration::from_secs(5);
@@ -93,9 +96,19 @@ pub fn due_entries(
     max: usize,
     is_kept: impl Fn(u16, Timestamp) -> bool,
 ) -> Result<Vec<(Timestamp, Vec<u8>)>, StorageError> {
+    due_after(records, None, now, max, is_kept)
+}
+
+fn due_after(
+    records: &dyn Records,
+    after: Option<&[u8]>,
+    now: Timestamp,
+    max: usize,
+    is_kept: impl Fn(u16, Timestamp) -> bool,
+) -> Result<Vec<(Timestamp, Vec<u8>)>, StorageError> {
     let mut due = Vec::new();
     let index = record::range::<Entry>(TenantNumber::CLUSTER, ());
-    records.scan(&index, None, &mut |entry, _| {
+    records.scan(&index, after, &mut |entry, _| {
         let Some((time, key)) = entry[index.len()..].split_first_chunk() else {
             return ControlFlow::Continue(());
         };
@@ -153,8 +166,9 @@ fn remove(
                 record_type.remove(context, key, &value)?;
                 // A record with many dependent records is removed in several steps.
                 if context.records().get(key)?.is_some() {
+                    let next = next_turn(context, &entry_key(at, key), kind)?;
                     context.delete_key(entry_key(at, key));
-                    context.add_expiry(context.now, key)?;
+                    context.add_expiry(next, key)?;
                     return Ok(false);
                 }
                 is_removed = true;
@@ -164,6 +178,19 @@ fn remove(
     }
     context.delete_key(entry_key(at, key));
     Ok(is_removed)
+}
+
+/// Returns the time for the next step of an unfinished removal. Entries of its own kind do not count: many of them would
+/// only take turns with each other.
+fn next_turn(
+    context: &ApplyContext<'_, '_>,
+    entry: &[u8],
+    kind: u16,
+) -> Result<Timestamp, StorageError> {
+    let mut due = due_after(context.records(), Some(entry), context.now, 2 * TURN, |_, _| false)?;
+    due.retain(|(_, key)| record::type_of(key).is_some_and(|(_, other)| other != kind));
+    let behind = due.get(TURN - 1).map(|(at, _)| at.after(Duration::from_millis(1)));
+    Ok(behind.unwrap_or(context.now).min(context.now))
 }
 
 /// Mark of a tenant whose erasure has started. It belongs to the shard's own records.

@@ -168,21 +168,32 @@ fn events_count_for_the_tenant_until_retention_removes_them() {
 }
 
 #[test]
-fn an_unfinished_removal_moves_behind_the_other_due_entries() {
+fn retention_and_a_backlog_of_expired_records_take_turns() {
     let mut world = World::new();
     world.change(|context| Ok(audit::configure_retention(context, r#"{"auditRetentionDays":1}"#)?));
     world.register(1).expect("a user");
     for round in 0..600 {
         world.set_name_length(1 + round % 2).expect("a name");
     }
+    world.change(|context| {
+        for number in 0..5000 {
+            let at = context.now.after(DAY * 2 + Duration::from_secs(number));
+            context.add_expiry(at, &record::key::<audit::Checkpoint>(TenantNumber(99), ()))?;
+        }
+        Ok(())
+    });
     world.pass(DAY * 400);
-    let due = |world: &World| {
-        expiry::due_entries(&world.records, world.now, usize::MAX, |_, _| false).expect("no fault")
+    let due = |world: &World, max| {
+        expiry::due_entries(&world.records, world.now, max, |_, _| false).expect("no fault")
     };
-    let retention = record::key::<audit::Retention>(TENANT, ());
-    let entries = due(&world).into_iter().filter(|(_, key)| *key == retention).collect();
-    world.propose_for(TenantNumber::CLUSTER, RemoveExpired { entries }).expect("a step");
-    let mut remaining = due(&world);
-    assert_eq!(remaining.pop(), Some((world.now, retention.clone())));
-    assert!(remaining.iter().all(|(_, key)| *key != retention));
+    let removed_events =
+        |world: &World| world.view().audit_checkpoint().expect("no fault").sequence;
+    let backlog = due(&world, usize::MAX).len();
+    while removed_events(&world) < 600 {
+        let entries = due(&world, 100);
+        assert!(!entries.is_empty());
+        world.propose_for(TenantNumber::CLUSTER, RemoveExpired { entries }).expect("a step");
+    }
+    let removed = backlog - due(&world, usize::MAX).len();
+    assert!((200..2500).contains(&removed), "{removed} of {backlog} entries");
 }
