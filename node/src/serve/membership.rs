@@ -119,10 +119,6 @@ impl ClusterPort {
                 seeds: &config.cluster.join,
                 secrets: &secrets,
                 supported: data_versions.supported(),
-                is_recovered: node_identity
-                    .as_ref()
-                    .is_some_and(|identity| !identity.supersedes.is_empty())
-                    || !data_dir::superseded(directory).is_empty(),
             };
             let agreed = check_in.run(clock.now()).await;
             if let (Err(CheckInError::Removed(node)), Some(identity)) =

@@ -36,8 +36,6 @@ pub struct CheckIn<'a> {
     pub secrets: &'a Secrets,
     /// Newest version that this node supports.
     pub supported: u16,
-    /// The cluster was recovered, and `cluster.join` may still name nodes of the old one.
-    pub is_recovered: bool,
 }
 
 /// Reasons why a node must not start.
@@ -149,14 +147,14 @@ impl CheckIn<'_> {
         }
     }
 
-    /// Decides from the responses. An address may have been given to a node of another cluster, so
-    /// that alone does not keep a member of several nodes from starting.
+    /// Decides from the responses. A node of another cluster prevents only the start of a lone founder, whose first
+    /// start has lacked `cluster.join`. All other nodes start, and report it in the status.
     fn evaluate(&self, responses: Vec<Response>) -> Result<u16, CheckInError> {
-        let is_alone = self.identity.is_none_or(|identity| identity.peers.is_empty());
+        let lone_founder =
+            self.identity.filter(|identity| identity.founded && identity.peers.is_empty());
         let (mut agreed, mut other) = (OLDEST, None);
         for Response { address, is_seed, result } in responses {
             match result {
-                Ok(_) if self.identity.is_none() => other = Some(address),
                 Ok(_) => {}
                 Err(error) => match Rejected::reason(&error) {
                     Some(Refusal::TooOld(TooOld { agreed: theirs, .. })) => {
@@ -173,16 +171,7 @@ impl CheckIn<'_> {
                 },
             }
         }
-        match other {
-            Some(address) if is_alone && !self.is_recovered => Err(CheckInError::OtherCluster {
-                address,
-                cluster: self.identity.map_or("new".into(), |identity| hex(&identity.cluster)),
-            }),
-            Some(address) => {
-                tracing::warn!(address, "an address in cluster.join belongs to another cluster");
-                Ok(agreed)
-            }
-            None => Ok(agreed),
-        }
+        let Some((address, founder)) = other.zip(lone_founder) else { return Ok(agreed) };
+        Err(CheckInError::OtherCluster { address, cluster: hex(&founder.cluster) })
     }
 }

@@ -264,7 +264,6 @@ async fn a_newer_command_waits_until_every_node_supports_it() {
         seeds: &[],
         secrets: &secrets(),
         supported: OLDEST,
-        is_recovered: false,
     };
     assert_eq!(check_in.run(now()).await.expect("an answer"), LATER);
     let refused = first.join("node-3", OLDEST).await.map(|joined| joined.node);
@@ -333,7 +332,6 @@ async fn a_node_without_data_detects_a_member_that_returns() {
         seeds: &[],
         secrets,
         supported: OLDEST,
-        is_recovered: false,
     };
     let detected = timeout(WAIT_LIMIT, lobby.wait_for_member());
     let (detected, checked) = tokio::join!(detected, check_in.run(now()));

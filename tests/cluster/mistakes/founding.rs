@@ -3,10 +3,10 @@
 use std::fs;
 
 use futures::future::join_all;
-use janua_tests::cluster::{Cluster, OPERATOR_TOKEN, SECRET, free_address};
-use janua_tests::command::Janua;
+use janua_tests::cluster::{Cluster, OPERATOR_TOKEN, SECRET, Status, free_address};
+use janua_tests::command::{Backup, Janua};
 use janua_tests::process::Lines;
-use janua_tests::{Node, Setup};
+use janua_tests::{Node, Setup, wait};
 
 use super::refusal;
 
@@ -18,11 +18,15 @@ fn on_all_addresses(address: &str) -> Setup {
         .with("cluster.secret", SECRET)
 }
 
-async fn cluster_id(node: &Node) -> String {
+async fn status(node: &Node) -> Status {
     let answer =
         node.api.request(reqwest::Method::GET, "/admin/cluster").bearer_auth(OPERATOR_TOKEN);
     let answer = janua_tests::node::send(answer).await.expect("an answer");
-    answer.data()["clusterId"].as_str().expect("an id").to_owned()
+    Status(answer.data().clone())
+}
+
+async fn cluster_id(node: &Node) -> String {
+    status(node).await.0["clusterId"].as_str().expect("an id").to_owned()
 }
 
 #[tokio::test]
@@ -123,4 +127,48 @@ async fn nodes_that_all_may_create_a_cluster_create_one() {
     let nodes = join_all((1..=3).map(start)).await;
     let ids = join_all(nodes.iter().map(cluster_id)).await;
     assert!(ids.iter().all(|id| *id == ids[0]), "{ids:?}");
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn one_backup_on_three_machines_is_degraded_until_they_form_one_cluster() {
+    let original = Cluster::of(1).await;
+    let backup = Backup::of(original.node(1), original.node(1).directory()).await;
+    let (addresses, mut nodes) = ([(); 3].map(|()| free_address()), Vec::new());
+    for (index, secret) in
+        [SECRET, SECRET, "the-secret-of-the-staging-environment"].into_iter().enumerate()
+    {
+        let setup = Node::with("cluster.listen", &addresses[index])
+            .with("cluster.join", addresses.join(","))
+            .with("cluster.secret", secret)
+            .with("cluster.shards", original.shards())
+            .with("node.name", format!("node-{}", index + 1));
+        let restored = backup.restore(&setup.data_dir()).run().await.expect_success();
+        assert!(restored.stdout.contains("other machines need empty directories"), "{restored:?}");
+        nodes.push(setup.start().await);
+    }
+    for (node, own) in nodes.iter().zip(&addresses) {
+        let names_others = |status: &Status| {
+            addresses.iter().all(|address| status.warns(address) == (address != own))
+        };
+        let found = wait::until("the status names the others", async || {
+            Some(status(node).await).filter(names_others)
+        })
+        .await;
+        assert_eq!(found.0["health"], "degraded");
+        assert!(found.warns("has another cluster.secret") && found.warns("empty data directories"));
+        node.wait_until_ready().await;
+    }
+
+    // The operator follows the warning.
+    nodes[1..].iter().for_each(|node| node.kill_9());
+    for node in &nodes[1..] {
+        fs::remove_dir_all(node.data_dir()).unwrap();
+        node.restart_with(&["--set", &format!("cluster.secret={SECRET}")]).await;
+    }
+    wait::until("one healthy cluster remains", async || {
+        let status = status(&nodes[0]).await;
+        (status.is_healthy() && status.nodes("member").len() == 3).then_some(())
+    })
+    .await;
 }
