@@ -291,15 +291,15 @@ fn table(status: &Value) -> String {
     );
     let headings = |headings: &[&str]| headings.iter().map(|title| (*title).to_owned()).collect();
     let mut nodes: Vec<Vec<String>> =
-        vec![headings(&["node", "name", "state", "version", "http", "cluster", "leads"])];
+        vec![headings(&["node", "name", "state", "program", "data", "http", "cluster", "leads"])];
     for node in list(&status["nodes"]) {
         let leads: Vec<_> = list(&node["leads"]).iter().map(text).collect();
-        let version = &node["version"]["data"];
+        let versions = [&node["programVersion"], &node["version"]["data"]].map(text);
         let is_lost = node["reachable"] == false;
         let state = if is_lost { "unreachable".into() } else { text(&node["state"]) };
         let shown = [text(&node["id"]), text(&node["name"]), state].into_iter();
         let reached = ["httpAddress", "clusterAddress"].map(|field| text(&node[field]));
-        nodes.push(shown.chain([text(version)]).chain(reached).chain([leads.join(" ")]).collect());
+        nodes.push(shown.chain(versions).chain(reached).chain([leads.join(" ")]).collect());
     }
     let zones: Vec<_> = list(&status["nodes"]).iter().map(|node| node["zone"].clone()).collect();
     if zones.iter().any(Value::is_string) {
@@ -355,7 +355,8 @@ mod tests {
         let status = json!({
             "clusterId": "c0ffee", "agreedVersion": 2, "replicas": 3,
             "nodes": [{ "id": 1, "name": "node-1", "state": "member", "httpAddress": "h",
-                "clusterAddress": "c", "version": { "protocol": 1, "data": 4 }, "leads": [0] }],
+                "clusterAddress": "c", "version": { "protocol": 1, "data": 4 }, "leads": [0],
+                "programVersion": "1.2.3" }],
             "shards": [{ "id": 0, "leader": 1, "term": 3, "tenants": 2, "replicas": [
                 { "node": 1, "role": "leader", "lagEntries": 0 },
                 { "node": 2, "role": "learner", "lagEntries": 7 },
@@ -363,7 +364,7 @@ mod tests {
         });
         let table = table(&status);
         assert!(table.contains("cluster c0ffee, version 2, 3 replicas"), "{table}");
-        assert!(table.contains("member  4 "), "{table}");
+        assert!(table.contains("member  1.2.3    4 "), "{table}");
         assert!(table.contains("1 (0), 2 learner (7), 3 (?)"), "{table}");
     }
 
@@ -372,13 +373,18 @@ mod tests {
         let (name, address) = ("identity-node-01", "node-01.identity.example.com:3000");
         let status = json!({ "nodes": [
             { "id": 1, "name": name, "state": "member", "httpAddress": address,
-                "clusterAddress": address, "version": { "data": 2 }, "leads": [0, 3] },
+                "clusterAddress": address, "version": { "data": 2 }, "leads": [0, 3],
+                "programVersion": "1.2.3" },
             { "id": 2, "name": "b", "state": "draining", "httpAddress": "h",
                 "clusterAddress": "c", "version": { "data": 2 }, "leads": [] }] });
         let table = table(&status);
         let words = |line: &str| line.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
         let line = table.lines().find(|line| line.contains(name)).expect("its line");
-        assert_eq!(words(line), ["1", name, "member", "2", address, address, "0", "3"], "{table}");
+        assert_eq!(
+            words(line),
+            ["1", name, "member", "1.2.3", "2", address, address, "0", "3"],
+            "{table}"
+        );
         let other = table.lines().find(|line| line.contains("draining")).expect("its line");
         assert_eq!(line.find("member"), other.find("draining"), "{table}");
     }
