@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use janua_base::secret::Secret;
 use reqwest::Method;
 use serde_json::{Value, json};
+use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
 use super::client::{Client, Credential, Outcome, Request};
@@ -33,13 +34,18 @@ pub struct Tenant {
 pub struct Workload {
     /// The HTTP client.
     pub client: Client,
+    /// Limits the requests with a password to one for each node.
+    ///
+    /// Decision: hashes have a low priority. On a busy machine, those of all users at once would exceed the time that
+    /// a request may wait.
+    hashes: Semaphore,
     stopping: AtomicBool,
 }
 
 impl Workload {
     /// Creates a workload without users.
     pub fn new(client: Client) -> Self {
-        Self { client, stopping: AtomicBool::new(false) }
+        Self { hashes: Semaphore::new(client.nodes()), client, stopping: AtomicBool::new(false) }
     }
 
     /// Stops new writes; the verification of acknowledged writes continues.
@@ -144,17 +150,20 @@ impl Account<'_> {
     }
 
     async fn register(&mut self) -> Option<()> {
-        let body = json!({ "email": self.email, "password": PASSWORD });
-        let (node, data) = self.write("/auth/register", body).await?;
+        let (node, data) = self.send_password("/auth/register").await?;
         let fact = Fact::Account { id: text(&data["user"], "id"), email: self.email.clone() };
         self.facts.push((node, fact));
         Some(())
     }
 
     async fn log_in(&mut self) -> Option<Tokens> {
-        let body = json!({ "email": self.email, "password": PASSWORD });
-        let (node, data) = self.write("/auth/login", body).await?;
+        let (node, data) = self.send_password("/auth/login").await?;
         Some(self.record_session(node, &data["session"]))
+    }
+
+    async fn send_password(&self, path: &str) -> Option<(usize, Value)> {
+        let _turn = self.owner.workload.hashes.acquire().await.ok()?;
+        self.write(path, json!({ "email": self.email, "password": PASSWORD })).await
     }
 
     async fn refresh(&mut self, session: &Tokens) -> Option<Tokens> {
