@@ -273,6 +273,12 @@ async fn both_restores_refuse_an_edited_file() {
             .run()
             .await
             .expect_failure(1, "it was edited");
+        backup
+            .restore(node.directory())
+            .and("--check")
+            .run()
+            .await
+            .expect_failure(1, "it was edited");
     }
     whole.restore(&node.directory().join("new")).run().await.expect_failure(1, "it was edited");
     user.session.expect_active().await;
@@ -285,8 +291,10 @@ async fn two_clusters_from_one_backup_keep_its_signer_and_differ_in_their_epochs
     let backup = Backup::of(&node, node.directory()).await;
     let second = node.directory().join("second");
     assert_eq!(run(&node, &format!("backup {}", second.display())).await["signer"], signer);
-    let checked = backup.restore(&second).and("--check").run().await.expect_success();
-    assert_eq!(checked.json()["signer"], signer);
+    for backup in [&backup, &Backup::of_tenant(&node, "default").await] {
+        let checked = backup.restore(&second).and("--check").run().await.expect_success();
+        assert_eq!(checked.json()["signer"], signer);
+    }
     let mut epochs = Vec::new();
     for setup in [Node::prepare(), Node::prepare()] {
         backup.restore(&setup.data_dir()).run().await.expect_success();

@@ -55,15 +55,33 @@ pub fn read_tenant(
     let Item::Range(head) = archive.item()? else {
         return read_from_cluster(file, key, selection, visit);
     };
-    if *selection.restore_point != RestorePoint::End {
+    check_head(&head, selection.restore_point)?;
+    selection.require_trusted(read_records(archive, visit)?)?;
+    Ok(head)
+}
+
+/// Reads the backup of one tenant to its end, and returns its head and the fingerprint of its signer. `None` for the
+/// backup of a cluster.
+pub fn inspect_tenant(
+    file: &Path,
+    key: &RecoveryKey,
+    restore_point: &RestorePoint,
+) -> Result<Option<(RangeHead, String)>, RestoreError> {
+    let mut archive = open(file, key)?;
+    let Item::Range(head) = archive.item()? else { return Ok(None) };
+    check_head(&head, restore_point)?;
+    Ok(Some((head, read_records(archive, &mut |_, _| Ok(()))?)))
+}
+
+fn check_head(head: &RangeHead, restore_point: &RestorePoint) -> Result<(), RestoreError> {
+    if *restore_point != RestorePoint::End {
         let problem = "it is the backup of one tenant, which has no log for --at";
         return Err(RestoreError::OutOfReach(problem.into()));
     }
     if head.data_version > DATA_VERSION {
         return Err(ArchiveError::Newer { found: head.data_version, known: DATA_VERSION }.into());
     }
-    selection.require_trusted(read_records(archive, visit)?)?;
-    Ok(head)
+    Ok(())
 }
 
 /// Returns the fingerprint of the signer.

@@ -532,6 +532,7 @@ test('the first backup creates the recovery key that decrypts it', async () => {
   const options = { cwd: node.directory, env: { JANUA_RECOVERY_KEY: key }, stdio: 'pipe' };
   execFileSync(PROGRAM, ['restore', '--check', await file.path()], options);
   await outcome();
+  await page.getByText((await node.api('GET /admin/cluster')).signer, { exact: true }).waitFor();
   assert.ok((await download('Download backup')).length > 1000);
 });
 

@@ -557,6 +557,7 @@ export default {
   'Filter of groups': 'Filtro de grupos',
   'Filter of users': 'Filtro de usuarios',
   'Fingerprint of the recovery key': 'Huella de la clave de recuperación',
+  'Fingerprint of the signer': 'Huella del firmante',
   'Fingerprint, face or security key.': 'Huella, rostro o llave de seguridad.',
   'Finished': 'Fin',
   'First name': 'Nombre',

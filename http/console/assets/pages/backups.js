@@ -56,6 +56,8 @@ const COLUMNS = [
 export function Backups() {
   const query = useQuery(request('GET /admin/backups', { query: { limit: 50 } }));
   const key = useQuery(request('GET /admin/backup/recovery-key', {}));
+  const cluster = useQuery(request('GET /admin/cluster', {}));
+  const signer = cluster.data?.signer;
   const download = action({
     operation: 'GET /admin/backup',
     role: 'operator',
@@ -68,7 +70,7 @@ export function Backups() {
   });
   return html`
     <${Page} title=${t('Backups')} lead=${t('Encrypted copies of the whole cluster.')} actions=${actionButton(download, 'primary')}>
-      ${loaded(key, ({ fingerprint }) => (fingerprint ? query.data && summary(query.data, fingerprint) : firstBackup()))}
+      ${loaded(key, ({ fingerprint }) => (fingerprint ? query.data && summary(query.data, fingerprint, signer) : firstBackup()))}
       <${Card} title=${t('History')}>
         ${table({
           query,
@@ -143,8 +145,9 @@ function saveKey({ text, publicKey, authenticationKey }) {
 /**
  * @param {Output<'GET /admin/backups'>} history
  * @param {string} fingerprint
+ * @param {string | undefined} signer
  */
-function summary({ backups, schedule }, fingerprint) {
+function summary({ backups, schedule }, fingerprint, signer) {
   const interval = schedule && t('Every {duration}', { duration: formatDuration(schedule.intervalSeconds) });
   return html`
     <${Card}>
@@ -152,6 +155,7 @@ function summary({ backups, schedule }, fingerprint) {
         [t('Last complete backup'), time(backups.find((backup) => backup.status === 'complete')?.startedAt)],
         [t('Schedule'), interval ?? none(t('Not set'))],
         [t('Fingerprint of the recovery key'), html`<${Id} value=${fingerprint} />`],
+        [t('Fingerprint of the signer'), signer ? html`<${Id} value=${signer} />` : none()],
       ])}
     <//>`;
 }

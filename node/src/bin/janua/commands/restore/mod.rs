@@ -25,6 +25,7 @@ use janua_services::clock::{Clock, SystemClock};
 use janua_state::identity::tenants::Cause;
 use janua_storage::cluster_key;
 use janua_storage::membership::node_identity::hex;
+use janua_storage::restore::tenant::inspect_tenant;
 use janua_storage::restore::{ArchiveSummary, RestorePoint, inspect, unpack};
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
@@ -34,7 +35,7 @@ use crate::cli::Settings;
 use crate::commands::backup::KeySource;
 use crate::failure::{Failure, failed};
 use crate::offline::{OfflineNode, block_on};
-use crate::output::{print, print_error};
+use crate::output::{print, print_error, print_result};
 use crate::ownership::become_owner;
 
 /// `janua restore`
@@ -90,6 +91,20 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
     }
     let backup = command.source.fetch(&config, &key, opened)?;
     let about = |error: &dyn std::fmt::Display| failed(format!("{}: {error}", backup.location));
+    if command.check
+        && backup.head.is_none()
+        && let Some((head, signer)) =
+            inspect_tenant(&backup.file, &key, &cut).map_err(|error| about(&error))?
+    {
+        let (cluster, begun) = (hex(&head.cluster), head.begun.to_string());
+        let text = format!(
+            "{}: a complete backup of one tenant of cluster {cluster}, begun at {begun}\n  signer {signer}\n",
+            backup.location
+        );
+        let report =
+            json!({ "event": "checked", "signer": signer, "cluster": cluster, "begun": begun });
+        return print_result(command.json, &report, &text);
+    }
     let contents = inspect(&backup.file, &key).map_err(|error| about(&error))?;
     if backup.head.as_ref().is_some_and(|head| *head != contents.cluster) {
         return Err(about(&"it was replaced while it was read"));
