@@ -16,6 +16,24 @@ pub fn samples<T: DeserializeOwned>(
     encode: impl Fn(&T) -> Result<Vec<u8>, StorageError>,
 ) -> Vec<Vec<u8>> {
     let mut samples = Vec::new();
+    visit_samples(|value: T, _| {
+        let encoded = encode(&value).expect("an encoded sample");
+        if !samples.contains(&encoded) {
+            samples.push(encoded);
+        }
+    });
+    samples
+}
+
+/// The largest number of encrypted values in a sample of a type.
+pub fn encrypted_values<T: DeserializeOwned>() -> usize {
+    let mut max = 0;
+    visit_samples(|_: T, count| max = count.max(max));
+    max
+}
+
+/// Visits each sample, with the number of its encrypted values.
+fn visit_samples<T: DeserializeOwned>(mut visit: impl FnMut(T, usize)) {
     let (mut version, mut newest) = (OLDEST, OLDEST);
     while version <= newest {
         let (mut round, mut rounds) = (0, 1);
@@ -25,22 +43,19 @@ pub fn samples<T: DeserializeOwned>(
                 combinations: 1,
                 rounds: 1,
                 values: 0,
+                encrypted_values: 0,
                 step: 1,
                 version,
                 newest,
             };
             let value = T::deserialize(&mut sampler).expect("a sample");
-            let encoded = encode(&value).expect("an encoded sample");
-            if !samples.contains(&encoded) {
-                samples.push(encoded);
-            }
+            visit(value, sampler.encrypted_values);
             rounds = rounds.max(sampler.rounds);
             newest = sampler.newest;
             round += 1;
         }
         version += 1;
     }
-    samples
 }
 
 struct Sampler {
@@ -52,6 +67,7 @@ struct Sampler {
     rounds: usize,
     /// The number of values so far.
     values: u8,
+    encrypted_values: usize,
     /// The difference between two successive values.
     step: u8,
     /// The data version of the sample.
@@ -174,6 +190,7 @@ impl<'de> Deserializer<'de> for &mut Sampler {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
+        self.encrypted_values += usize::from(name == "Encrypted");
         // OpenRaft rejects a membership whose voter is not among its nodes, so both receive the same id.
         let step = if name == "Membership" { 0 } else { self.step };
         let outer = std::mem::replace(&mut self.step, step);

@@ -92,6 +92,9 @@ pub struct RecordType {
     pub of_organization: bool,
     expires: fn(&[u8]) -> Result<Option<Timestamp>, StorageError>,
     remove: RemoveRecord,
+    /// Returns the number of its fields with an encrypted value.
+    #[cfg(any(test, debug_assertions))]
+    pub encrypted_values: fn() -> usize,
     #[cfg(any(test, debug_assertions))]
     pub(crate) format: Format,
 }
@@ -120,6 +123,8 @@ impl RecordType {
             of_organization: R::OF_ORGANIZATION,
             expires: |value| Ok(record::decode::<R>(value)?.expires()),
             remove: |context, key, value| record::decode::<R>(value)?.remove(context, key),
+            #[cfg(any(test, debug_assertions))]
+            encrypted_values: janua_base::golden::sampler::encrypted_values::<R>,
             #[cfg(any(test, debug_assertions))]
             format: golden::record_format::<R>(),
         }

@@ -243,3 +243,45 @@ fn edit<R: Record>(
 fn damaged(error: impl ToString) -> StorageError {
     StorageError::Damaged(error.to_string())
 }
+
+#[cfg(all(test, debug_assertions))]
+mod tests {
+    use janua_base::ids::TenantNumber;
+    use janua_state::cluster::restores::restoration;
+    use janua_state::cluster::tenant_registry::BackupRecipient;
+    use janua_state::frame::capability::registry;
+    use janua_state::frame::record::Restoration;
+
+    use super::*;
+
+    /// The number of encrypted fields that a change of the key converts in each record.
+    const CONVERTED: [(u16, usize); 7] = [
+        (Connection::KIND, 1),
+        (EndedSecretKey::KIND, 1),
+        (Factors::KIND, 2),
+        (Hook::KIND, 2),
+        (LdapConnection::KIND, 1),
+        (Tenant::KIND, 1),
+        (Webhook::KIND, 3),
+    ];
+
+    #[test]
+    fn each_encrypted_value_of_a_restored_record_is_converted() {
+        janua::register_extensions();
+        let mut change = KeyChange::new(Key::new([1; 32]), false);
+        let mut found = BTreeMap::new();
+        for record_type in registry().records() {
+            let (kind, count) = (record_type.kind, (record_type.encrypted_values)());
+            let key = record::kind_range(TenantNumber::DEFAULT, kind);
+            let is_of_cluster = kind == BackupRecipient::KIND;
+            if count == 0 || is_of_cluster || restoration(&key) == Restoration::Omitted {
+                continue;
+            }
+            // Only a case of `convert` decodes the value.
+            let has_case = change.convert(&key, Vec::new()).is_err();
+            assert!(has_case || kind == Tenant::KIND, "no case for {}", (record_type.name)());
+            found.insert(kind, count);
+        }
+        assert_eq!(found, BTreeMap::from(CONVERTED));
+    }
+}
