@@ -177,8 +177,9 @@ impl Inner {
         let is_placed = |shard: &Shard| {
             Placement::new(&self.shard_map.borrow(), &nodes, shard.id()).holds(self.me())
         };
-        let behind =
-            self.shards.iter().filter(|shard| !shard.has_caught_up() && !shard.has_lost_quorum());
+        let behind = self.shards.iter().filter(|shard| {
+            !shard.has_caught_up() && !shard.has_lost_quorum() && shard.apply_failure().is_none()
+        });
         let count = behind.filter(|shard| !has_placement || is_placed(shard)).count();
         let has_started = count == 0 && self.shards.iter().any(|shard| shard.is_served());
         self.observations.lock().has_started |= has_started;

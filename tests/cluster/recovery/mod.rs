@@ -3,6 +3,7 @@
 mod bad_copies;
 mod placement;
 mod quorum;
+mod stopped_shard;
 
 use janua_tests::cluster::{Cluster, OPERATOR_TOKEN};
 use janua_tests::node::{answer, send};

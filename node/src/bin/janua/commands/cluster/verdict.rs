@@ -18,14 +18,20 @@ pub fn verdict(status: &Value, now: Timestamp) -> String {
         parts.push(format!("tolerates {zones} zone failure{}", if zones == 1 { "" } else { "s" }));
     }
     let mut text = format!("{health}: {}\n", parts.join("; "));
+    text.push_str(&warnings(status));
+    text.extend(
+        list(&status["nodes"]).iter().filter_map(|node| next_step(node, &status["repairAfter"])),
+    );
+    text
+}
+
+fn warnings(status: &Value) -> String {
+    let mut text = String::new();
     let warnings = list(&status["warnings"]).iter().filter_map(Value::as_str);
     for warning in warnings.filter(|warning| !warning.ends_with(" is unreachable")) {
         let label = if warning.starts_with("error: ") { "" } else { "warning: " };
         text.push_str(&format!("{label}{warning}\n"));
     }
-    text.extend(
-        list(&status["nodes"]).iter().filter_map(|node| next_step(node, &status["repairAfter"])),
-    );
     text
 }
 
@@ -53,9 +59,10 @@ pub fn lost_quorum(view: &Value, now: Timestamp) -> Option<String> {
     let own = list(&view["nodes"]).iter().find(|node| node["id"] == view["node"]);
     let own = own.and_then(|node| node["name"].as_str()).unwrap_or("the contacted node");
     Some(format!(
-        "unavailable: quorum lost; {}\nShards without a quorum, as seen from {own}: {}\n\n{RECOVERY}",
+        "unavailable: quorum lost; {}\nShards without a quorum, as seen from {own}: {}\n{}\n{RECOVERY}",
         unreachable(view, now).join("; "),
-        shards.join(" ")
+        shards.join(" "),
+        warnings(view)
     ))
 }
 
