@@ -50,6 +50,7 @@ mod sign_up;
 mod single_sign_on;
 mod statistics;
 mod strangers;
+mod switches;
 mod tenant_lifecycle;
 mod tenant_quota;
 mod tenant_restores;

@@ -3,9 +3,10 @@
 use http::Request;
 use serde_json::json;
 
+use crate::browser_sessions::configure;
 use crate::clock::Machine;
 use crate::support::{TestResponse, send};
-use crate::test_server::TestServer;
+use crate::test_server::{TestServer, token};
 
 const OAUTH: &str = "/tenants/default/oauth";
 const BACK: &str = "https://app.example/back";
@@ -102,4 +103,43 @@ async fn an_opened_pushed_request_continues_but_does_not_start_again() {
     scene.cookies = cookies;
     assert_eq!(scene.open(&address).await.status, 400);
     assert!(scene.open(&pending).await.header("refresh").contains("?code="));
+}
+
+#[tokio::test]
+async fn the_idle_timeout_of_a_tenant_ends_unused_sessions_for_good_but_no_offline_one() {
+    let machine = Machine::default();
+    let scene = Scene::new(&machine).await;
+    let server = &scene.server;
+    configure(server, json!({ "tokens": { "idleTtl": 600 } })).await;
+    let grant = async |fields: String| {
+        let request = Request::post(format!("{OAUTH}/token"))
+            .header("content-type", "application/x-www-form-urlencoded");
+        let body = format!("{fields}&client_id={}&client_secret={}", scene.client_id, scene.secret);
+        send(&server.app, request, &body).await
+    };
+    let mut refreshes = Vec::new();
+    for scope in ["openid", "offline_access"] {
+        let back = scene.open(&format!("{OAUTH}/authorize?{}&scope={scope}", scene.request)).await;
+        let code = back.header("location").split(['?', '&']).nth(1).unwrap();
+        let tokens =
+            grant(format!("grant_type=authorization_code&redirect_uri={BACK}&{code}")).await.json();
+        refreshes.push(format!(
+            "grant_type=refresh_token&refresh_token={}",
+            tokens["refresh_token"].as_str().unwrap()
+        ));
+    }
+    let log_in = async || token(&server.log_in("alice@example.com").await);
+    let (used, unused, unnoticed) = (log_in().await, log_in().await, log_in().await);
+    for _ in 0..2 {
+        machine.pass(590_000);
+        assert_eq!(server.get("/users/me", &used).await.status, 200);
+    }
+    server.get("/users/me", &unused).await.expect_error(401, "session_expired");
+    for (refresh, status) in refreshes.into_iter().zip([400, 200]) {
+        assert_eq!(grant(refresh).await.status, status);
+    }
+    configure(server, json!({ "tokens": { "idleTtl": null } })).await;
+    machine.pass(1_000_000);
+    server.get("/users/me", &unnoticed).await.expect_error(401, "session_expired");
+    assert_eq!(server.get("/users/me", &used).await.status, 200);
 }

@@ -1,11 +1,12 @@
 //! Validation of a tenant's settings.
 
 use janua_services::outbound::is_web_url;
+use janua_state::identity::users::AccountField;
 use janua_state::space::MAX_QUOTA;
 use url::Url;
 
 use super::branding::check_link;
-use super::{MAX_ACCESS_TTL, Passwords, Settings, UpstreamProvider};
+use super::{MAX_ACCESS_TTL, Passwords, Registration, Settings, UpstreamProvider};
 use crate::error::RequestError;
 use crate::mail;
 use crate::redirect::{self, is_listable};
@@ -19,6 +20,15 @@ impl Settings {
         const YEAR: u64 = 366 * 24 * 3600;
         within("settings.tokens.accessTtl", self.tokens.access_ttl, 10, MAX_ACCESS_TTL)?;
         within("settings.tokens.sessionTtl", self.tokens.session_ttl, 10, YEAR)?;
+        if let Some(idle_ttl) = self.tokens.idle_ttl {
+            within("settings.tokens.idleTtl", idle_ttl, 10, YEAR)?;
+        }
+        if self.account.editable.len() > AccountField::ALL.len() {
+            return Err(RequestError::field(
+                "settings.account.editable",
+                "must name each field at most once",
+            ));
+        }
         self.sections.check()?;
         self.check_policy()?;
         let audience = &self.tokens.audience;
@@ -49,6 +59,11 @@ impl Settings {
         }
         for (name, provider @ UpstreamProvider { issuer, .. }) in &self.oauth {
             provider.check_groups(name)?;
+            if matches!(provider.registration, Some(Registration::Approval | Registration::Invite))
+            {
+                let field = format!("settings.oauth.{name}.registration");
+                return Err(RequestError::field(&field, "must be open or closed"));
+            }
             if !issuer.is_empty() && !is_web_url(issuer) {
                 let field = format!("settings.oauth.{name}.issuer");
                 return Err(RequestError::field(&field, "must be an https or http URL"));

@@ -16,6 +16,7 @@ pub use janua_state::identity::login_policy::{
 use janua_state::identity::passwords::LockoutPolicy;
 use janua_state::identity::tenants::Algorithm;
 use janua_state::identity::tenants::claims::ClaimDefinition;
+use janua_state::identity::users::AccountSettings;
 use janua_state::space::organizations::DEFAULT_QUOTA;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -93,6 +94,8 @@ pub struct Settings {
     pub terms: Terms,
     /// Usernames, and accounts without an email address.
     pub usernames: Usernames,
+    /// The changes that users make to their own accounts.
+    pub account: AccountSettings,
     /// Sessions of servers as users.
     pub impersonation: ImpersonationSettings,
     /// The need for a proof of work.
@@ -140,6 +143,8 @@ pub struct Tokens {
     pub access_ttl: u64,
     /// Lifetime of a session, in seconds.
     pub session_ttl: u64,
+    /// Time without activity after which a session ends, in seconds.
+    pub idle_ttl: Option<u64>,
     /// True if activity extends a session.
     pub sliding_session: bool,
     /// Algorithm of new signing keys.
@@ -169,6 +174,8 @@ pub struct Passwords {
     pub min_score: u8,
     /// True if new passwords are looked up in an online list of breached ones.
     pub breach_check: bool,
+    /// True if users can request a mail that resets the password.
+    pub reset: bool,
 }
 
 /// Lockout of accounts after failed logins. Times are in seconds.
@@ -195,6 +202,8 @@ pub struct UpstreamProvider {
     pub issuer: String,
     /// True if users can choose the provider.
     pub enabled: bool,
+    /// Policy for new accounts through the provider, `Open` or `Closed`; `None` for that of the tenant.
+    pub registration: Option<Registration>,
     /// Accepted audiences of ID tokens beside the client itself; `*` accepts all.
     pub trusted_audiences: Vec<String>,
     /// True if an address without a verification status counts as verified.
@@ -216,6 +225,7 @@ impl Default for UpstreamProvider {
             client_secret: None,
             issuer: String::new(),
             enabled: false,
+            registration: None,
             trusted_audiences: Vec::new(),
             trust_email: false,
             trust_mfa: false,
@@ -250,6 +260,7 @@ impl Default for Settings {
             login: LoginSettings::default(),
             terms: Terms::default(),
             usernames: Usernames::default(),
+            account: AccountSettings::default(),
             impersonation: ImpersonationSettings::default(),
             bot_protection: BotProtection::Off,
             hide_existing_accounts: false,
@@ -258,12 +269,13 @@ impl Default for Settings {
             tokens: Tokens {
                 access_ttl: 3600,
                 session_ttl: 7 * 24 * 3600,
+                idle_ttl: None,
                 sliding_session: false,
                 signing_algorithm: AlgorithmName::ES256,
                 audience: String::new(),
                 claims: Vec::new(),
             },
-            passwords: Passwords { min_length: 8, min_score: 2, breach_check: false },
+            passwords: Passwords { min_length: 8, min_score: 2, breach_check: false, reset: true },
             lockout: Lockout { attempts: 5, window: 15 * 60, duration: 15 * 60 },
             webauthn: Webauthn {
                 rp_id: "localhost".into(),

@@ -32,7 +32,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes(
                 "Verify an address with a mailed token, and the password or an access token of the account",
             )
-            .errors(&[Code::RegistrationDomainNotAllowed])
+            .errors(&[Code::RegistrationDomainNotAllowed, Code::InsufficientPermissions])
             .tenant_from_body()
             .errors(&[
                 Code::MemberProvisioned,

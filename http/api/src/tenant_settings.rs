@@ -11,6 +11,7 @@ use janua_http::types::fields;
 use janua_state::frame::capability::registry;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::login_policy::LoginMethod;
+use janua_state::identity::users::AccountField;
 use janua_state::space::MAX_QUOTA;
 use serde_json::{Map, Value, json};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};
@@ -93,7 +94,7 @@ fn bounds(at: &str) -> (u64, u64) {
     const YEAR: u64 = 366 * 24 * 3600;
     match at {
         "tokens.accessTtl" => (10, MAX_ACCESS_TTL),
-        "tokens.sessionTtl" => (10, YEAR),
+        "tokens.sessionTtl" | "tokens.idleTtl" => (10, YEAR),
         "organizations.storageQuota" => (0, MAX_QUOTA),
         "passwords.minLength" => (8, 256),
         "passwords.minScore" => (0, 4),
@@ -116,6 +117,8 @@ fn values(at: &str) -> Option<Vec<Value>> {
     match at {
         "registration" => Some(["open", "approval", "invite", "closed"].map(Value::from).into()),
         "login.methods" => Some(LoginMethod::ALL.map(|one| Value::from(one.name())).into()),
+        "oauth.*.registration" => Some(vec!["open".into(), "closed".into(), Value::Null]),
+        "account.editable" => Some(AccountField::ALL.map(|one| json!(one)).into()),
         "login.mfa" => Some(["optional", "required"].map(Value::from).into()),
         "usernames.assignedBy" => Some(["servers", "users"].map(Value::from).into()),
         "botProtection" => Some(["off", "adaptive", "always"].map(Value::from).into()),
@@ -169,6 +172,9 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
         "accessKeys.maxTtl",
         "Maximum and default lifetime of a new access key, in seconds; 365 days by default.",
     ),
+    ("account", "Changes that users make to their own accounts."),
+    ("account.deletion", "True if users can delete their account; true by default."),
+    ("account.editable", "Fields that users can change themselves; all by default."),
     ("allowedOrigins", "Origins of the pages that may call the API from a browser (CORS)."),
     (
         "applicationUrl",
@@ -273,6 +279,10 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
          `roles`.",
     ),
     ("oauth.*.issuer", "Issuer URL for OpenID Connect discovery. A built-in provider needs none."),
+    (
+        "oauth.*.registration",
+        "Rule for new accounts through the provider; `null` for the tenant's.",
+    ),
     ("oauth.*.requireNonce", "True if ID tokens must contain `nonce`; true by default."),
     (
         "oauth.*.trustEmail",
@@ -319,6 +329,7 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
     ),
     ("passwords.minLength", "Minimum number of characters; 8 by default."),
     ("passwords.minScore", "Minimum strength as a zxcvbn score from 0 to 4; 2 by default."),
+    ("passwords.reset", "True if users can reset a forgotten password by email; true by default."),
     (
         "redirectUrls",
         "URLs of your applications to which Janua may redirect after a login. Wildcards are not \
@@ -355,6 +366,7 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
     ),
     ("tokens.audience", "The claim `aud` of access tokens; empty for the issuer."),
     ("tokens.claims", "Custom claims of the access tokens of sessions."),
+    ("tokens.idleTtl", "Seconds without activity after which a session ends; `null` for no limit."),
     (
         "tokens.sessionTtl",
         "Lifetime of a session in seconds. The default is that of the deployment.",
@@ -452,6 +464,7 @@ impl Shape {
             Value::Object(_) if at == "registrationDomains" => {
                 self.object(at, &fields(&json!({ "allow": [], "deny": [] })))
             }
+            Value::Null if at == "tokens.idleTtl" => Self { is_patch: true }.of(at, &json!(1800)),
             Value::Null => Self { is_patch: true }.of(at, &json!("")),
             Value::Object(fields) => self.object(at, fields),
             Value::Array(_) => {

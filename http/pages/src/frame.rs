@@ -47,6 +47,7 @@ pub struct PageBranding {
 #[derive(Debug, Default)]
 pub struct Offers {
     pub password: bool,
+    pub password_reset: bool,
     pub magic_link: bool,
     pub email_code: bool,
     pub passkey: bool,
@@ -57,6 +58,7 @@ impl Offers {
         let has = |method| settings.login.methods.contains(&method);
         Self {
             password: has(LoginMethod::Password),
+            password_reset: has(LoginMethod::Password) && settings.passwords.reset,
             magic_link: has(LoginMethod::MagicLink),
             email_code: has(LoginMethod::EmailCode),
             passkey: has(LoginMethod::Passkey),

@@ -134,6 +134,7 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
         Some("address-restored") => {
             let address = frame.flow.to("/ui/forgot");
             let link = Anchor { address, label: t.reset_title.clone() };
+            let link = if frame.offers.password_reset { link } else { sign_in() };
             Notice::new(frame, &t.undone_title, [&t.undone_lead]).with(link)
         }
         Some("signed-out") => {

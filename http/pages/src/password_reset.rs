@@ -61,7 +61,7 @@ pub struct ResetForm {
 
 async fn show_forgot(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, FORGOT).await?;
-    if !page.frame.offers.password {
+    if !page.frame.offers.password_reset {
         return page.go_to("/ui/sign-in").map(Raw);
     }
     show_address_form(&page, StatusCode::OK, page.frame.flow.hinted_email())

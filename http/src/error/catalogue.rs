@@ -60,7 +60,7 @@ catalogue! {
     /// The caller lacks a permission, or the tenant does not allow the action.
     InsufficientPermissions(InsufficientPermissions, SecretReplaced,
         MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, PrivilegeRequired, ServerRequired, ServerFields,
-        RestrictedSession, MembershipRequired) = row(S::FORBIDDEN, "insufficient_permissions",
+        RestrictedSession, MembershipRequired, SelfServiceDisabled) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
     /// The request is not open to an impersonated session, or the tenant has not enabled impersonation.
     ImpersonationNotAllowed(ImpersonationNotAllowed, ImpersonationDisabled) = row(S::FORBIDDEN,
@@ -337,6 +337,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::RegistrationClosed => {
             "The tenant accepts no new accounts; see its setting registration"
+        }
+        Rejection::SelfServiceDisabled => {
+            "Only an administrator can make this change; see the tenant's setting account"
         }
         Rejection::OwnerRequired => "Only an owner of the organization or your backend may do this",
         Rejection::PrivilegeRequired => {

@@ -76,6 +76,7 @@ pub fn actor_options(config: &Config, hooks: Handlers) -> Result<Actors, Error> 
         tokens: Tokens {
             access_ttl: tokens.access_ttl.0.as_secs(),
             session_ttl: tokens.session_ttl.0.as_secs(),
+            idle_ttl: None,
             sliding_session: false,
             signing_algorithm: algorithm(tokens.signing_algorithm),
             audience: String::new(),

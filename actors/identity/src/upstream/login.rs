@@ -100,20 +100,18 @@ impl UpstreamLogins<'_> {
         let notice = EmailVerification::of(self.tenant)
             .access_removed(account.email.as_deref().unwrap_or_default())
             .await?;
+        let provider = settings.oauth.get(&account.provider);
+        let registration = provider.and_then(|own| own.registration);
         Ok(CompleteProviderLogin {
             new_user: UserId::new(ms, random),
-            may_register: match settings.registration {
+            may_register: match registration.unwrap_or(settings.registration) {
                 Registration::Open | Registration::Approval => true,
                 // The organization has invited its people by connecting its identity provider.
                 Registration::Invite => account.connection().is_some(),
                 Registration::Closed => false,
             },
             needs_verified_email: settings.hide_existing_accounts,
-            group_mapping: settings
-                .oauth
-                .get(&account.provider)
-                .map(|own| own.mapped_groups())
-                .unwrap_or_default(),
+            group_mapping: provider.map(|own| own.mapped_groups()).unwrap_or_default(),
             account,
             notice,
             next,

@@ -27,7 +27,7 @@ use janua_state::identity::email_verification::Register;
 use janua_state::identity::sessions::Method;
 use janua_state::identity::users as storage;
 use janua_state::identity::users::{
-    AccountSource, Changes, DeleteOwnAccount, Profile, RegisteredUser, Status,
+    AccountField, AccountSource, Changes, DeleteOwnAccount, Profile, RegisteredUser, Status,
 };
 pub use managed::{EMAIL_REQUIRED, NewUser, UserUpdate};
 pub use search::Search;
@@ -207,6 +207,10 @@ impl<'a> Users<'a> {
         if let Some(NewEmail { address, password }) = email
             && !caller.active.user.profile.has_email(address.as_str())
         {
+            // A rejected request must send no mail.
+            let settings = self.tenant.settings().await?;
+            settings.account.require_editable(AccountField::Email)?;
+            settings.account.admit(&changes, &caller.active.user.profile)?;
             // The first of two commands. A retry sends the mail again.
             let context = &context.for_step();
             EmailVerification::of(self.tenant)
@@ -225,6 +229,7 @@ impl<'a> Users<'a> {
     ) -> Result<(), RequestError> {
         let context = &context.by(caller);
         let deleted = self.tenant.propose_with(context, async {
+            self.tenant.settings().await?.account.require_deletable()?;
             let confirmed =
                 Reauthentication::of(self.tenant).confirm(context, caller, password).await?;
             let delete = DeleteOwnAccount { verified: confirmed.verified };

@@ -50,6 +50,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 struct Data<'a> {
     page: &'a Frame,
     has_password: bool,
+    allows_deletion: bool,
 }
 
 /// Fields of the form that deletes the account.
@@ -65,7 +66,7 @@ pub struct DeleteAccountForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    render(&page, &call, StatusCode::OK)
+    render(&page, &call, StatusCode::OK).await
 }
 
 async fn export(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -95,7 +96,7 @@ async fn delete(call: Call, Form(form): Form<DeleteAccountForm>) -> Result<Raw, 
         Err(error) if needs_login(&error) => page.sign_in_again(),
         Err(error) => {
             let status = page.add_change_error(error)?;
-            render(&page, &call, status)
+            render(&page, &call, status).await
         }
     }
 }
@@ -108,7 +109,8 @@ async fn delete_account(call: &Call, form: &DeleteAccountForm) -> Result<(), Err
     Ok(())
 }
 
-fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Error> {
+async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Error> {
     let has_password = call.session()?.active.user.password.is_some();
-    page.show(status, &Data { page: &page.frame, has_password })
+    let allows_deletion = page.owner.settings().await?.account.deletion;
+    page.show(status, &Data { page: &page.frame, has_password, allows_deletion })
 }

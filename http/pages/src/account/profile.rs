@@ -14,7 +14,7 @@ use janua_http::types::fields::{
 use janua_identity::email_verification::EmailVerification;
 use janua_identity::phones::Phones;
 use janua_identity::users::{NewEmail, Users};
-use janua_state::identity::users::{Changes, Profile};
+use janua_state::identity::users::{AccountField, Changes, Profile};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -56,6 +56,11 @@ struct ProfilePage<'a> {
     username: Option<&'a str>,
     /// True if the phone number can be verified.
     verifies_phone: bool,
+    // The fields in `account.editable`.
+    edits_email: bool,
+    edits_name: bool,
+    edits_phone: bool,
+    edits_avatar: bool,
     fields: &'a ProfileForm,
 }
 
@@ -161,7 +166,9 @@ async fn render(
         _ => None,
     });
     let unverified = pending.or(profile.email().filter(|_| !profile.email_verified));
-    let has_sms = !page.owner.settings().await?.sms.relay_url.is_empty();
+    let settings = page.owner.settings().await?;
+    let editable = &settings.account.editable;
+    let has_sms = !settings.sms.relay_url.is_empty();
     let template = ProfilePage {
         page: &page.frame,
         done,
@@ -172,6 +179,10 @@ async fn render(
         username: profile.username.as_deref(),
         verifies_email: profile.email.is_some() && !profile.email_verified,
         verifies_phone: has_sms && profile.phone_number.is_some() && !profile.phone_verified,
+        edits_email: editable.contains(&AccountField::Email),
+        edits_name: editable.contains(&AccountField::Name),
+        edits_phone: editable.contains(&AccountField::PhoneNumber),
+        edits_avatar: editable.contains(&AccountField::Avatar),
         fields: &form.completed(profile),
     };
     page.show(status, &template)

@@ -1,6 +1,5 @@
 //! Reset of a forgotten password by a mailed token, or by a link that a server passes on.
 
-use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -85,7 +84,10 @@ impl TokenPayload for Reset {
 
 impl Reset {
     /// The user, while address and password are the same, and the issuer has its authority.
-    pub fn owner(&self, view: &View<'_>, now: Timestamp) -> Result<Option<User>, StorageError> {
+    pub fn owner(&self, view: &View<'_>, now: Timestamp) -> Result<Option<User>, ApplyError> {
+        if !self.is_from_backend {
+            require_reset(view)?;
+        }
         let is_backed =
             self.issuer.map_or(Ok(true), |issuer| issuer.holds(view, &LINK_SCOPE, now))?;
         Ok(view.get::<User>(self.user)?.filter(|user| {
@@ -94,6 +96,12 @@ impl Reset {
                 && user.generation() == self.generation
         }))
     }
+}
+
+/// Rejects a reset by mail while `passwords.reset` is off.
+fn require_reset(view: &View<'_>) -> Result<(), ApplyError> {
+    let is_disabled = view.login_policy()?.is_reset_disabled;
+    if is_disabled { Err(Rejection::LoginMethodDisabled.into()) } else { Ok(()) }
 }
 
 /// Ends the unused links of an account that is reset. The generation ends none of an account without a password.
@@ -172,6 +180,7 @@ impl Command for Request {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<MailRequested, ApplyError> {
         context.view().require_method(LoginMethod::Password)?;
+        require_reset(&context.view())?;
         let counter = context.view().mail_counter(&self.email, self.device_token)?;
         let level = self.limit.take(context, &counter)?;
         outbox::require_space_for(context, Channel::Mail, Urgency::Urgent)?;

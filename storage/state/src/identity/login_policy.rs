@@ -11,8 +11,10 @@ use serde_json::Value;
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::organizations::IdleLimit;
 use crate::identity::sessions::Method;
 use crate::identity::single_sign_on::domain_of;
+use crate::identity::users::AccountSettings;
 
 /// The rules for the logins of a tenant. A tenant with the defaults has no record.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +22,7 @@ use crate::identity::single_sign_on::domain_of;
 pub struct LoginPolicy {
     pub login: LoginSettings,
     pub registration: Registration,
+    pub account: AccountSettings,
     pub terms: Terms,
     pub usernames: Usernames,
     pub impersonation: ImpersonationSettings,
@@ -27,6 +30,10 @@ pub struct LoginPolicy {
     pub require_verified_email: bool,
     /// The names of the providers with `trustMfa`.
     pub mfa_providers: Vec<String>,
+    /// The names of the providers whose `registration` is `open`.
+    pub open_providers: Vec<String>,
+    /// True if `passwords.reset` is off.
+    pub is_reset_disabled: bool,
 }
 
 impl Record for LoginPolicy {
@@ -219,10 +226,20 @@ impl LoginPolicy {
             }
             Err(_) => context.delete::<DomainRule>(()),
         }
-        let providers = settings["oauth"].as_object().into_iter().flatten();
-        let trusted = providers.filter(|(_, provider)| provider["trustMfa"] == true);
-        let mfa_providers = trusted.map(|(name, _)| name.clone()).collect();
-        let policy = Self { mfa_providers, ..Self::deserialize(&settings).unwrap_or_default() };
+        IdleLimit::configure(context, settings["tokens"]["idleTtl"].as_u64())?;
+        let providers_with = |option: &str, value: Value| -> Vec<String> {
+            let providers = settings["oauth"].as_object().into_iter().flatten();
+            providers
+                .filter(|(_, one)| one[option] == value)
+                .map(|(name, _)| name.clone())
+                .collect()
+        };
+        let policy = Self {
+            mfa_providers: providers_with("trustMfa", true.into()),
+            open_providers: providers_with("registration", "open".into()),
+            is_reset_disabled: settings["passwords"]["reset"] == false,
+            ..Self::deserialize(&settings).unwrap_or_default()
+        };
         if policy == Self::default() {
             context.delete::<Self>(());
             return Ok(());

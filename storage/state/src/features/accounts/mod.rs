@@ -46,6 +46,7 @@ impl Command for Update {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Profile, ApplyError> {
         let mut user = context.user()?;
+        context.view().login_policy()?.account.admit(&self.changes, &user.profile)?;
         let before = user.profile.clone();
         let fields = self.changes.merge_into(&mut user.profile);
         search::update(context, &before, &user.profile)?;

@@ -145,7 +145,11 @@ fn register(
         Some(_) => AccountSource::Connection,
         None => AccountSource::Own(Method::Federated),
     };
-    let user = new.create(context, source)?;
+    let mut user = new.create(context, source)?;
+    // The provider's rule replaces that of the tenant, also its need for an approval.
+    if context.view().login_policy()?.open_providers.contains(&account.provider) {
+        user.status = Status::Active;
+    }
     context.add_detail(users::CREATED, "provider", &account.provider);
     Ok(user)
 }

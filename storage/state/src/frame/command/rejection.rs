@@ -179,6 +179,8 @@ pub enum Rejection {
     UnverifiedDomain,
     /// The tenant accepts no new accounts.
     RegistrationClosed,
+    /// The tenant does not allow users to make this change to their own account.
+    SelfServiceDisabled,
     /// The action needs an owner of the organization, or a server.
     OwnerRequired,
     /// The action needs one of these features, and the organization has none of them.

@@ -17,7 +17,7 @@ use crate::frame::{outbox, subject_index};
 use crate::identity::groups::{GroupSource, Scope};
 use crate::identity::organizations::search;
 use crate::identity::reset::{self, ResetCause};
-use crate::identity::users::{EmailOwner, PendingEmail, Profile, User};
+use crate::identity::users::{AccountField, EmailOwner, PendingEmail, Profile, User};
 use crate::identity::{decisions, organizations, users};
 
 /// Payload of the token that restores an earlier address of a user.
@@ -59,6 +59,7 @@ impl Command for RequestChange {
         if user.profile.has_email(&self.email) {
             return Ok(user.profile);
         }
+        context.view().login_policy()?.account.require_editable(AccountField::Email)?;
         context.view().require_no_directory(&user)?;
         require_no_waiting_directory(context, &user)?;
         context.view().require_domain_of(&self.email)?;
@@ -91,6 +92,7 @@ pub(super) fn complete(
     email: String,
     undo: Option<TokenMail>,
 ) -> Result<(), ApplyError> {
+    context.view().login_policy()?.account.require_editable(AccountField::Email)?;
     context.view().require_domain_of(&email)?;
     let id = user.profile.id;
     let old = user.profile.email.clone().filter(|_| user.profile.email_verified);

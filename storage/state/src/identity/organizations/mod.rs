@@ -46,6 +46,7 @@ pub use records::{
 };
 pub(crate) use records::{RoleHolder, find};
 pub use search::{ListFilter, SearchEntry};
+pub(crate) use timeouts::IdleLimit;
 pub use timeouts::Timeouts;
 
 use super::single_sign_on::domain_of;
@@ -79,6 +80,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Organization>(),
         RecordType::of::<SlugOwner>(),
         RecordType::of::<ExternalIdOwner>(),
+        RecordType::of::<IdleLimit>(),
         RecordType::of::<ip_ranges::IpRanges>(),
         RecordType::of::<Member>(),
         RecordType::of::<Memberships>(),

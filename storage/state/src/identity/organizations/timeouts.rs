@@ -1,5 +1,5 @@
-//! The setting `sessionTimeout`. It ends the session of a managed member. The session of a guest continues, and loses
-//! access to the organization.
+//! Idle timeouts. An organization's `sessionTimeout` ends the session of a managed member. The session of a guest
+//! continues, and loses access to the organization. The tenant's `tokens.idleTtl` ends every session but offline ones.
 //!
 //! Invariant: an elapsed timeout stays elapsed after a change of the setting, also if no request has noticed it.
 
@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Member, Memberships, Organization, Settings};
 use crate::frame::command::Rejection;
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::sessions::Session;
 
@@ -36,23 +38,49 @@ impl<Text> Settings<Text> {
     /// The `idle_cutoff` after a change of the timeout at `now`.
     pub(super) fn idle_cutoff_at(&self, now: Timestamp) -> Option<Timestamp> {
         let Some(duration_ms) = self.timeout_ms() else { return self.idle_cutoff };
-        let mut cutoff = now.unix_ms().saturating_sub(with_tolerance(duration_ms));
-        if self.session_timeout_changed.is_some_and(|changed| changed.unix_ms() > cutoff) {
-            cutoff = cutoff.saturating_sub(MAX_RESOLUTION);
-        }
-        self.idle_cutoff.max(Some(Timestamp::from_unix_ms(cutoff)))
+        let since = self.session_timeout_changed.unwrap_or_default();
+        IdleLimit { duration_ms, cutoff: self.idle_cutoff, since }.cutoff_at(now)
     }
 }
 
-/// The setting of an organization, as it applies to one member.
+/// The setting of an organization, as it applies to one member. As a record, it is the setting of the tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct IdleLimit {
+pub(crate) struct IdleLimit {
     duration_ms: u64,
     cutoff: Option<Timestamp>,
     since: Timestamp,
 }
 
+impl Record for IdleLimit {
+    const KIND: u16 = 229;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
 impl IdleLimit {
+    /// Derives the record of the tenant from `tokens.idleTtl`.
+    pub(crate) fn configure(
+        context: &mut ApplyContext<'_, '_>,
+        seconds: Option<u64>,
+    ) -> Result<(), StorageError> {
+        let duration_ms = seconds.map_or(u64::MAX, |seconds| seconds.saturating_mul(1000));
+        let (former, since) = (context.get::<Self>(())?, context.now);
+        if former.map_or(u64::MAX, |former| former.duration_ms) == duration_ms {
+            return Ok(());
+        }
+        let cutoff = former.and_then(|former| former.cutoff_at(since));
+        context.put::<Self>((), &Self { duration_ms, cutoff, since })
+    }
+
+    /// The latest recorded activity for which this or an earlier timeout has elapsed at `now`.
+    fn cutoff_at(&self, now: Timestamp) -> Option<Timestamp> {
+        let mut cutoff = now.unix_ms().saturating_sub(with_tolerance(self.duration_ms));
+        if self.since.unix_ms() > cutoff {
+            cutoff = cutoff.saturating_sub(MAX_RESOLUTION);
+        }
+        self.cutoff.max(Some(Timestamp::from_unix_ms(cutoff)))
+    }
+
     pub(super) fn of<Text>(organization: &Organization<Text>, member: &Member) -> Option<Self> {
         let changed = organization.settings.session_timeout_changed;
         let cutoff = organization.settings.idle_cutoff.filter(|cutoff| member.joined <= *cutoff);
@@ -64,10 +92,10 @@ impl IdleLimit {
     }
 }
 
-/// The timeout of one organization for one member.
+/// The timeout of one organization for one member, or that of the tenant.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Timeout {
-    organization: OrganizationId,
+    organization: Option<OrganizationId>,
     /// The maximum after the removal of the setting.
     duration_ms: u64,
     /// The `idle_cutoff`, if the user was a member then.
@@ -85,13 +113,13 @@ impl Timeout {
     ) -> Result<Option<Self>, StorageError> {
         let Some(limit) = IdleLimit::of(organization, member) else { return Ok(None) };
         Ok(Some(Self::new(
-            organization.id,
+            Some(organization.id),
             limit,
             view.manages_user(organization.id, member.user)?,
         )))
     }
 
-    fn new(organization: OrganizationId, limit: IdleLimit, is_managed: bool) -> Self {
+    fn new(organization: Option<OrganizationId>, limit: IdleLimit, is_managed: bool) -> Self {
         let IdleLimit { duration_ms, cutoff, since } = limit;
         Self { organization, duration_ms, cutoff, since, is_managed }
     }
@@ -103,6 +131,9 @@ impl Timeout {
     /// The time at which the timeout elapses without further activity. The recorded activity may be older than the last
     /// one, so the timeout elapses somewhat late, and never early.
     fn deadline(&self, session: &Session) -> Timestamp {
+        if self.organization.is_none() && session.client_id().is_some() {
+            return Timestamp::MAX;
+        }
         if let Some(cutoff) = self.cutoff.filter(|cutoff| session.last_active <= *cutoff) {
             return cutoff;
         }
@@ -122,6 +153,10 @@ impl Timeout {
         self.deadline(session) <= now
     }
 
+    fn has_elapsed_before(&self, session: &Session) -> bool {
+        self.organization.is_some_and(|id| session.timed_out.contains(&id))
+    }
+
     /// Rejects a request in the organization after the timeout.
     pub(super) fn require_active(
         &self,
@@ -132,14 +167,14 @@ impl Timeout {
         if self.is_managed && has_elapsed {
             return Err(Rejection::SessionExpired);
         }
-        if has_elapsed || session.timed_out.contains(&self.organization) {
+        if has_elapsed || self.has_elapsed_before(session) {
             return Err(Rejection::SessionTimedOut);
         }
         Ok(())
     }
 }
 
-/// The timeouts of all organizations of a user.
+/// The timeouts of the tenant and of all organizations of a user.
 #[derive(Debug, Clone, Default)]
 pub struct Timeouts(Vec<Timeout>);
 
@@ -155,16 +190,18 @@ impl Timeouts {
         user: UserId,
         memberships: Option<&Memberships>,
     ) -> Result<Self, StorageError> {
-        let Some(Memberships(all)) = memberships else { return Ok(Self::default()) };
-        if all.iter().all(|summary| summary.idle_limit.is_none()) {
-            return Ok(Self::default());
+        let of_tenant = view.get::<IdleLimit>(())?.map(|limit| Timeout::new(None, limit, true));
+        let mut timeouts = Vec::from_iter(of_tenant);
+        if let Some(Memberships(all)) = memberships
+            && all.iter().any(|summary| summary.idle_limit.is_some())
+        {
+            let manager = view.manager_of(user)?;
+            timeouts.extend(all.iter().filter_map(|summary| {
+                let id = Some(summary.organization);
+                Some(Timeout::new(id, summary.idle_limit?, manager == id))
+            }));
         }
-        let manager = view.manager_of(user)?;
-        let timeouts = all.iter().filter_map(|summary| {
-            let id = summary.organization;
-            Some(Timeout::new(id, summary.idle_limit?, manager == Some(id)))
-        });
-        Ok(Self(timeouts.collect()))
+        Ok(Self(timeouts))
     }
 
     /// Maximum age of the recorded last activity, in milliseconds.
@@ -172,8 +209,8 @@ impl Timeouts {
         self.0.iter().map(Timeout::resolution).min().unwrap_or(MAX_RESOLUTION)
     }
 
-    /// The time at which the session ends without further activity: by its expiry, or by the timeout of the organization
-    /// that manages the user.
+    /// The time at which the session ends without further activity: by its expiry, or by the timeout of the tenant or
+    /// of the organization that manages the user.
     pub fn end(&self, session: &Session) -> Timestamp {
         let managed = self.0.iter().filter(|timeout| timeout.is_managed);
         managed.map(|timeout| timeout.deadline(session)).fold(session.expires, Timestamp::min)
@@ -187,7 +224,7 @@ impl Timeouts {
     /// True if no timeout elapses early, even if an activity at `now` is never recorded.
     pub fn allows_lost_activity(&self, session: &Session, now: Timestamp) -> bool {
         self.0.iter().all(|timeout| {
-            (!timeout.is_managed && session.timed_out.contains(&timeout.organization))
+            (!timeout.is_managed && timeout.has_elapsed_before(session))
                 || timeout.allows_lost_activity(session, now)
         })
     }
@@ -196,13 +233,13 @@ impl Timeouts {
     pub(super) fn rejecting(&self, session: &Session, now: Timestamp) -> Vec<OrganizationId> {
         let rejecting =
             self.0.iter().filter(|timeout| timeout.require_active(session, now).is_err());
-        rejecting.map(|timeout| timeout.organization).collect()
+        rejecting.filter_map(|timeout| timeout.organization).collect()
     }
 
     /// The organizations whose timeout has elapsed, and which the session does not list yet.
     pub(crate) fn newly_elapsed(&self, session: &Session, now: Timestamp) -> Vec<OrganizationId> {
         let elapsed = self.0.iter().filter(|timeout| timeout.has_elapsed(session, now));
-        let organizations = elapsed.map(|timeout| timeout.organization);
+        let organizations = elapsed.filter_map(|timeout| timeout.organization);
         organizations.filter(|organization| !session.timed_out.contains(organization)).collect()
     }
 }

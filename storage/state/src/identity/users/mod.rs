@@ -10,6 +10,7 @@ mod managed;
 pub(super) mod records;
 mod registration;
 pub mod search;
+mod self_service;
 mod support;
 mod suspension;
 mod usernames;
@@ -25,6 +26,7 @@ pub use records::{
 };
 pub use registration::{NewUser, RegisteredUser, Registration};
 pub use search::Order;
+pub use self_service::{AccountField, AccountSettings};
 use serde::{Deserialize, Serialize};
 pub use support::MAIL_SENT;
 pub(crate) use support::record_mail;
@@ -166,6 +168,7 @@ impl Command for DeleteOwnAccount {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.view().login_policy()?.account.require_deletable()?;
         let user = confirmed_user(context, self.verified)?;
         context.view().require_no_directory(&user)?;
         organizations::require_other_owners(context, user.profile.id)?;
