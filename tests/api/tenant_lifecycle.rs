@@ -203,3 +203,21 @@ async fn exported_users_sign_in_to_another_server_with_password_and_app() {
     assert_eq!(session.me().await.data()["id"], alice.id);
     answer(node.server(Method::POST, "/admin/tenants/default/users/export")).await.expect_http(403);
 }
+
+#[tokio::test]
+async fn an_exported_user_is_suspended_if_a_rule_demands_the_lost_passkey() {
+    let node = Node::start().await;
+    node.register("alice").await.session.register_passkey().await;
+    for (mfa, command, expected) in [
+        ("optional", "users export", json!([false, null, null])),
+        ("required", "users export", json!([true, true, ["enroll_mfa"]])),
+        ("required", "users export --allow-lost-factors", json!([false, null, ["enroll_mfa"]])),
+    ] {
+        node.configure(json!({ "login": { "mfa": mfa } })).await;
+        let line: Value = serde_json::from_str(&run(&node, command).await).unwrap();
+        assert_eq!(
+            json!([line["suspended"], line["suspendOnce"], line["requiredActions"]]),
+            expected
+        );
+    }
+}

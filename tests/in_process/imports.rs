@@ -3,8 +3,9 @@
 use http::Request;
 use serde_json::{Value, json};
 
+use crate::clock::Machine;
 use crate::support::{TestResponse, send};
-use crate::test_server::TestServer;
+use crate::test_server::{TestServer, bearing};
 
 async fn import(server: &TestServer, lines: &[Value]) -> Value {
     import_with(server, "", lines).await
@@ -132,9 +133,14 @@ async fn log_in(server: &TestServer, email: &str) -> TestResponse {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_line_fails_if_a_protection_of_the_account_would_be_lost() {
     let server = TestServer::new().await;
-    for (field, value) in
-        [("blocked", json!(true)), ("suspended", json!("yes")), ("totpSecret", json!("JBSWY3DP"))]
-    {
+    for (field, value) in [
+        ("blocked", json!(true)),
+        ("suspended", json!("yes")),
+        ("totpSecret", json!("JBSWY3DP")),
+        ("totpSecret", json!("otpauth://totp/?secret=JBSWY3DPEHPK3PXP&period=121")),
+        ("totpSecret", json!("otpauth://totp/?secret=JBSWY3DPEHPK3PXP&algorithm=MD5")),
+        ("requiredActions", json!(["verify_profile"])),
+    ] {
         let imported = import(&server, &[json!({ "email": "a@example.com", field: value })]).await;
         assert_eq!((&imported["imported"], &imported["failed"]), (&json!(0), &json!(1)), "{field}");
         assert!(imported["errors"][0]["message"].as_str().unwrap().contains(field), "{imported}");
@@ -233,4 +239,48 @@ async fn a_later_import_reports_a_second_factor_that_it_cannot_apply_and_restore
     delete().await;
     assert_eq!(import(&server, &[line]).await["errors"][0]["code"], "resource_not_found");
     assert_eq!(get(&server, "/users").await.json()["data"]["totalCount"], 0);
+}
+
+#[tokio::test]
+async fn an_app_keeps_its_parameters_in_import_and_export() {
+    let server = Machine::default().server().await;
+    for (parameters, code) in [
+        ("algorithm=SHA256&digits=8&period=15", "44065940"),
+        ("algorithm=SHA512&digits=6&period=120", "673061"),
+    ] {
+        let (email, secret) = (
+            format!("{code}@example.com"),
+            format!("otpauth://totp/?secret=JBSWY3DPEHPK3PXP&{parameters}"),
+        );
+        import(&server, &[json!({ "email": email, "passwordHash": HASH, "totpSecret": secret })])
+            .await;
+        for status in [200, 401] {
+            let token = log_in(&server, &email).await.json()["data"]["tempToken"].take();
+            let body = json!({ "tempToken": token, "method": "totp", "code": code });
+            assert_eq!(server.post("/auth/login/mfa", body).await.status, status);
+        }
+        let export =
+            bearing(Request::post("/admin/tenants/default/users/export"), &server.operator);
+        assert!(server.send(export, &json!({})).await.json().to_string().contains(&secret));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_finds_its_user_after_the_external_id_has_passed_to_another() {
+    let server = TestServer::new().await;
+    let line = |id: u8| json!({ "id": id, "email": format!("{id}@example.com") });
+    import(&server, &[line(1), line(2)]).await;
+    for (old, new) in [("1", "3"), ("2", "1")] {
+        let path = format!("/users/{}", user(&server, old).await["id"].as_str().unwrap());
+        let request = Request::patch(path).header("x-api-key", &server.secret);
+        let changed = server.send(request, &json!({ "externalId": new })).await.json();
+        assert_eq!(changed["data"]["formerId"], old);
+    }
+    let suspension = json!({ "id": 1, "email": "1@example.com", "suspended": true });
+    assert_eq!(
+        results(&server, "", &[suspension, line(2), line(3)]).await,
+        ["updated", "unchanged", "failed"]
+    );
+    assert_eq!(user(&server, "3").await["status"], "suspended");
+    assert_eq!(user(&server, "1").await["status"], "active");
 }

@@ -14,6 +14,7 @@ pub enum Field {
     Username,
     FirstName,
     LastName,
+    FormerId,
     ExternalId,
     Groups,
     AppMetadata,
@@ -40,6 +41,7 @@ const USER: Fields = &[
     ("emailVerified", Field::EmailVerified),
     ("externalId", Field::ExternalId),
     ("firstName", Field::FirstName),
+    ("formerId", Field::FormerId),
     ("groups", Field::Groups),
     ("id", Field::UserId),
     ("lastName", Field::LastName),
@@ -73,9 +75,11 @@ impl Field {
         match self {
             Self::EmailVerified | Self::AuthTime => Shape::text(0),
             Self::UserId | Self::OrganizationId | Self::Slug | Self::ClientId => Shape::text(64),
-            Self::Email | Self::Username | Self::ExternalId | Self::OrganizationExternalId => {
-                Shape::text(255)
-            }
+            Self::Email
+            | Self::Username
+            | Self::ExternalId
+            | Self::FormerId
+            | Self::OrganizationExternalId => Shape::text(255),
             Self::FirstName | Self::LastName | Self::Plan => Shape::text(400),
             Self::AppMetadata | Self::Metadata => Shape::json(16 * 1024),
             Self::Groups => texts(200, 256),

@@ -7,7 +7,7 @@ use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_openid_state::{
     Access, Approval, Client, ClientId, CodeBinding, Grant, GrantId, IssueCode, OpenPushed, Push,
-    PushedRequest,
+    PushedRequest, SubjectSource,
 };
 use janua_state::frame::command::Rejection;
 use serde::Deserialize;
@@ -132,9 +132,14 @@ impl Provider {
             return Ok(None);
         };
         self.read(|view| {
-            let user = claims.sub.parse().ok().or(view.external_id_holder(&claims.sub)?);
+            let client = ClientId::find(view, &claims.aud)?;
+            let holder = match view.get::<Client>(client)?.map(|client| client.settings.subject) {
+                Some(SubjectSource::FormerId) => view.former_id_holder(&claims.sub)?,
+                _ => view.external_id_holder(&claims.sub)?,
+            };
+            let user = claims.sub.parse().ok().or(holder);
             let Some((user, session)) = user.zip(claims.sid.parse().ok()) else { return Ok(None) };
-            let grant = view.get::<Grant>((user, ClientId::find(view, &claims.aud)?))?;
+            let grant = view.get::<Grant>((user, client))?;
             let is_valid = grant.is_some_and(|grant| grant.created.unix_seconds() <= claims.iat);
             Ok(is_valid.then_some(IdTokenHint { user, session, client_id: claims.aud }))
         })

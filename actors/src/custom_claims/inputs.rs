@@ -70,6 +70,7 @@ impl ClaimInputs<'_> {
             }
             Field::FirstName => profile.map(|it| it.first_name.as_deref().into()),
             Field::LastName => profile.map(|it| it.last_name.as_deref().into()),
+            Field::FormerId => user.map(|it| it.former_id.as_deref().into()),
             Field::ExternalId => {
                 user.map(|it| it.external_subject(view)).transpose()?.map(|id| id.as_deref().into())
             }

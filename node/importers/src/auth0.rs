@@ -9,7 +9,8 @@ use crate::error::Error;
 use crate::export::{Sink, Source};
 use crate::input::{FileError, Input, Item, read_file, read_json};
 use crate::user::{
-    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, text,
+    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, has_elements,
+    text,
 };
 
 #[derive(Default)]
@@ -54,7 +55,7 @@ impl Auth0 {
             ..ImportLine::default()
         });
         user.set_full_name(text(&record["name"]));
-        if !elements(&embedded_json(&record["multifactor"])).is_empty() {
+        if has_elements(&embedded_json(&record["multifactor"])) {
             user.lose_factor(
                 "The bulk export has no secrets of second factors; Auth0's support exports them",
             );

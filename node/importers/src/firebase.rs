@@ -10,7 +10,8 @@ use crate::export::{Sink, Source};
 use crate::firebase_csv;
 use crate::input::{FileError, Input, Item, next_visible_byte, read_file, read_json};
 use crate::user::{
-    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, text, time,
+    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, has_elements,
+    text, time,
 };
 
 /// The word `REDACTED` in Base64. An export has it if its author may not read hashes.
@@ -109,7 +110,7 @@ impl Firebase {
                 }
             }
         }
-        if !elements(&record["mfaInfo"]).is_empty() {
+        if has_elements(&record["mfaInfo"]) {
             user.lose_factor("Firebase exports no secrets of second factors");
         }
         Ok(user)

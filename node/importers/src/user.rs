@@ -1,5 +1,7 @@
 //! A user of an export, in the form that all sources share.
 
+use std::collections::BTreeSet;
+
 use janua_base::timestamp::Timestamp;
 use janua_http::request::json;
 use janua_http::types::fields::{FieldValue, Metadata};
@@ -47,6 +49,11 @@ pub struct ImportLine {
     pub ldap_id: Option<String>,
     pub totp_secret: Option<String>,
     pub suspended: Value,
+    /// True if the user arrives suspended as a precaution. A repeated import does not undo the release.
+    #[serde(rename = "suspendOnce")]
+    pub needs_review: bool,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub required_actions: BTreeSet<String>,
     pub metadata: Value,
     pub app_metadata: Value,
     pub identities: Vec<Identity>,
@@ -181,8 +188,30 @@ impl ExportedUser {
             }
             Ok(_) => self.lose_factor("Only the first authenticator app is kept"),
             Err(_) => self.lose_factor(
-                "The secret of the authenticator app is encrypted, missing or shorter than 80 bits",
+                "The secret of the authenticator app is encrypted, missing or shorter than 80 bits, or has unsupported parameters",
             ),
+        }
+    }
+
+    /// True if the user had a second factor, and keeps none.
+    pub fn has_lost_all_factors(&self) -> bool {
+        self.line.totp_secret.is_none()
+            && self.problems.iter().any(|problem| problem.code == Code::SecondFactorLost)
+    }
+
+    /// Suspends a user who needs a review, or whose password alone would now sign in.
+    pub fn suspend_if_in_doubt(&mut self, allows_lost_factors: bool) {
+        let has_lost_factors = self.has_lost_all_factors();
+        let line = &mut self.line;
+        if has_lost_factors {
+            line.required_actions.insert("enroll_mfa".into());
+            line.needs_review |= !allows_lost_factors;
+        }
+        if !matches!(line.suspended, Value::Null | Value::Bool(false)) {
+            // Each import applies the suspension of the source.
+            line.needs_review = false;
+        } else if line.needs_review || has_lost_factors {
+            line.suspended = line.needs_review.into();
         }
     }
 
@@ -238,6 +267,11 @@ pub fn embedded_json(value: &Value) -> Value {
 /// Converts Unix milliseconds to RFC 3339. Any other text stays as it is.
 pub fn time(value: &Value) -> Option<String> {
     text(value).map(|text| text.parse().map_or(text, |ms| Timestamp::from_unix_ms(ms).to_string()))
+}
+
+/// True if a list has an element. Any other value may stand for one.
+pub fn has_elements(value: &Value) -> bool {
+    !value.is_null() && value.as_array().is_none_or(|list| !list.is_empty())
 }
 
 /// The elements of a value that may be an array.

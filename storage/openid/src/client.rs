@@ -293,10 +293,13 @@ impl Client {
         view: &View<'_>,
         user: UserId,
     ) -> Result<Option<String>, StorageError> {
-        if self.settings.subject == SubjectSource::Id {
-            return Ok(None);
+        match self.settings.subject {
+            SubjectSource::Id => Ok(None),
+            SubjectSource::ExternalId => {
+                view.get::<User>(user)?.map_or(Ok(None), |user| user.external_subject(view))
+            }
+            SubjectSource::FormerId => Ok(view.get::<User>(user)?.and_then(|user| user.former_id)),
         }
-        view.get::<User>(user)?.map_or(Ok(None), |user| user.external_subject(view))
     }
 
     /// The id of the client as the object of an event. No other client ever has it.

@@ -129,6 +129,7 @@ impl Command for CreateClient {
             if context.contains::<ChosenIdOwner>(chosen)?
                 || context.contains::<Client>(ClientId::of(chosen))?
                 || context.view().external_id_holder(chosen)?.is_some()
+                || context.view().former_id_holder(chosen)?.is_some()
             {
                 return Err(Rejection::IdentifierTaken.into());
             }

@@ -68,6 +68,7 @@ named_enum! {
     SubjectSource {
         Id = "id",
         ExternalId = "externalId",
+        FormerId = "formerId",
     }
 }
 

@@ -1,5 +1,9 @@
 //! Conditions for the login: `prompt`, `max_age`, hints and `acr_values`.
 
+use janua_tests::Node;
+use janua_tests::node::answer;
+use janua_tests::users::PASSWORD;
+use reqwest::Method;
 use serde_json::json;
 
 use super::{Application, PAGE, Tab, scene};
@@ -141,4 +145,22 @@ async fn a_user_with_only_a_passkey_must_use_it_for_the_acr_mfa() {
     tab.open(&notes.address(&[("acr_values", "urn:janua:acr:mfa")])).await;
     tab.0.expect_heading("Passkey required");
     assert!(!tab.page().text.contains("/ui/authenticator"));
+}
+
+#[tokio::test]
+async fn a_former_id_remains_the_subject_after_a_new_external_id() {
+    let node = Node::start().await;
+    let hash = "$2y$04$abcdefghijklmnopqrstuuIGHIID3xjCsL2tON37VNPB.blmVc1KC";
+    let line = json!({ "id": "4711", "email": "ada@example.com", "passwordHash": hash });
+    let import = node.server(Method::POST, "/users/import?report=true").body(line.to_string());
+    let imported = answer(import.header("Content-Type", "application/x-ndjson")).await;
+    let user = format!("/users/{}", imported.data()["results"][0]["id"].as_str().unwrap());
+    let notes = Application::create(&node, json!({ "subject": "formerId" })).await;
+    let mut tab = Tab::new(&node).await;
+    tab.submit("/ui/sign-in", &[("email", "ada@example.com"), ("password", PASSWORD)]).await;
+    let first = notes.tokens(&mut tab, &[]).await;
+    node.manage(Method::PATCH, &user, json!({ "externalId": "hr-7" })).await.expect_ok(200);
+    assert!(notes.is_active(&first).await);
+    let hinted = [("id_token_hint", first.get("id_token")), ("prompt", "none")];
+    assert_eq!(notes.tokens(&mut tab, &hinted).await.claim("sub"), "4711");
 }

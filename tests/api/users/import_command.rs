@@ -80,8 +80,18 @@ async fn move_in(source: &str) -> (Node, Value) {
     let ada = user(&node, "ada").await;
     assert_eq!([&ada["firstName"], &ada["lastName"]], ["Ada", "Quill"]);
     assert_eq!([&ada["emailVerified"], &user(&node, "cy").await["emailVerified"]], [true, false]);
-    if first["suspended"] == 1 {
+    if first["suspended"] != 0 {
         log_in("cy").await.expect_error(403, "account_suspended");
+    }
+    if codes(&first).contains(&"second_factor_lost") {
+        log_in("bo").await.expect_error(403, "account_suspended");
+        Janua::command(["users", "reactivate", "bo@example.com"])
+            .against(&node)
+            .run()
+            .await
+            .expect_success();
+        assert_eq!(run(command_of_guide(&node, source)).await["unchanged"], 4);
+        assert_eq!(user(&node, "bo").await["requiredActions"], json!(["enroll_mfa"]));
     }
     let bo = log_in("bo").await.expect_ok(200);
     if first["secondFactors"] == 1 {
@@ -108,7 +118,7 @@ fn kept(result: &Value) -> [&Value; 3] {
 #[tokio::test]
 async fn the_users_of_auth0_sign_in_as_before() {
     let (node, result) = move_in("auth0").await;
-    assert_eq!(kept(&result), [0, 2, 1]);
+    assert_eq!(kept(&result), [0, 2, 2]);
     assert_eq!(codes(&result), ["second_factor_lost", "no_email"]);
     let ada = user(&node, "ada").await;
     assert_eq!([&ada["metadata"]["theme"], &ada["appMetadata"]["plan"]], ["dark", "gold"]);
@@ -205,6 +215,21 @@ async fn import_content(node: &Node, source: &str, content: impl AsRef<[u8]>) ->
     let file = node.directory().join("export");
     fs::write(&file, content).unwrap();
     result(&import(node, source, &file).run().await)
+}
+
+#[tokio::test]
+async fn an_allowed_loss_of_a_factor_suspends_only_users_whom_the_source_has_disabled() {
+    let node = Node::start().await;
+    command_of_guide(&node, "auth0").run().await.expect_success();
+    let done = command_of_guide(&node, "auth0").and("--allow-lost-factors").run().await;
+    assert_eq!(result(&done)["suspended"], 1);
+    let bo = user(&node, "bo").await;
+    assert_eq!([&bo["status"], &bo["requiredActions"][0]], ["active", "enroll_mfa"]);
+    let path = format!("/users/{}", bo["id"].as_str().unwrap());
+    node.manage(Method::PATCH, &path, json!({ "firstName": "Bo" })).await.expect_ok(200);
+    let blocked = json!({ "user_id": bo["formerId"], "email": bo["email"], "blocked": true, "multifactor": ["guardian"] });
+    import_content(&node, "auth0", blocked.to_string()).await;
+    assert_eq!(user(&node, "bo").await["status"], "suspended");
 }
 
 #[tokio::test]

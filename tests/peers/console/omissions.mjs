@@ -15,6 +15,7 @@ export const OMISSIONS = {
   'The request only reads. Its body is a query, not a setting.': [
     'POST /access-keys/verify',
     'POST /admin/audit/events',
+    'POST /admin/tenants/{tenantId}/users/export allowLostFactors',
     'POST /admin/tenants/{tenantId}/users/export cursor',
     'POST /audit/events',
     'POST /claims/preview',

@@ -1,8 +1,9 @@
 //! Codes of authenticator apps, and backup codes.
 //!
 //! Authenticator apps use RFC 6238 with SHA-1, six digits and thirty seconds, which every app
-//! supports.
+//! supports. An imported one keeps the parameters of its former server.
 
+use std::collections::HashMap;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 
@@ -15,7 +16,7 @@ use janua_base::timestamp::Timestamp;
 use janua_services::clock::Clock;
 use qrcode::render::svg;
 use qrcode::{EcLevel, QrCode};
-use totp_rs::{Builder, TotpError};
+use totp_rs::{Algorithm, Builder, TotpError};
 use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
@@ -34,11 +35,27 @@ const IMPORTED_SEED_BYTES: RangeInclusive<usize> = 10..=128;
 
 /// Secret that an authenticator app shares with the server.
 #[derive(Clone)]
-pub struct Seed(pub(super) Zeroizing<Vec<u8>>);
+pub struct Seed {
+    key: Zeroizing<Vec<u8>>,
+    parameters: Parameters,
+}
+
+/// The parameters with which an app computes its codes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Parameters {
+    algorithm: Algorithm,
+    digits: u8,
+    /// Length of a time step, in seconds.
+    period: u64,
+}
+
+const DEFAULTS: Parameters = Parameters { algorithm: Algorithm::SHA1, digits: 6, period: 30 };
 
 /// A seed of another system that cannot be used.
 #[derive(Debug, Clone, Copy, thiserror::Error)]
-#[error("must be Base32 of 80 to 1024 bits")]
+#[error(
+    "must be Base32 of 80 to 1024 bits, for SHA1, SHA256 or SHA512, 6 or 8 digits and 15 to 120 seconds"
+)]
 pub struct InvalidSeed;
 
 impl TryFrom<&[u8]> for Seed {
@@ -46,47 +63,98 @@ impl TryFrom<&[u8]> for Seed {
 
     fn try_from(bytes: &[u8]) -> Result<Self, InvalidSeed> {
         let is_usable = IMPORTED_SEED_BYTES.contains(&bytes.len());
-        is_usable.then(|| Self(Zeroizing::new(bytes.to_vec()))).ok_or(InvalidSeed)
+        is_usable.then(|| Self::new(bytes)).ok_or(InvalidSeed)
     }
 }
 
 impl FromStr for Seed {
     type Err = InvalidSeed;
 
-    /// Decodes Base32 (RFC 4648 §6) in any case, with or without spaces and padding.
+    /// Decodes Base32, or a URI with parameters (Key URI Format).
     fn from_str(text: &str) -> Result<Self, InvalidSeed> {
+        let Some(uri) = text.strip_prefix("otpauth://totp/") else { return Self::of_base32(text) };
+        let (_, query) = uri.split_once('?').ok_or(InvalidSeed)?;
+        let pairs: HashMap<_, _> = url::form_urlencoded::parse(query.as_bytes()).collect();
+        let value =
+            |name: &str, default: &'static str| pairs.get(name).map_or(default, |value| &**value);
+        let number = |text: &str| text.parse::<u64>().map_err(|_| InvalidSeed);
+        let (digits, period) = (number(value("digits", "6"))?, number(value("period", "30"))?);
+        Self::of_base32(value("secret", ""))?.with_parameters(
+            value("algorithm", "SHA1"),
+            digits,
+            period,
+        )
+    }
+}
+
+impl Seed {
+    fn new(key: &[u8]) -> Self {
+        Self { key: Zeroizing::new(key.to_vec()), parameters: DEFAULTS }
+    }
+
+    /// Generates a seed of 160 bits (RFC 4226 §4, R6).
+    pub fn generate(clock: &dyn Clock) -> Self {
+        Self::new(&clock.random::<20>())
+    }
+
+    /// Decodes Base32 (RFC 4648 §6) in any case, with or without spaces and padding.
+    fn of_base32(text: &str) -> Result<Self, InvalidSeed> {
         let letters = text.trim_end_matches(['=', ' ']).chars().filter(|letter| *letter != ' ');
         let text =
             Zeroizing::new(letters.map(|letter| letter.to_ascii_uppercase()).collect::<String>());
         let seed = totp_rs::Secret::try_from_base32(&*text).map_err(|_| InvalidSeed)?;
         Self::try_from(seed.as_bytes())
     }
-}
 
-impl Seed {
-    /// Generates a seed of 160 bits (RFC 4226 §4, R6).
-    pub fn generate(clock: &dyn Clock) -> Self {
-        Self(Zeroizing::new(clock.random::<20>().to_vec()))
+    /// Sets the parameters of another system. The period is in seconds.
+    pub fn with_parameters(
+        self,
+        algorithm: &str,
+        digits: u64,
+        period: u64,
+    ) -> Result<Self, InvalidSeed> {
+        let mut known = [Algorithm::SHA1, Algorithm::SHA256, Algorithm::SHA512].into_iter();
+        let algorithm = known.find(|one| one.to_string().eq_ignore_ascii_case(algorithm));
+        match (algorithm, u8::try_from(digits), period) {
+            (Some(algorithm), Ok(digits @ (6 | 8)), 15..=120) => {
+                Ok(Self { parameters: Parameters { algorithm, digits, period }, ..self })
+            }
+            _ => Err(InvalidSeed),
+        }
     }
 
-    /// Encodes the seed as base32, to be typed into an app.
+    /// Encodes the seed for apps, exports and storage: as Base32, or as a URI if it has other parameters.
     pub fn secret(&self) -> Secret {
-        let secret = totp_rs::Secret::from(self.0.as_slice());
-        Secret::given(&Zeroizing::new(secret.to_base32()))
+        let key = Zeroizing::new(totp_rs::Secret::from(self.key.as_slice()).to_base32());
+        if self.parameters == DEFAULTS {
+            return Secret::given(&key);
+        }
+        let (key, Parameters { algorithm, digits, period }) = (key.as_str(), self.parameters);
+        Secret::given(&Zeroizing::new(format!(
+            "otpauth://totp/?secret={key}&algorithm={algorithm}&digits={digits}&period={period}"
+        )))
     }
 
-    /// Decodes a seed from base32.
+    /// Decodes the result of [`Self::secret`].
     pub fn of_secret(secret: &Secret) -> Result<Self, RequestError> {
         let seed = secret.expose().parse();
-        seed.map_err(|_| RequestError::unavailable("a recorded seed that is not base32"))
+        seed.map_err(|_| RequestError::unavailable("a recorded seed that is not valid"))
+    }
+
+    fn app(&self) -> Builder {
+        Builder::new()
+            .with_secret(self.key.as_slice())
+            .with_algorithm(self.parameters.algorithm)
+            .with_digits(self.parameters.digits)
+            .with_step_duration(self.parameters.period)
     }
 
     /// Encodes the seed as a URI for a QR code (Key URI Format).
     pub fn uri(&self, issuer: &str, account: &str) -> Result<Secret, RequestError> {
         // A colon would end the issuer's part of the label.
         let plain = |text: &str| text.replace(':', " ");
-        let app = Builder::new()
-            .with_secret(self.0.as_slice())
+        let app = self
+            .app()
             .with_issuer(Some(plain(issuer)))
             .with_account_name(plain(account))
             .build()
@@ -98,8 +166,7 @@ impl Seed {
     /// Returns the time step of a code, if it is the current one or adjacent to it (RFC 6238 §5.2).
     pub fn step_of(&self, code: &str, now: Timestamp) -> Option<u64> {
         let digits: Zeroizing<String> = Zeroizing::new(letters_of(code).collect());
-        let app = Builder::new().with_secret(self.0.as_slice()).build_noncompliant();
-        app.check(&digits, now.unix_seconds())
+        self.app().build_noncompliant().check(&digits, now.unix_seconds())
     }
 }
 
@@ -162,7 +229,7 @@ mod tests {
     /// Test vectors of RFC 6238, appendix B, with their eight digits cut to six.
     #[test]
     fn codes_match_the_test_vectors_of_rfc_6238() {
-        let seed = Seed(Zeroizing::new(b"12345678901234567890".to_vec()));
+        let seed = Seed::new(b"12345678901234567890");
         for (seconds, code) in [
             (59, "287082"),
             (1_111_111_109, "081804"),
@@ -183,13 +250,13 @@ mod tests {
 
     #[test]
     fn an_app_receives_the_issuer_and_the_account() {
-        let seed = Seed(Zeroizing::new(b"12345678901234567890".to_vec()));
+        let seed = Seed::new(b"12345678901234567890");
         let uri = seed.uri("Acme: Inc", "user@example.com").expect("a URI");
         let rest = "?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&issuer=Acme%20%20Inc";
         let label = "otpauth://totp/Acme%20%20Inc:user%40example.com";
         assert_eq!(uri.expose(), format!("{label}{rest}"));
         let seed_again = Seed::of_secret(&seed.secret()).expect("base32");
-        assert_eq!(seed_again.0, seed.0);
+        assert_eq!(seed_again.key, seed.key);
         let image = qr_code(&uri).expect("a QR code");
         assert!(image.expose().starts_with("data:image/svg+xml;base64,"));
     }

@@ -68,7 +68,7 @@ impl Mfa<'_> {
         Ok(self.tenant.cached().await?.key.encrypt(
             clock.random(),
             Totp::SEED_CONTEXT,
-            &Seed::generate(clock).0,
+            Seed::generate(clock).secret().expose().as_bytes(),
         )?)
     }
 
@@ -184,7 +184,7 @@ impl Mfa<'_> {
         Ok(VERIFICATION_TTL)
     }
 
-    /// Reads a code of either kind: those of apps have six digits, backup codes have more letters.
+    /// Reads a code of either kind: those of apps have at most eight digits, backup codes have more letters.
     async fn proof_of_either(
         self,
         caller: &SessionCaller,
@@ -219,7 +219,9 @@ impl Mfa<'_> {
     }
 
     pub(crate) async fn decrypt_seed(self, seed: &Encrypted) -> Result<Seed, RequestError> {
-        Ok(Seed(Zeroizing::new(self.tenant.cached().await?.key.decrypt(Totp::SEED_CONTEXT, seed)?)))
+        let text =
+            Zeroizing::new(self.tenant.cached().await?.key.decrypt(Totp::SEED_CONTEXT, seed)?);
+        Seed::of_secret(&Secret::given(&String::from_utf8_lossy(&text)))
     }
 
     /// Encrypts the seed of an imported user. The nonce derives from address and seed, so that a repeated import
@@ -230,9 +232,11 @@ impl Mfa<'_> {
         seed: &Seed,
     ) -> Result<Encrypted, RequestError> {
         let cached = self.tenant.cached().await?;
-        let message = Zeroizing::new([email.as_bytes(), b"\0", &seed.0].concat());
+        let secret = seed.secret();
+        let text = secret.expose().as_bytes();
+        let message = Zeroizing::new([email.as_bytes(), b"\0", text].concat());
         let bits = cached.key.derive("nonce of an imported seed").mac(&message);
-        Ok(cached.key.encrypt(std::array::from_fn(|at| bits[at]), Totp::SEED_CONTEXT, &seed.0)?)
+        Ok(cached.key.encrypt(std::array::from_fn(|at| bits[at]), Totp::SEED_CONTEXT, text)?)
     }
 }
 

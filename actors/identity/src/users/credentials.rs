@@ -8,7 +8,7 @@ use janua_state::features::mfa::Factors;
 use janua_state::frame::record;
 use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::tenants::RecordExport;
-use janua_state::identity::users::User;
+use janua_state::identity::users::{Passkey, User};
 
 use super::Users;
 use crate::mfa::Mfa;
@@ -21,8 +21,10 @@ pub struct ExportedUser {
     pub user: User,
     /// The hash of a password that signs in.
     pub password_hash: Option<String>,
-    /// The seed of the authenticator app, as Base32.
+    /// The seed of the authenticator app, with its parameters.
     pub totp_secret: Option<Secret>,
+    /// True if a rule demands a second factor, and the user has only passkeys. No export contains them.
+    pub loses_factor: bool,
     /// Accounts at the tenant's providers. Those of connections belong to organizations.
     pub identities: Vec<Identity>,
 }
@@ -50,7 +52,17 @@ impl Users<'_> {
                 password.map(|password| password.phc.clone()).filter(|hash| !hash.is_empty());
             let mut identities = self.tenant.view(&records).list::<Identity>(id)?;
             identities.retain(|identity| identity.client_id.is_none());
-            exported.push(ExportedUser { user, password_hash, totp_secret, identities });
+            let view = self.tenant.view(&records);
+            let loses_factor = totp_secret.is_none()
+                && !view.list::<Passkey>(id)?.is_empty()
+                && view.login_policy()?.requires_mfa(&view, &user)?;
+            exported.push(ExportedUser {
+                user,
+                loses_factor,
+                password_hash,
+                totp_secret,
+                identities,
+            });
         }
         // A repeated request must not read credentials without an event.
         self.tenant.propose(&context.for_step(), RecordExport(exported.len() as u64)).await?;

@@ -10,7 +10,7 @@
 //! Decision: an import writes to the shard's leader, on any node. Its body arrives once, so the
 //! request cannot be repeated when leadership moves.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::time::Instant;
 
 use janua_actors::context::Context;
@@ -29,7 +29,7 @@ use janua_state::features::accounts as storage;
 use janua_state::features::accounts::{Import, ImportOutcome, ImportResult};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::groups::GroupId;
-use janua_state::identity::users::Changes;
+use janua_state::identity::users::{Changes, RequiredAction};
 
 use super::Users;
 use crate::mfa::{Mfa, Seed};
@@ -65,9 +65,14 @@ pub struct ImportedUser {
     /// Groups of the tenant that the user joins.
     pub groups: Vec<GroupId>,
     pub suspended: Option<bool>,
+    /// True if the suspension is not repeated for an account that has changed since its import, as by a release.
+    pub suspends_once: bool,
+    pub required_actions: Option<BTreeSet<RequiredAction>>,
     /// Id that the user keeps, unless another user has it.
     pub kept_id: Option<UserId>,
     /// Id in the other system, if it has another form.
+    pub former_id: Option<String>,
+    /// External id of a new account.
     pub external_id: Option<String>,
     /// Time of creation in the other system.
     pub created: Option<Timestamp>,
@@ -111,7 +116,7 @@ pub struct RunningImport {
 
 enum Mode {
     Write(FirstAttempt),
-    /// Nothing is stored. The map has the digests of login names and external id of the users who would exist by now.
+    /// Nothing is stored. The map has the digests of login names and former id of the users who would exist by now.
     DryRun(HashMap<SecretHash, Option<SecretHash>>),
 }
 
@@ -201,17 +206,18 @@ impl RunningImport {
         let new =
             outcomes.iter_mut().zip(users).filter(|(one, _)| one.result == ImportResult::Created);
         for (outcome, user) in new {
-            let external_id = user.external_id.as_deref().map(SecretHash::of);
+            let former_id =
+                user.former_id.as_deref().or(user.external_id.as_deref()).map(SecretHash::of);
             outcome.user = None;
             let keys =
                 [&user.email, &user.username].map(|name| name.as_deref().map(SecretHash::of));
             let [by_email, by_name] = keys.map(|key| created.get(&key?).copied());
             outcome.result = match by_email.or(by_name) {
                 None => {
-                    created.extend(keys.into_iter().flatten().map(|key| (key, external_id)));
+                    created.extend(keys.into_iter().flatten().map(|key| (key, former_id)));
                     ImportResult::Created
                 }
-                Some(earlier) if earlier.is_some() && earlier == external_id => {
+                Some(earlier) if earlier.is_some() && earlier == former_id => {
                     ImportResult::Unchanged
                 }
                 Some(_) if by_email.is_some() => ImportResult::EmailTaken,
@@ -248,6 +254,7 @@ impl RunningImport {
         Ok(storage::ImportedUser {
             id: UserId::new(created.unix_ms(), random),
             kept_id: user.kept_id,
+            former_id: user.former_id,
             external_id: user.external_id,
             created: user.created,
             email,
@@ -263,6 +270,8 @@ impl RunningImport {
             organizations: user.organizations,
             groups: user.groups,
             suspended: user.suspended,
+            suspends_once: user.suspends_once,
+            required_actions: user.required_actions,
         })
     }
 

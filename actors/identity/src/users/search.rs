@@ -282,6 +282,7 @@ mod tests {
             password_migration: false,
             ldap: None,
             external_id: None,
+            former_id: None,
             directory_id: None,
             app_metadata: "{}".into(),
             import_digest: None,

@@ -8,7 +8,7 @@ use janua_http::error::{Code, Detail, Error};
 use janua_http::request::input::OptionalJson;
 use janua_http::response::output::Data;
 use janua_identity::users::{ExportedUser, Users};
-use janua_state::identity::users::Status;
+use janua_state::identity::users::{RequiredAction, Status};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -31,11 +31,14 @@ async fn export(
         |_| Error::invalid(vec![Detail::new("cursor", "must be a nextCursor of this export")]);
     let after = body.cursor.map(|cursor| cursor.parse::<UserId>().map_err(invalid)).transpose()?;
     let (users, next) = Users::of(&addressed(&call).await?).export(&call.context(), after).await?;
-    let users = users.into_iter().map(line).collect();
+    let users = users.into_iter().map(|user| line(user, body.allow_lost_factors)).collect();
     Ok(Data(ExportedUsers { users, next_cursor: next.map(|id| id.to_string()) }))
 }
 
-fn line(ExportedUser { user, password_hash, totp_secret, identities }: ExportedUser) -> Value {
+fn line(exported: ExportedUser, allows_lost_factors: bool) -> Value {
+    let ExportedUser { mut user, password_hash, totp_secret, loses_factor, identities } = exported;
+    user.required_actions.extend(loses_factor.then_some(RequiredAction::EnrollMfa));
+    let needs_review = loses_factor && !allows_lost_factors && user.status == Status::Active;
     let (profile, object) = (user.profile, |text: &str| serde_json::from_str::<Value>(text).ok());
     let identities = identities
         .iter()
@@ -43,6 +46,7 @@ fn line(ExportedUser { user, password_hash, totp_secret, identities }: ExportedU
     let mut line = json!({
         "id": profile.id.to_string(),
         "externalId": user.external_id,
+        "formerId": user.former_id,
         "email": profile.email,
         "emailVerified": profile.email_verified,
         "username": profile.username,
@@ -57,7 +61,9 @@ fn line(ExportedUser { user, password_hash, totp_secret, identities }: ExportedU
         "totpSecret": totp_secret.as_ref().map(|secret| secret.expose()),
         "identities": Vec::from_iter(identities),
         // An import must not admit a user who waits for approval.
-        "suspended": user.status != Status::Active,
+        "suspended": user.status != Status::Active || needs_review,
+        "suspendOnce": needs_review.then_some(true),
+        "requiredActions": user.required_actions,
         "metadata": object(&profile.metadata),
         "appMetadata": object(&user.app_metadata),
     });
@@ -69,13 +75,17 @@ fn line(ExportedUser { user, password_hash, totp_secret, identities }: ExportedU
 
 /// Request for a page of users.
 #[derive(Deserialize, Validate, ToSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schema(examples(json!({})))]
 pub struct ExportUsersRequest {
     /// The `nextCursor` of the previous page.
     #[garde(length(max = 64))]
     #[schema(max_length = 64, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     cursor: Option<String>,
+    /// True if users stay active although they lose a passkey that a rule demands.
+    #[serde(default)]
+    #[garde(skip)]
+    allow_lost_factors: bool,
 }
 
 /// A page of exported users.

@@ -65,10 +65,11 @@ mirror! {
 }
 
 mirror! {
-    /// Source of the claim `sub`. A user without an `externalId` has the id.
+    /// Source of the claim `sub`. A user without that value has the id.
     ClientSubject = records::SubjectSource {
         Id = "id",
         ExternalId = "externalId",
+        FormerId = "formerId",
     }
 }
 

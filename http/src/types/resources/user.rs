@@ -134,6 +134,10 @@ struct ManagedUserBody<'a> {
     /// Id in another system.
     #[schema(example = "auth0|507f1f77bcf86cd799439020")]
     external_id: Option<&'a str>,
+    /// Id in the system from which the user was imported. Only imports write it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "auth0|507f1f77bcf86cd799439020")]
+    former_id: Option<&'a str>,
     /// Custom data that only servers change.
     #[serde(serialize_with = "serialize::object")]
     #[schema(value_type = Object, example = json!({ "plan": "gold" }))]
@@ -163,6 +167,7 @@ impl Serialize for ManagedUser {
             required_actions: &user.required_actions,
             ldap_connection_id: user.ldap_connection.map(|id| id.to_string()),
             external_id: user.external_id.as_deref(),
+            former_id: user.former_id.as_deref(),
             app_metadata: &user.app_metadata,
         };
         shown.serialize(json)

@@ -15,7 +15,7 @@ use janua_http::types::fields::{
 use janua_identity::mfa::Seed;
 use janua_identity::users::{ForeignHash, ImportedUser};
 use janua_state::identity::groups::{GroupId, MAX_GROUPS_OF_USER};
-use janua_state::identity::users::{Changes, User};
+use janua_state::identity::users::{Changes, RequiredAction, User};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{Schema, SchemaType, Type};
@@ -31,7 +31,8 @@ const MAX_IDENTITIES: usize = 20;
 const MAX_ORGANIZATIONS: usize = 100;
 
 /// Fields whose loss would let the wrong person sign in. A line fails if one of them is invalid.
-const ESSENTIAL_FIELDS: [&str; 4] = ["email", "ldapId", "suspended", "totpSecret"];
+const ESSENTIAL_FIELDS: [&str; 6] =
+    ["email", "formerId", "ldapId", "requiredActions", "suspended", "totpSecret"];
 
 /// Parses the user on a line. Invalid fields are left out and returned, unless they are essential.
 pub fn read(line: &Line) -> Result<(ImportedUser, Vec<Detail>), Error> {
@@ -83,6 +84,7 @@ fn convert_numeric_ids(fields: &mut Map<String, Value>) {
     };
     convert(fields.get_mut("id"));
     convert(fields.get_mut("externalId"));
+    convert(fields.get_mut("formerId"));
     for identity in fields.get_mut("identities").and_then(Value::as_array_mut).into_iter().flatten()
     {
         convert(identity.get_mut("subject"));
@@ -94,8 +96,15 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
         serde_path_to_error::deserialize(Value::Object(fields)).map_err(json::explain)?;
     input::validate(&body)?;
     let kept_id = body.id.as_deref().and_then(|id| id.parse().ok());
-    if body.external_id.as_deref().is_some_and(User::reserves_external_id) {
-        return Err(Error::invalid(vec![Detail::new("externalId", "must not begin with usr_")]));
+    for (name, id) in [("externalId", &body.external_id), ("formerId", &body.former_id)] {
+        if id.as_deref().is_some_and(User::reserves_external_id) {
+            return Err(Error::invalid(vec![Detail::new(name, "must not begin with usr_")]));
+        }
+    }
+    let mut actions = body.required_actions.iter().flatten();
+    if body.ldap_id.is_some() && actions.any(|action| *action == RequiredAction::SetPassword) {
+        let rule = "must not have set_password with ldapId";
+        return Err(Error::invalid(vec![Detail::new("requiredActions", rule)]));
     }
     if body.ldap_id.is_some() && body.password_hash.value()?.is_some() {
         let rule = "must be absent with ldapId; the directory verifies the password";
@@ -104,6 +113,8 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
     let escape =
         |id: String| if User::reserves_external_id(&id) { format!("import:{id}") } else { id };
     let external_id = body.external_id.or(body.id.filter(|_| kept_id.is_none()).map(escape));
+    // A user of Janua's own export keeps the id, and must not receive another `sub`.
+    let former_id = body.former_id.or_else(|| external_id.clone().filter(|_| kept_id.is_none()));
     let identities = body.identities.into_iter().flatten();
     Ok(ImportedUser {
         line,
@@ -127,6 +138,9 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
         organizations: body.organization_ids.value()?.unwrap_or_default(),
         groups: body.group_ids.value()?.unwrap_or_default(),
         suspended: body.suspended,
+        suspends_once: body.suspend_once.unwrap_or_default(),
+        required_actions: body.required_actions,
+        former_id: former_id.filter(|id| !id.is_empty()),
         external_id: external_id.filter(|id| !id.is_empty()),
         kept_id,
         created: body.created_at.value()?,
@@ -180,6 +194,9 @@ pub struct ImportLine {
     #[garde(length(bytes, max = 255))]
     #[schema(schema_with = former_id)]
     external_id: Option<String>,
+    #[garde(length(bytes, max = 255))]
+    #[schema(schema_with = former_id)]
+    former_id: Option<String>,
     /// Time of creation in the former system.
     #[garde(dive)]
     created_at: Option<Time>,
@@ -194,7 +211,8 @@ pub struct ImportLine {
     #[garde(length(bytes, min = 1, max = 255))]
     #[schema(min_length = 1, max_length = 255, example = "7d1f6a52-3c0e-4b8a-9f65-2a1c5d7e8b90")]
     ldap_id: Option<String>,
-    /// Secret of an authenticator app (RFC 6238 with SHA-1, 6 digits and 30 seconds): Base32 of at least 80 bits.
+    /// Secret of an authenticator app (RFC 6238): Base32 of at least 80 bits, for SHA-1, 6 digits and 30 seconds.
+    /// Other parameters need a URI, such as `otpauth://totp/?secret=…&algorithm=SHA256&digits=8&period=60`.
     #[garde(dive)]
     totp_secret: Option<TotpSecret>,
     /// Accounts at providers with which the user signs in; at most one for each provider.
@@ -204,6 +222,14 @@ pub struct ImportLine {
     /// True if the user cannot sign in.
     #[garde(skip)]
     suspended: Option<bool>,
+    /// True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
+    /// suspend a user whom you have reactivated.
+    #[garde(skip)]
+    suspend_once: Option<bool>,
+    /// Steps of the user's next login: `enroll_mfa` and `set_password`.
+    #[garde(skip)]
+    #[schema(value_type = Option<Vec<String>>, example = json!(["enroll_mfa"]))]
+    required_actions: Option<BTreeSet<RequiredAction>>,
     /// Custom data that the user can read and change; at most 16 KiB as JSON.
     #[garde(dive)]
     metadata: Option<Metadata>,
@@ -337,7 +363,7 @@ fn former_id() -> Schema {
         .schema_type(SchemaType::from_iter([Type::String, Type::Null]))
         .max_length(Some(255))
         .description(Some(
-            "Id in the former system. It identifies the user in a later import. An `id` of the form `usr_…` remains the id of the user.",
+            "Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import.",
         ));
     string_or_integer(id)
 }

@@ -93,6 +93,10 @@ impl Imported {
                 let detail = Detail::new("ldapId", "belongs to another imported user");
                 return self.add_failure(line, &Error::invalid(vec![detail]));
             }
+            ImportResult::ExternalIdTaken => {
+                let detail = Detail::new("externalId", "belongs to another account");
+                return self.add_failure(line, &Error::invalid(vec![detail]));
+            }
             ImportResult::Deleted => {
                 let message = "The user was deleted after an earlier import, and is not restored";
                 return self.add_failure(line, &Error::new(Code::ResourceNotFound, message));

@@ -116,10 +116,13 @@ class AsyncTenants(AsyncResource):
         """Start to move a tenant to another shard. Its present shard cancels a move."""
         return await self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/move", {"shard": shard})
 
-    async def export_users(self, tenant_id: str, *, cursor: str | None = None) -> models.ExportedUsers:
+    async def export_users(
+        self, tenant_id: str, *, cursor: str | None = None, allow_lost_factors: bool = False
+    ) -> models.ExportedUsers:
         """Get a page of users with their credentials, in the format of an import."""
         path = f"/admin/tenants/{segment(tenant_id)}/users/export"
-        return await self._call(models.ExportedUsers, "POST", path, {"cursor": cursor})
+        body = {"cursor": cursor, "allowLostFactors": allow_lost_factors}
+        return await self._call(models.ExportedUsers, "POST", path, body)
 
     async def rotate_signing_key(self, tenant_id: str) -> models.SigningKey:
         """Rotate the signing key; the old key stays published until its tokens expire."""

@@ -42,7 +42,7 @@ pub struct Factors {
 pub struct Totp {
     /// Generation of the app.
     pub generation: u32,
-    /// The shared secret of app and server, encrypted with the tenant's key.
+    /// The shared secret of app and server with its parameters, encrypted with the tenant's key.
     pub seed: Encrypted,
     /// Time of the enrolment.
     pub enrolled: Timestamp,

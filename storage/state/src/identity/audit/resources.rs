@@ -68,6 +68,7 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
     let profile = user.profile;
     let snapshot = snapshot
         .with_optional("username", profile.username)
+        .with_optional("formerId", user.former_id)
         .with_optional("ldapConnectionId", user.ldap_connection.map(|id| id.to_string()))
         .with("email", profile.email)
         .with("firstName", profile.first_name)

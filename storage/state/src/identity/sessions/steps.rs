@@ -281,7 +281,7 @@ impl LoginPolicy {
     /// True if `login.mfa` or `login.mfaGroupIds` applies to the user, or a reset has kept a factor for the next login.
     ///
     /// Invariant: a group that has vanished from its directory has unknown members, so its rule applies to all users there.
-    pub(crate) fn requires_mfa(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {
+    pub fn requires_mfa(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {
         if user.needs_kept_factor && user.count_factors(view)? > 0 {
             return Ok(true);
         }

@@ -8,7 +8,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
-use super::{DELETED, DeletedImport, EmailOwner, Profile, User, search};
+use super::{DELETED, DeletedImport, EmailOwner, FormerIdHolder, Profile, User, search};
 use crate::frame::command::ApplyError;
 use crate::frame::context::{ApplyContext, Relations};
 use crate::frame::event::{Event, PendingEvent};
@@ -179,6 +179,9 @@ pub fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Result<(), 
     idempotency::erase(context, id)?;
     DeletedImport::mark(context, &user)?;
     user.clone().set_external_id(context, None)?;
+    if let Some(former) = &user.former_id {
+        context.delete::<FormerIdHolder>(former);
+    }
     search::remove(context, &user.profile);
     context.delete::<User>(id);
     // The erasure leaves this id, by which receivers find their copy. An id that contains an address is omitted.

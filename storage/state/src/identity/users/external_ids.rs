@@ -120,7 +120,8 @@ impl Snapshot {
 /// Time for which no import restores a deleted account.
 const DELETION_TTL: Duration = Duration::from_secs(365 * 24 * 3600);
 
-/// Marker of an imported account that was used and then deleted. Its key is the digest of the external id.
+/// Marker of an imported account that was used and then deleted. Its key is the digest of the former id,
+/// else of the external one.
 ///
 /// Decision: an account without a login leaves no marker, so a faulty import can be deleted and repeated.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -142,7 +143,7 @@ impl DeletedImport {
         context: &mut ApplyContext<'_, '_>,
         user: &User,
     ) -> Result<(), StorageError> {
-        match &user.external_id {
+        match user.former_id.as_ref().or(user.external_id.as_ref()) {
             Some(id) if user.import_digest.is_some() && !user.devices.is_empty() => {
                 let marker = Self(context.now);
                 context.put::<Self>(SecretHash::of(id), &marker)

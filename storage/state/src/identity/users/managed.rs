@@ -39,6 +39,8 @@ pub struct ManagedUser {
     pub passkeys: u32,
     /// Id in another system, or in the directory of the tenant itself.
     pub external_id: Option<String>,
+    /// Id in the system from which the account was imported.
+    pub former_id: Option<String>,
     /// A JSON object in text form that only servers change.
     pub app_metadata: String,
 }
@@ -98,6 +100,7 @@ impl ManagedUser {
                 .collect(),
             passkeys: count(view.list::<Passkey>(id)?.len()),
             external_id,
+            former_id: user.former_id,
             app_metadata: user.app_metadata,
             profile: user.profile,
         })

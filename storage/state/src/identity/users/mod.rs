@@ -20,6 +20,7 @@ pub use activity::{Activity, RecordActivity};
 pub use erasure::{Erasure, FormerAddress, delete};
 pub(crate) use external_ids::DeletedImport;
 pub use managed::ManagedUser;
+pub(crate) use records::FormerIdHolder;
 pub use records::{
     Device, EmailOwner, LdapIdentity, MAX_METADATA_BYTES, MAX_PASSKEYS, Passkey, PendingEmail,
     Profile, RequiredAction, Status, SuspendedBy, User,
@@ -49,6 +50,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<EmailOwner>(),
         RecordType::of::<records::UsernameHolder>(),
         RecordType::of::<records::ExternalIdHolder>(),
+        RecordType::of::<FormerIdHolder>(),
         RecordType::of::<DeletedImport>(),
         RecordType::of::<FormerAddress>(),
         RecordType::of::<search::NameHolder>(),

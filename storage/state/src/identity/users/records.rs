@@ -133,6 +133,8 @@ pub struct User {
     pub password_removed: bool,
     /// Id in another system.
     pub external_id: Option<String>,
+    /// Id in the system from which an import has brought the account. It never changes.
+    pub former_id: Option<String>,
     /// The directory that has provisioned the account, and its id of the user.
     pub directory_id: Option<(Scope, String)>,
     /// A JSON object in text form that only servers change.
@@ -347,6 +349,16 @@ impl Record for ExternalIdHolder {
     type Key<'a> = &'a str;
 }
 
+/// Entry of the index of former ids.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FormerIdHolder(pub UserId);
+
+impl Record for FormerIdHolder {
+    const KIND: u16 = 134;
+    const BOUND: Bound = Bound::Per("User");
+    type Key<'a> = &'a str;
+}
+
 impl View<'_> {
     /// The user with a normalized address.
     pub fn user_by_email(&self, address: &str) -> Result<Option<User>, StorageError> {
@@ -370,6 +382,11 @@ impl View<'_> {
     pub fn user_by_username(&self, name: &str) -> Result<Option<User>, StorageError> {
         let Some(id) = self.last_username_holder(name)? else { return Ok(None) };
         Ok(self.get::<User>(id)?.filter(|user| user.profile.username.as_deref() == Some(name)))
+    }
+
+    /// The user with a former id.
+    pub fn former_id_holder(&self, id: &str) -> Result<Option<UserId>, StorageError> {
+        Ok(self.get::<FormerIdHolder>(id)?.map(|holder| holder.0))
     }
 
     /// The user with an external id.

@@ -141,6 +141,7 @@ impl NewUser {
                 || !context.principal.is_server(),
             password_removed: false,
             external_id: None,
+            former_id: None,
             directory_id: None,
             app_metadata: std::mem::take(&mut self.app_metadata),
             import_digest: None,

@@ -77,7 +77,13 @@ pub enum UsersCommand {
     Import(Import),
     /// Print all users with their password hashes and authenticator secrets, in the format of POST /users/import
     #[command(after_help = "Example:\n  janua users export --tenant acme > users.ndjson")]
-    Export(Target),
+    Export {
+        /// Do not mark users as suspended who lose a required passkey; their password alone then sets up a new factor
+        #[arg(long)]
+        allow_lost_factors: bool,
+        #[command(flatten)]
+        target: Target,
+    },
 }
 
 /// `janua users create`
@@ -198,7 +204,7 @@ pub fn run(command: &UsersCommand) -> Result<(), Failure> {
         UsersCommand::Require(request) => require(request),
         UsersCommand::Impersonate(request) => request.print(),
         UsersCommand::Import(import) => import::run(import),
-        UsersCommand::Export(target) => export(target),
+        UsersCommand::Export { allow_lost_factors, target } => export(target, *allow_lost_factors),
     }
 }
 
@@ -231,18 +237,25 @@ fn require(Require { user: User { user, target }, actions }: &Require) -> Result
     })
 }
 
-fn export(target: &Target) -> Result<(), Failure> {
+fn export(target: &Target, allows_lost_factors: bool) -> Result<(), Failure> {
     let (node, path) = (target.node()?, format!("/admin/tenants/{}/users/export", target.tenant));
-    let (mut cursor, mut count) = (Value::Null, 0);
+    let (mut cursor, mut count, mut suspended) = (Value::Null, 0, 0);
     block_on(async {
         loop {
-            let body = json!({ "cursor": cursor });
+            let body = json!({ "cursor": cursor, "allowLostFactors": allows_lost_factors });
             let page =
                 node.data_with_retries(|| node.request(Method::POST, &path).json(&body)).await?;
             let users = page["users"].as_array().map_or(&[][..], Vec::as_slice);
             print(&String::from_iter(users.iter().map(|user| user.to_string() + "\n")))?;
             (cursor, count) = (page["nextCursor"].clone(), count + users.len());
+            suspended += users.iter().filter(|user| user["suspendOnce"] == true).count();
             if cursor.is_null() {
+                if suspended > 0 {
+                    print_error(&format!(
+                        "Users who lose a required passkey, and arrive suspended: {suspended}. \
+                         Release each with `janua users reactivate USER`."
+                    ));
+                }
                 print_error(&format!(
                     "Users exported: {count}. The output contains credentials; keep it secret."
                 ));

@@ -5,6 +5,8 @@
 
 mod memberships;
 
+use std::collections::BTreeSet;
+
 use janua_base::codec;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
@@ -27,8 +29,8 @@ use crate::frame::view::View;
 use crate::identity::groups::{GroupId, TenantGroupIds};
 use crate::identity::linked_accounts::Identity;
 use crate::identity::users::{
-    AccountSource, Changes, DeletedImport, LdapIdentity, NewUser, Passkey, Profile, Status,
-    SuspendedBy, UPDATED, User, reactivate, suspend,
+    AccountSource, Changes, DeletedImport, FormerIdHolder, LdapIdentity, NewUser, Passkey, Profile,
+    RequiredAction, Status, SuspendedBy, UPDATED, User, reactivate, suspend,
 };
 
 /// Imports accounts of another system.
@@ -45,6 +47,8 @@ pub struct ImportedUser {
     /// Id that the account keeps instead, unless another account has it.
     pub kept_id: Option<UserId>,
     /// Id in the other system. It identifies the account in a later import.
+    pub former_id: Option<String>,
+    /// External id of a new account.
     pub external_id: Option<String>,
     /// Time of creation in the other system.
     pub created: Option<Timestamp>,
@@ -71,6 +75,9 @@ pub struct ImportedUser {
     /// Groups of the tenant that the user joins.
     pub groups: Vec<GroupId>,
     pub suspended: Option<bool>,
+    /// True if the suspension is not repeated for an account that has changed since its import, as by a release.
+    pub suspends_once: bool,
+    pub required_actions: Option<BTreeSet<RequiredAction>>,
 }
 
 impl std::fmt::Debug for ImportedUser {
@@ -95,6 +102,8 @@ pub enum ImportResult {
     EmailRequired,
     /// Another account waits for the LDAP entry. Nothing has changed.
     EntryTaken,
+    /// Another account has the external id. Nothing has changed.
+    ExternalIdTaken,
 }
 
 /// Reply for one account.
@@ -165,6 +174,7 @@ impl ImportedUser {
         Self {
             id,
             kept_id: None,
+            former_id: None,
             external_id: None,
             created: None,
             email: Some(email),
@@ -180,6 +190,8 @@ impl ImportedUser {
             organizations: Vec::new(),
             groups: Vec::new(),
             suspended: None,
+            suspends_once: false,
+            required_actions: None,
         }
     }
 
@@ -197,7 +209,8 @@ impl ImportedUser {
             other.map(|(_, result)| ImportOutcome::new(*result, None))
         };
         let Some(mut user) = self.find(&view, by_email.as_ref().or(by_name.as_ref()))? else {
-            let marker = self.external_id.as_deref().map(SecretHash::of);
+            let marker =
+                self.former_id.as_deref().or(self.external_id.as_deref()).map(SecretHash::of);
             if marker.map_or(Ok(false), |key| context.contains::<DeletedImport>(key))? {
                 return Ok(ImportOutcome::new(ImportResult::Deleted, None));
             }
@@ -210,7 +223,10 @@ impl ImportedUser {
         if user.import_digest != Some(digest(&context.view(), &user)?) {
             let mut outcome = ImportOutcome::new(ImportResult::Unchanged, Some(id));
             outcome.has_lost_totp = self.totp_seed.is_some() && !user.profile.mfa_enabled;
-            if self.suspended == Some(true) && !user.suspended_by.contains(&SuspendedBy::Server) {
+            if self.suspended == Some(true)
+                && !self.suspends_once
+                && !user.suspended_by.contains(&SuspendedBy::Server)
+            {
                 suspend(context, &mut user, SuspendedBy::Server)?;
                 // The suspension may restore the imported values, but the account has changed since.
                 user.import_digest = user.import_digest.map(|_| SecretHash::of(""));
@@ -231,32 +247,43 @@ impl ImportedUser {
     /// Finds the account of an earlier import. `holder` is the account with the address, else with the username.
     ///
     /// An account whose id has the same random bits was created by an earlier attempt of this request.
+    /// An external id can pass to another account, so it never suffices alone.
     fn find(&self, view: &View<'_>, holder: Option<&User>) -> Result<Option<User>, StorageError> {
-        let kept_id = self.kept_id.map(|id| format!("import:{id}"));
-        let external_id = self.external_id.as_ref().or(kept_id.as_ref());
+        if let Some(former) = &self.former_id
+            && let Some(id) = view.former_id_holder(former)?
+        {
+            return view.get::<User>(id);
+        }
+        let has_external_id =
+            |user: &User| self.external_id.is_some() && user.external_id == self.external_id;
+        let replaced_id = self.kept_id.map(|id| format!("import:{id}"));
         let is_same = |user: &&User| {
             id_of(user).random() == self.id.random()
                 || self.kept_id == Some(id_of(user))
-                || (external_id.is_some() && user.external_id.as_ref() == external_id)
+                || (replaced_id.is_some() && user.former_id == replaced_id)
+                || (user.former_id.is_none() && has_external_id(user))
         };
-        match (holder.filter(is_same), &self.external_id) {
-            (None, Some(id)) => {
-                view.external_id_holder(id)?.map_or(Ok(None), |user| view.get::<User>(user))
-            }
+        match (holder.filter(is_same), self.kept_id) {
+            (None, Some(kept)) => Ok(view.get::<User>(kept)?.filter(has_external_id)),
             (holder, _) => Ok(holder.cloned()),
         }
     }
 
-    fn create(self, context: &mut ApplyContext<'_, '_>) -> Result<ImportOutcome, ApplyError> {
-        let (mut id, mut external_id) = (self.id, self.external_id.clone());
-        match self.kept_id {
-            Some(kept) if !context.contains::<User>(kept)? => id = kept,
-            Some(kept) if external_id.is_none() => {
-                let former = format!("import:{kept}");
-                external_id =
-                    context.view().external_id_holder(&former)?.is_none().then_some(former);
+    fn create(mut self, context: &mut ApplyContext<'_, '_>) -> Result<ImportOutcome, ApplyError> {
+        let mut id = self.id;
+        if let Some(kept) = self.kept_id {
+            let replaced = format!("import:{kept}");
+            if !context.contains::<User>(kept)? {
+                id = kept;
+            } else if self.former_id.is_none() && !context.contains::<FormerIdHolder>(&replaced)? {
+                self.external_id.get_or_insert_with(|| replaced.clone());
+                self.former_id = Some(replaced);
             }
-            _ => {}
+        }
+        if let Some(external_id) = &self.external_id
+            && context.view().external_id_holder(external_id)?.is_some()
+        {
+            return Ok(ImportOutcome::new(ImportResult::ExternalIdTaken, None));
         }
         let entry = self.ldap_id.as_deref().map(LdapIdentity::imported);
         if let Some(entry) = &entry
@@ -276,11 +303,15 @@ impl ImportedUser {
                 .clone()
                 .unwrap_or_else(|| defaults.app_metadata.clone()),
             password: self.password.clone(),
-            external_id,
+            external_id: self.external_id.clone(),
             created: self.created,
             ..defaults
         };
         let mut user = new.create(context, AccountSource::Server("import"))?;
+        if let Some(former) = self.former_id.take() {
+            context.put::<FormerIdHolder>(&former, &FormerIdHolder(id))?;
+            user.former_id = Some(former);
+        }
         if let Some(entry) = entry {
             user.link_entry(context, entry);
         }
@@ -340,6 +371,13 @@ impl ImportedUser {
                 Err(error) => return Err(error),
             }
         }
+        if let Some(mut actions) = self.required_actions {
+            // Like the password itself, its action does not apply to an account of a directory.
+            actions.retain(|action| user.ldap.is_none() || *action != RequiredAction::SetPassword);
+            let before = user.required_actions.clone();
+            user.set_required_actions(actions)?;
+            fields.extend((user.required_actions != before).then_some("requiredActions"));
+        }
         fields.dedup();
         if result == ImportResult::Updated && !fields.is_empty() {
             context
@@ -386,6 +424,6 @@ fn digest(view: &View<'_>, user: &User) -> Result<SecretHash, StorageError> {
         view.list::<Passkey>(*id)?.is_empty(),
     );
     let memberships = (view.organization_ids(*id)?, TenantGroupIds::read(view, *id)?);
-    let usage = (user.devices.is_empty(), &user.suspended_by, memberships);
+    let usage = (user.devices.is_empty(), &user.suspended_by, &user.required_actions, memberships);
     Ok(SecretHash::of_bytes(&codec::encode(&(profile, &user.app_metadata, login_methods, usage))?))
 }

@@ -50,6 +50,9 @@ pub struct Import {
     /// Link the identities of the provider OLD to the tenant's provider NEW; can be repeated
     #[arg(long = "provider", value_name = "OLD=NEW", value_parser = old_and_new)]
     providers: Vec<(String, String)>,
+    /// Do not suspend users who lose all second factors; their password alone then sets up a new one
+    #[arg(long)]
+    allow_lost_factors: bool,
     /// Print the result that the import would have, and change nothing in the tenant
     #[arg(long)]
     dry_run: bool,
@@ -84,7 +87,12 @@ pub fn run(command: &Import) -> Result<(), Failure> {
     }
     let mut summary = Summary::new(command.dry_run, command.report.as_deref())?;
     let providers = BTreeMap::from_iter(command.providers.iter().cloned());
-    let upload = Upload { node, is_dry_run: command.dry_run, providers };
+    let upload = Upload {
+        node,
+        is_dry_run: command.dry_run,
+        allows_lost_factors: command.allow_lost_factors,
+        providers,
+    };
     block_on(async {
         let tenant = upload.read_tenant().await?;
         if let Some(path) = &command.configuration

@@ -14,6 +14,11 @@ use crate::output::print;
 /// Maximum length of each text of a problem, in characters.
 const MAX_TEXT_LENGTH: usize = 500;
 
+const RELEASE_ADVICE: &str = "
+Users arrive suspended if the source has disabled them, or if they lose a protection such as their second factor.
+Confirm the person's identity, then release the account with `janua users reactivate USER`.
+";
+
 /// Result for one user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -143,6 +148,9 @@ impl Summary {
         text +=
             if self.dry_run { "\nDry run; nothing was written.\n" } else { "\nImport complete.\n" };
         text.extend(counters.map(|(name, count)| format!("  {name:<15}{count:>9}\n")));
+        if self.suspended > 0 {
+            text += RELEASE_ADVICE;
+        }
         if !self.not_imported.is_empty() {
             text += &format!("\nNot imported:\n  {}\n", self.not_imported.join("\n  "));
         }

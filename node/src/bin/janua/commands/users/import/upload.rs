@@ -29,6 +29,7 @@ const BATCH_BYTES: usize = 4 * 1024 * 1024;
 pub struct Upload {
     pub node: OperatorClient,
     pub is_dry_run: bool,
+    pub allows_lost_factors: bool,
     /// Providers of the tenant, by their names in the source.
     pub providers: BTreeMap<String, String>,
 }
@@ -79,6 +80,7 @@ impl Upload {
         let (mut claims, mut batch, mut body) = (Claims::default(), Vec::new(), Vec::new());
         for (done, user) in (1..).zip(export.users()) {
             let mut user = user?;
+            user.suspend_if_in_doubt(self.allows_lost_factors);
             check(&mut user, &mut claims, is_email_optional);
             if !user.is_rejected() {
                 self.link_identities(&mut user, &mut claims);
