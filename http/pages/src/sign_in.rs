@@ -19,6 +19,7 @@ use janua_http::types::fields::{Email, FieldValue, Password};
 use janua_identity::mfa::LoginResult;
 use janua_identity::passwords::{Credentials, Passwords};
 use janua_identity::single_sign_on::Connections;
+use janua_identity::upstream::UpstreamLogins;
 use janua_identity::users::Users;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -26,10 +27,11 @@ use utoipa::ToSchema;
 use super::assets::STYLE_SHEET;
 use super::form_errors::FormErrors;
 use super::frame::Frame;
+use super::hosted_flow::parameter;
 use super::magic_link::send_mail;
 use super::page::Page;
 use super::texts::fill;
-use super::upstream::{ProviderButton, provider_buttons, redirect_to_connection};
+use super::upstream::{PROVIDER, ProviderButton, provider_buttons, redirect_to_connection};
 
 /// Path of the page.
 pub const PATH: &str = "/ui/sign-in";
@@ -84,6 +86,9 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     if page.code_of_ticket(&call).await?.is_some() {
         return page.go_to(super::application::PATH).map(Raw);
     }
+    if only_provider(&page, &call).await?.is_some() {
+        return page.go_to(PROVIDER).map(Raw);
+    }
     render(&page, &call, StatusCode::OK, page.frame.flow.hinted_email()).await
 }
 
@@ -112,6 +117,27 @@ async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error>
         page.frame.form_errors = FormErrors::general(&page.frame.t.username_wrong);
     }
     render(&page, &call, status, form.email.as_sent()).await
+}
+
+/// Returns the provider to which the login of an application goes at once, because the page would offer nothing else.
+///
+/// Invariant: a login that has returned from the provider ends on a page, so the browser never loops.
+pub(crate) async fn only_provider(page: &Page, call: &Call) -> Result<Option<String>, Error> {
+    let flow = &page.frame.flow;
+    let is_of_application = flow.redirect.is_some() || flow.pending.is_some();
+    if !is_of_application
+        || call.is_head
+        || parameter(&call.query, "repeated").is_some()
+        || flow.provider.is_some()
+        || page.frame.offers.passkey
+        || has_form(page).await?
+        || (!flow.reauthenticate && page.session_at_login(call).await?.is_some())
+    {
+        return Ok(None);
+    }
+    let mut providers = UpstreamLogins::of(&page.owner).providers().await?;
+    providers.retain(|provider| provider.enabled);
+    Ok(providers.pop().filter(|_| providers.is_empty()).map(|provider| provider.id))
 }
 
 /// True if the page asks for an address: for a password, a mail, or the connection of an organization.

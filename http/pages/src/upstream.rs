@@ -23,7 +23,8 @@ use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::single_sign_on::Connections;
 use janua_identity::upstream::{
-    FLOW_SECONDS, FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow, UpstreamLogins,
+    FLOW_SECONDS, FlowParams, HOSTED_PAGE, MAX_HINT_LENGTH, ProviderInfo, ProviderLogin,
+    StartedFlow, UpstreamLogins,
 };
 use janua_state::frame::command::Rejection;
 use serde::Deserialize;
@@ -34,14 +35,19 @@ use super::hosted_flow::parameter;
 use super::icons::Icon;
 use super::notice::{Anchor, Notice};
 use super::page::{Page, see_other};
+use super::sign_in;
 use super::texts::fill;
 
+/// Path that starts a login at a provider.
+pub(crate) const PROVIDER: &str = "/ui/provider";
 const LINK: &str = "/ui/link";
 
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        post("/ui/provider", Access::Public, Limit::Authentication, start_login)
+        get(PROVIDER, Access::Public, Limit::Authentication, start_only_login)
+            .describes("Hosted page: go to the provider that is the only login method"),
+        post(PROVIDER, Access::Public, Limit::Authentication, start_login)
             .describes("Hosted page: go to a provider, to sign in there")
             .errors(&[Code::InsufficientPermissions]),
         get(HOSTED_PAGE, Access::Public, Limit::Authentication, receive_callback)
@@ -96,7 +102,7 @@ pub async fn provider_buttons(page: &Page) -> Result<Vec<ProviderButton>, Error>
     let providers = UpstreamLogins::of(&page.owner).providers().await?;
     let label = &page.frame.t.provider_sign_in;
     let enabled = providers.iter().filter(|provider| provider.enabled);
-    Ok(enabled.map(|provider| ProviderButton::new(page, provider, label, "/ui/provider")).collect())
+    Ok(enabled.map(|provider| ProviderButton::new(page, provider, label, PROVIDER)).collect())
 }
 
 /// Fields of the provider forms. The query of the form's target names the provider.
@@ -140,7 +146,7 @@ fn start(page: &Page, call: &Call) -> FlowParams {
         scope: None,
         // The application's own challenge applies to the code that the application receives later.
         challenge: Some(Challenge::of(&page.verifier())),
-        login_hint: None,
+        login_hint: page.frame.flow.login_hint.clone().filter(|hint| hint.len() <= MAX_HINT_LENGTH),
         reauthenticate: page.frame.flow.reauthenticate,
     }
 }
@@ -175,10 +181,23 @@ pub fn redirect_to_provider(page: &Page, call: &Call, started: &StartedFlow) -> 
 
 async fn start_login(call: Call, Form(form): Form<ProviderForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, "/ui/sign-in", &form.form_token).await?;
-    let provider = provider(&page)?;
-    let start = start(&page, &call);
+    depart(&page, &call).await
+}
+
+async fn start_only_login(call: Call, _: Empty) -> Result<Raw, Error> {
+    let mut page = Page::of(&call, sign_in::PATH).await?;
+    let Some(provider) = sign_in::only_provider(&page, &call).await? else {
+        return page.go_to(sign_in::PATH).map(Raw);
+    };
+    page.frame.flow.provider = Some(provider);
+    depart(&page, &call).await
+}
+
+/// Starts a login at the provider of the flow.
+async fn depart(page: &Page, call: &Call) -> Result<Raw, Error> {
+    let (provider, start) = (provider(page)?, start(page, call));
     let started = UpstreamLogins::of(&page.owner).start(&call.context(), &provider, start).await?;
-    redirect_to_provider(&page, &call, &started)
+    redirect_to_provider(page, call, &started)
 }
 
 /// Splits `state` into the value that binds the flow to the browser and the parameters of the flow.
@@ -200,6 +219,7 @@ async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
         return match redeemed.await {
             Ok(ProviderLogin::LoggedIn { login_result, .. }) => {
                 page.frame.flow.provider = None;
+                page.frame.flow.reauthenticate = false;
                 page.continue_login(&call, login_result).await
             }
             Ok(ProviderLogin::Linked { .. }) => linked(&mut page, &call).await,

@@ -168,3 +168,75 @@ async fn max_age_applies_to_the_time_that_the_provider_reports() {
     tab.open(&notes.address(&[("prompt", "none"), ("max_age", "3600")])).await;
     tab.expect_error("login_required");
 }
+
+/// Starts a node whose only login method is one provider.
+async fn only_provider(issuer: &Issuer) -> (Node, Application) {
+    let node = issuer.known_as("acme", Node::prepare()).start().await;
+    node.configure(json!({ "login": { "methods": ["provider"] } })).await;
+    let notes = Application::create(&node, json!({})).await;
+    (node, notes)
+}
+
+/// Signs in at the provider to which the page leads, and returns.
+async fn approve(issuer: &Issuer, tab: &mut Tab, email: &str) {
+    let claims = json!({ "sub": email, "email": email, "email_verified": true });
+    tab.open(issuer.approve(&tab.destination().parse().expect("a URL"), &claims).as_str()).await;
+}
+
+#[tokio::test]
+async fn a_login_goes_straight_to_the_only_provider_with_its_hint() {
+    let issuer = Issuer::start().await;
+    let (node, notes) = only_provider(&issuer).await;
+    let mut tab = Tab::new(&node).await;
+    assert!(tab.has_form("/ui/provider"), "no application waits");
+    tab.0.forget();
+    for prompt in ["", "login"] {
+        tab.open(&notes.address(&[("login_hint", "a@example.com"), ("prompt", prompt)])).await;
+        assert!(tab.destination().contains("login_hint=a%40example.com"));
+        approve(&issuer, &mut tab, "a@example.com").await;
+        notes.redeem(&tab).await;
+    }
+    node.configure(json!({ "login": { "methods": ["provider", "passkey"] } })).await;
+    tab.open(&notes.address(&[("prompt", "login")])).await;
+    tab.expect_form("/ui/provider");
+}
+
+#[tokio::test]
+async fn a_login_at_the_only_provider_that_meets_no_demand_ends_on_a_page() {
+    let issuer = Issuer::start().await;
+    let (node, notes) = only_provider(&issuer).await;
+    let mut tab = Tab::new(&node).await;
+    let request = tab.0.request(reqwest::Method::GET, &notes.address(&[("prompt", "login")]));
+    tab.0.receive(request).await;
+    tab.open(&tab.destination().replace("reauthenticate=1", "")).await;
+    let yesterday = janua_tests::oauth_client::now() - 86_400;
+    let claims = json!({ "sub": "a", "email": "a@example.com", "email_verified": true, "auth_time": yesterday });
+    tab.open(issuer.approve(&tab.destination().parse().unwrap(), &claims).as_str()).await;
+    tab.expect_form("/ui/provider");
+}
+
+#[tokio::test]
+async fn the_registration_of_a_provider_replaces_that_of_the_tenant() {
+    let issuer = Issuer::start().await;
+    let (node, notes) = only_provider(&issuer).await;
+    node.configure(json!({ "registrationDomains": { "allow": ["example.com"] } })).await;
+    for (tenant, provider, email, is_admitted) in [
+        ("open", Some("closed"), "a@example.com", false),
+        ("closed", None, "a@example.com", false),
+        ("closed", Some("open"), "a@example.org", false),
+        ("closed", Some("open"), "a@example.com", true),
+        ("closed", Some("closed"), "a@example.com", true),
+        ("approval", Some("open"), "b@example.com", true),
+    ] {
+        let acme = json!({ "enabled": true, "registration": provider });
+        node.configure(json!({ "registration": tenant, "oauth": { "acme": acme } })).await;
+        let mut tab = Tab::new(&node).await;
+        tab.open(&notes.address(&[])).await;
+        approve(&issuer, &mut tab, email).await;
+        if is_admitted {
+            tab.code();
+        } else {
+            assert_eq!((tab.page().status, tab.page().header("refresh")), (200, ""));
+        }
+    }
+}

@@ -24,7 +24,7 @@ use janua_state::frame::command::Rejection;
 use janua_state::identity::login_policy::LoginMethod;
 pub use login::ProviderLogin;
 pub use provider::FlowProvider;
-pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, SETUP_PAGE, StartedFlow};
+pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, MAX_HINT_LENGTH, SETUP_PAGE, StartedFlow};
 
 use crate::single_sign_on::Connections;
 

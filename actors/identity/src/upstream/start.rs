@@ -33,7 +33,7 @@ pub const SETUP_PAGE: &str = "/ui/setup";
 const MAX_PAGE_STATE_LENGTH: usize = 12 * 1024;
 
 /// Maximum length of the address for the form of the provider.
-const MAX_HINT_LENGTH: usize = 256;
+pub const MAX_HINT_LENGTH: usize = 256;
 
 /// Maximum length of a list of scopes.
 const MAX_SCOPE_LENGTH: usize = 512;

@@ -12,6 +12,7 @@ use oauth2::{
 use serde::{Deserialize, Serialize};
 use url::{ParseError, Url};
 
+use super::provider::Kind;
 use super::{AuthorizationRequest, Provider, UpstreamError};
 
 /// The field that OpenID Connect adds to a token response.
@@ -72,6 +73,11 @@ pub fn build_authorization_url(
         let verifier = PkceCodeVerifier::new(request.verifier.into());
         let challenge = PkceCodeChallenge::from_code_verifier_sha256(&verifier);
         authorization = authorization.set_pkce_challenge(challenge);
+    }
+    if let Some(hint) = &request.login_hint {
+        let name =
+            if matches!(provider.kind, Kind::GitHub { .. }) { "login" } else { "login_hint" };
+        authorization = authorization.add_extra_param(name, hint.as_str());
     }
     let (url, _state) = authorization.url();
     Ok(url)

@@ -298,6 +298,10 @@ impl Interaction<'_> {
     /// Redirects to a hosted page, whose flow returns to this one.
     async fn go_to(mut self, path: &str) -> Result<Raw, Error> {
         match self.keep_pending(true).await {
+            // A login that did not meet the request must not start again without the user.
+            Ok(()) if self.request.has_shown_page => {
+                self.page.go_to_with(path, "repeated=1").map(Raw)
+            }
             Ok(()) => see_other(&self.page.frame.flow.to(path)).map(Raw),
             Err(error) => self.fail(error).await,
         }

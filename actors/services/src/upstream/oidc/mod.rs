@@ -79,9 +79,6 @@ pub fn authorization_url(
     if let Some(claims) = quirks.claims {
         query.append_pair("claims", claims);
     }
-    if let Some(hint) = &request.login_hint {
-        query.append_pair("login_hint", hint);
-    }
     if request.reauthenticate {
         query.append_pair("max_age", "0");
         if supports_prompt {
