@@ -69,6 +69,27 @@ test('require MFA for everyone, and set the rest of the policy', async () => {
   assert.ok((await register('bob@acme.example')).success);
 });
 
+test('set the switches of an employer', async () => {
+  const { api } = await start('switches');
+  const google = { enabled: true, clientId: 'id', clientSecret: 'secret-of-the-test', registration: 'closed' };
+  await api('PATCH /tenant', { settings: { oauth: { google } } });
+  await page.reload();
+  await follow('Sign-in');
+  await save('Passwords', { 'Allow a reset by email': false });
+  await follow('Registration');
+  await save('Changes by users', { 'Email address': false, Name: false, 'delete their account': false });
+  await follow('Tokens');
+  await save('Tokens and sessions', { 'Idle timeout': '30' });
+  await visitor.see('active users may be signed out');
+  await follow('Providers');
+  await visitor.button('Edit', visitor.row('Google')).click();
+  await visitor.fill(dialog, { 'Who can sign up': { option: 'As under "Registration"' } });
+  await confirm();
+  const { passwords, account, tokens, oauth } = (await api('GET /tenant')).settings;
+  assert.deepEqual([passwords.reset, tokens.idleTtl, oauth.google.registration], [false, 1800, null]);
+  assert.deepEqual(account, { editable: ['avatar', 'phoneNumber', 'metadata'], deletion: false });
+});
+
 test('allow only one provider', async () => {
   const { api, logIn } = await start('google');
   await follow('Sign-in');

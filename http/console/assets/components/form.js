@@ -374,7 +374,7 @@ function Source({ field, input, onInput }) {
  */
 function describe({ type, choices }, input) {
   if (type === 'checkbox') return input ? t('on') : t('off');
-  if (type === 'seconds') return formatDuration(Number(input));
+  if (type === 'seconds' && input !== '') return formatDuration(Number(input));
   if (type === 'bytes') return formatBytes(Number(input));
   if (type === 'checks' || type === 'groups') {
     const chosen = choices?.filter(({ value }) => input.includes(value)) ?? [];

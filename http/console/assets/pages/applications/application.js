@@ -281,6 +281,7 @@ const PROTOCOL = [
     choices: [
       { value: 'id', label: t('User ID') },
       { value: 'externalId', label: t('External ID') },
+      { value: 'formerId', label: t('ID before the import') },
     ],
   },
   {

@@ -33,7 +33,7 @@ export const METHODS = {
       type: 'checks',
       isHalf: false,
       choices: [
-        { value: 'password', label: t('Password'), icon: 'lock', hint: t('With a reset by email.') },
+        { value: 'password', label: t('Password'), icon: 'lock', hint: t('With an optional reset by email.') },
         { value: 'magicLink', label: t('Magic link'), icon: 'link', hint: t('Signs the user in once.') },
         { value: 'emailCode', label: t('Email code'), icon: 'mail', hint: t('Eight digits, for any device.') },
         { value: 'passkey', label: t('Passkey'), icon: 'key', hint: t('Fingerprint, face or security key.') },
@@ -129,6 +129,28 @@ export const REGISTRATION = {
     { name: 'settings.requireVerifiedEmail', label: t('Require a verified email address'), type: 'checkbox' },
     { name: 'settings.magicLinkSignup', label: t('Allow sign-up by magic link or email code'), type: 'checkbox' },
     { name: 'settings.hideExistingAccounts', label: t('Hide whether an address has an account'), type: 'checkbox' },
+  ],
+};
+
+/** @type {Section} */
+export const ACCOUNT = {
+  title: t('Changes by users'),
+  description: t('You and your backend can always change or delete an account.'),
+  fields: [
+    {
+      name: 'settings.account.editable',
+      label: t('Users can change'),
+      type: 'checks',
+      isHalf: false,
+      choices: [
+        { value: 'email', label: t('Email address') },
+        { value: 'name', label: t('Name') },
+        { value: 'avatar', label: t('Picture') },
+        { value: 'phoneNumber', label: t('Phone number') },
+        { value: 'metadata', label: t('Metadata') },
+      ],
+    },
+    { name: 'settings.account.deletion', label: t('Users can delete their account'), type: 'checkbox' },
   ],
 };
 

@@ -22,6 +22,7 @@ import { Claims } from '../applications/claims.js';
 import { FEATURES } from '../organizations/settings.js';
 import { signInUrl } from '../overview/overview.js';
 import {
+  ACCOUNT,
   BOTS,
   DEVICES,
   DOMAINS,
@@ -70,6 +71,7 @@ const PASSWORDS = {
     { name: 'settings.passwords.minLength', label: t('Minimum length'), type: 'number' },
     { name: 'settings.passwords.minScore', label: t('Minimum strength (0 to 4)'), type: 'number' },
     { name: 'settings.passwords.breachCheck', label: t('Reject breached passwords'), type: 'checkbox' },
+    { name: 'settings.passwords.reset', label: t('Allow a reset by email'), type: 'checkbox' },
   ],
 };
 
@@ -102,6 +104,12 @@ const TOKENS = {
   fields: [
     { name: 'settings.tokens.accessTtl', label: t('Lifetime of access tokens'), type: 'seconds' },
     { name: 'settings.tokens.sessionTtl', label: t('Lifetime of sessions'), type: 'seconds' },
+    {
+      name: 'settings.tokens.idleTtl',
+      label: t('Idle timeout'),
+      type: 'seconds',
+      hint: t('Leave it empty for no limit. Offline access is exempt.'),
+    },
     {
       name: 'settings.tokens.signingAlgorithm',
       label: t('Signing algorithm'),
@@ -155,7 +163,7 @@ const TABS = [
   {
     name: 'registration',
     label: t('Registration'),
-    sections: [REGISTRATION, USERNAMES, DOMAINS, TERMS, SMS, SELF_SERVICE],
+    sections: [REGISTRATION, ACCOUNT, USERNAMES, DOMAINS, TERMS, SMS, SELF_SERVICE],
   },
   { name: 'security', label: t('MFA and protection'), sections: [MFA, DEVICES, LOCKOUT, BOTS, IMPERSONATION] },
   { name: 'tokens', label: t('Tokens'), sections: [TOKENS, ACCESS_KEYS], Rest: ClaimsAndKey },
@@ -185,6 +193,7 @@ export function SignIn({ tenant, id: tab }) {
   return html`
     <${Page} title=${t('Sign-in')} lead=${t('The rules for signing up and signing in.')} actions=${open}>
       ${providerWarning(tenant)}
+      ${idleWarning(tenant.settings.tokens)}
       ${tabs(TABS, { selected: tab, href: (tab) => link(`sign-in/${tab}`), props: { tenant } })}
     <//>`;
 }
@@ -199,6 +208,15 @@ function providerWarning({ providers, settings }) {
     ? !methods.includes('provider') && t('Providers are off under "Methods", so users cannot sign in with them.')
     : String(methods) === 'provider' && t('Users cannot sign in: providers are the only method, and none is enabled.');
   return text && html`<${Notice} tone="warn">${text}<//>`;
+}
+
+/**
+ * An application that only verifies signatures shows its activity by a refresh.
+ * @param {Tenant['settings']['tokens']} tokens
+ */
+function idleWarning({ idleTtl, accessTtl }) {
+  const text = t('Make the lifetime of access tokens shorter than the idle timeout, or active users may be signed out.');
+  return accessTtl >= (idleTtl ?? Infinity) && html`<${Notice} tone="warn">${text}<//>`;
 }
 
 /** @typedef {Tenant['providers'][number]} Provider */
@@ -312,6 +330,7 @@ function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
     title: name,
     question: (values) => (values.settings.oauth[id].enabled ? undefined : question()),
     initial: { settings: { oauth: { [id]: { ...own, enabled: true } } } },
+    body: (values) => ({ settings: { oauth: { [id]: { registration: null, ...values.settings.oauth[id] } } } }),
     fields: [
       {
         name: `settings.oauth.${id}.clientId`,
@@ -328,6 +347,16 @@ function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
       },
       { name: `settings.oauth.${id}.issuer`, label: t('Issuer'), type: 'url', isShown: () => Boolean(own?.issuer) },
       { name: `settings.oauth.${id}.enabled`, label: t('Offer it on the sign-in page'), type: 'checkbox' },
+      {
+        name: `settings.oauth.${id}.registration`,
+        label: t('Who can sign up'),
+        type: 'select',
+        choices: [
+          { value: '', label: t('As under "Registration"') },
+          { value: 'open', label: t('Everybody') },
+          { value: 'closed', label: t('Nobody') },
+        ],
+      },
       { name: `settings.oauth.${id}.trustMfa`, ...TRUST_MFA, isShown: isSameIssuer },
       {
         name: `settings.oauth.${id}.trustEmail`,

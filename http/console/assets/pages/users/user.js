@@ -76,6 +76,8 @@ function Overview({ id, tenant }) {
   const picture = html`<${Avatar} name=${name} kind="large" />`;
   const lead = html`<div class="actions">${name !== loginName(user) && loginName(user)}${userStatus(user)}</div>`;
   const endSessions = sessions.length > 0 && actionButton(actions.endSessions, 'plain small');
+  /** @type {[string, Markup][]} */
+  const formerId = user.formerId ? [[t('ID before the import'), html`<${Id} value=${user.formerId} />`]] : [];
   const hasLink = !user.ldapConnectionId || (Boolean(user.email) && !user.emailVerified);
   return html`
     <${Page} title=${name} lead=${lead} picture=${picture} parent=${parent} actions=${hasLink && actionButton(user.email ? actions.sendMail : actions.createPasswordLink)}>
@@ -85,6 +87,7 @@ function Overview({ id, tenant }) {
       <${Card}>
         ${facts([
           [t('User ID'), html`<${Id} value=${user.id} />`],
+          ...formerId,
           [t('Signed up'), time(user.createdAt)],
           [t('Last activity'), time(user.lastActiveAt)],
           [t('Groups'), html`<a href=${link('groups', { user: id })}>${t('View groups')}</a>`],
