@@ -32,11 +32,13 @@ settings~:
   tokens~:
     accessTtl~: &ttl {min: 300, max: 3600}
     sessionTtl~: {min: 86400, max: 900000}
+    idleTtl~: *ttl
     slidingSession~: BOOLEAN
     signingAlgorithm~: ES256 # each change would add a signing key, up to the limit
     audience~: app-%
     claims~: &claims [{name: plan%, value: user.appMetadata.plan, userInput~: BOOLEAN}]
-  passwords~: {minLength~: {min: 8, max: 20}, minScore~: {min: 0, max: 4}, breachCheck~: BOOLEAN}
+  passwords~: {minLength~: {min: 8, max: 20}, minScore~: {min: 0, max: 4}, breachCheck~: BOOLEAN, reset~: BOOLEAN}
+  account~: {editable~: {oneOf: [[], [name, email]]}, deletion~: BOOLEAN}
   lockout~: {attempts~: {min: 0, max: 9}, window~: *ttl, duration~: *ttl}
   webauthn~: {rpId: example.com, rpName~: Shop %, origins: [https://app%.example.com]}
   oauth~:
@@ -47,6 +49,7 @@ settings~:
       issuer: https://8.8.8.8/%
       trustedAudiences~: [app-%]
       trustEmail~: BOOLEAN
+      registration~: {oneOf: [open, closed]}
       trustMfa~: BOOLEAN
       requireNonce~: BOOLEAN
       groupsClaim~: groups%
@@ -130,7 +133,7 @@ clients~:
     accessTokenAlgorithm~: *algorithm
     idTokenAlgorithm~: *algorithm
     claims~: [{name: plan, value: "'%'", in~: [idToken, accessToken], scope~: profile, omitEmpty~: BOOLEAN}]
-    subject~: {oneOf: [id, externalId]}
+    subject~: {oneOf: [id, externalId, formerId]}
     username~: {oneOf: [username, email, id]}
     deniedScopes~: [phone]
     accessTokenType~: {oneOf: [at+jwt, JWT]}
