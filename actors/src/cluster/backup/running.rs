@@ -1,10 +1,12 @@
 //! Backups that this node is writing, and the records of their results.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
+use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::RecoveryPublicKey;
 use janua_engine::backup::{Archive, Checksum};
 use janua_state::cluster::backups::{BackupHistory, BackupResult, FinishBackup};
@@ -14,9 +16,14 @@ use super::ClusterBackups;
 use crate::context::Context;
 use crate::runtime::LocalNode;
 
-/// Ids of the backups that this node is writing.
+/// Time without progress after which a backup fails. Until then, it holds the former copies of tenants.
+const MAX_STALL: Duration = Duration::from_secs(300);
+const STALLED: &str = "the reader of the backup has stalled for five minutes";
+const INTERRUPTED: &str = "the backup was interrupted";
+
+/// Ids of the backups that this node is writing, with the time of their last chunk.
 #[derive(Default)]
-pub(crate) struct ActiveBackups(Mutex<HashSet<u64>>);
+pub(crate) struct ActiveBackups(Mutex<HashMap<u64, Timestamp>>);
 
 /// An entry of [`ActiveBackups`]. A backup that loses it without a result counts as interrupted.
 pub(super) struct ActiveBackup {
@@ -25,6 +32,13 @@ pub(super) struct ActiveBackup {
 }
 
 impl ActiveBackup {
+    /// Fails if the history has a result of the backup. A copy that it needed may then have been erased.
+    async fn require_running(&self) -> Result<(), StorageError> {
+        let history = ClusterBackups::of(&self.node).history().await;
+        let running = history.map_err(|error| StorageError::Io(super::reason(&error)))?.running();
+        if running.contains(&self.id) { Ok(()) } else { Err(StorageError::Io(INTERRUPTED.into())) }
+    }
+
     pub async fn fail(self, reason: String) {
         ClusterBackups::of(&self.node).finish(self.id, BackupResult::Failed(reason)).await;
     }
@@ -42,18 +56,37 @@ pub struct RunningBackup {
     archive: Archive,
     /// The key that it is encrypted to.
     pub key: RecoveryPublicKey,
+    /// The chunk that is sent once another one follows.
+    withheld: Option<Vec<u8>>,
     bytes: u64,
     checksum: Checksum,
 }
 
 impl RunningBackup {
     pub(super) fn new(active: ActiveBackup, archive: Archive, key: RecoveryPublicKey) -> Self {
-        Self { active, archive, key, bytes: 0, checksum: Checksum::default() }
+        Self { active, archive, key, withheld: None, bytes: 0, checksum: Checksum::default() }
     }
 
     /// Returns the next chunk, or `None` after the last.
+    ///
+    /// Invariant: a failed backup never returns its last chunk, so its file is not valid.
     pub async fn next(&mut self) -> Option<Result<Vec<u8>, StorageError>> {
-        let chunk = self.archive.next().await?;
+        let chunk = loop {
+            match self.archive.next().await {
+                Some(Ok(next)) => {
+                    if let Some(chunk) = self.withheld.replace(next) {
+                        break Ok(chunk);
+                    }
+                }
+                Some(Err(error)) => break Err(error),
+                None => {
+                    let last = self.withheld.take()?;
+                    break self.active.require_running().await.map(|()| last);
+                }
+            }
+        };
+        let ActiveBackup { node, id } = &self.active;
+        node.active_backups.0.lock().insert(*id, node.clock.now());
         if let Ok(bytes) = &chunk {
             self.bytes += bytes.len() as u64;
             self.checksum.add(bytes);
@@ -76,7 +109,7 @@ impl RunningBackup {
 impl ClusterBackups<'_> {
     pub(super) fn register(self) -> ActiveBackup {
         let id = u64::from_be_bytes(self.node.clock.random());
-        self.node.active_backups.0.lock().insert(id);
+        self.node.active_backups.0.lock().insert(id, self.node.clock.now());
         ActiveBackup { node: self.node.clone(), id }
     }
 
@@ -92,19 +125,23 @@ impl ClusterBackups<'_> {
         }
     }
 
-    /// Fails the backups that no node writes any more. Each node fails its own, and the leader those of unreachable
+    /// Fails the backups that stall, or that no node writes. Each node fails its own, and the leader those of unreachable
     /// nodes.
     pub(super) async fn fail_interrupted(self, history: &BackupHistory) {
         let leads = self.node.shards.of(TenantNumber::CLUSTER).is_leader();
         let shards = self.node.shards.shards();
         for backup in history.backups.iter().filter(|backup| backup.end.is_none()) {
+            let progress = self.node.active_backups.0.lock().get(&backup.id).copied();
+            let is_stalled =
+                progress.is_some_and(|at| self.node.clock.now().since(at) >= MAX_STALL);
             let is_interrupted = if backup.node == shards.node_id() {
-                !self.node.active_backups.0.lock().contains(&backup.id)
+                progress.is_none()
             } else {
                 leads && !shards.link().is_some_and(|link| link.is_up(backup.node))
             };
-            if is_interrupted {
-                let result = BackupResult::Failed("the backup was interrupted".into());
+            if is_interrupted || is_stalled {
+                let result =
+                    BackupResult::Failed(if is_stalled { STALLED } else { INTERRUPTED }.into());
                 let (context, finish) = (Context::system(), FinishBackup { id: backup.id, result });
                 // The next round repeats a proposal that fails.
                 drop(self.node.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await);

@@ -145,6 +145,11 @@ impl Backup {
 }
 
 impl BackupHistory {
+    /// The ids of the backups without a result.
+    pub fn running(&self) -> Vec<u64> {
+        self.backups.iter().filter(|backup| backup.end.is_none()).map(|backup| backup.id).collect()
+    }
+
     /// Time until the next scheduled backup is due; `None` while one runs.
     pub fn due_in(&self, interval: Duration, now: Timestamp) -> Option<Duration> {
         let last = self.backups.iter().find(|backup| backup.location.is_some());
@@ -196,7 +201,11 @@ impl Command for StartBackup {
         };
         context.record(backup.event(STARTED));
         history.backups.insert(0, backup);
-        history.backups.truncate(MAX_BACKUPS);
+        if history.backups.len() > MAX_BACKUPS {
+            // A running backup fails if it leaves the history.
+            let ended = history.backups.iter().rposition(|backup| backup.end.is_some());
+            history.backups.remove(ended.unwrap_or(MAX_BACKUPS));
+        }
         Ok(context.put::<BackupHistory>((), &history)?)
     }
 }
