@@ -1,7 +1,6 @@
 //! Work after a restore or a recovery: the epoch change of the tenants of each shard, and the reindexing of the tenant registry.
 //! The records contain the progress of both, so any later leader continues them.
 
-use std::cmp::Reverse;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -9,20 +8,21 @@ use futures::future::join_all;
 use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
-use janua_state::cluster::moves::Advance;
-use janua_state::cluster::recovery::{EndReindex, IndexTenant, PendingReindex};
-use janua_state::cluster::tenant_registry::{Locate, Location, TenantRegistryEntry, Unpublish};
+use janua_state::cluster::copies::{Content, Correction, Inventories, TenantCopy};
+use janua_state::cluster::recovery::{EndReindex, IndexTenant, PendingReindex, Reinstate};
+use janua_state::cluster::tenant_registry::{Locate, TenantRegistryEntry, Unpublish};
 use janua_state::frame::command::Rejection;
-use janua_state::frame::expiry::PartialErasure;
-use janua_state::frame::residence::{Residence, ResidenceState};
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::{ChangeEpoch, LostTenant, PendingEpochChange, Tenant};
+use janua_state::identity::tenants::{
+    Cause, ChangeEpoch, LostTenant, PendingEpochChange, SigningKey, Tenant,
+};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Mutex;
 
 use crate::error::RequestError;
 use crate::gateway::Kind;
 use crate::runtime::LocalNode;
+use crate::settings::Settings;
 use crate::shard::ShardHandle;
 use crate::tenant::{TenantInner, erasure};
 use crate::tokens;
@@ -91,21 +91,8 @@ impl<'a> Recovery<'a> {
             };
             let tenant =
                 View::new(&shard.follow()?, number).tenant()?.ok_or(Rejection::NotFound)?;
-            let (cached, clock) = (
-                TenantInner::new(tenant.id, number, self.node.clone()).follow()?,
-                self.node.clock.clone(),
-            );
-            let generate = move || {
-                let algorithm = cached.settings.tokens.signing_algorithm.into();
-                Ok(tokens::generate(
-                    algorithm,
-                    number,
-                    cached.tenant.signing_key + 1,
-                    &cached.key,
-                    &*clock,
-                )?)
-            };
-            let key = self.node.signatures.run(Payer::of_backend(number), generate).await?;
+            let cached = TenantInner::new(tenant.id, number, self.node.clone()).follow()?;
+            let key = self.next_signing_key(&cached.tenant, &cached.settings).await?;
             let step = ChangeEpoch { key, max: AT_ONCE };
             while let some @ 1.. = self.node.propose(number, &step).await? {
                 ended += u64::from(some);
@@ -113,29 +100,81 @@ impl<'a> Recovery<'a> {
         }
     }
 
-    /// Retires each copy of a tenant that another one outranks, and records the shards of moved tenants. Shards that were
-    /// read at different times, or have lost entries, may both have a tenant.
-    pub async fn settle_copies(self) -> Result<(), RequestError> {
-        let mut copies = Vec::new();
-        for shard in self.node.shards.iter() {
-            let residences = ShardTenants::read_anywhere(self.node, shard).await?.residences;
-            copies.extend(
-                residences.into_iter().filter(|one| one.serves()).map(|one| (one, shard.id())),
-            );
+    async fn next_signing_key(
+        self,
+        tenant: &Tenant,
+        settings: &Settings,
+    ) -> Result<SigningKey, RequestError> {
+        let (node, number, next) = (self.node, tenant.number, tenant.signing_key + 1);
+        let algorithm = settings.tokens.signing_algorithm.into();
+        let (key, clock) =
+            (Tenant::decrypt_key(&node.cluster_key, &tenant.key)?, node.clock.clone());
+        let generate = move || Ok(tokens::generate(algorithm, number, next, &key, &*clock)?);
+        node.signatures.run(Payer::of_backend(number), generate).await
+    }
+
+    /// True from the start of a recovery until it has settled the copies and the registry.
+    pub(crate) async fn is_running(self) -> Result<bool, RequestError> {
+        Ok(self.node.get_anywhere::<PendingReindex>(TenantNumber::CLUSTER, ()).await?.is_some())
+    }
+
+    /// Lets the best copy of each tenant serve, and no other. Shards that were read at different times, or have lost
+    /// entries, may disagree. Returns the tenants of all shards.
+    pub async fn settle_copies(self, cause: Cause) -> Result<ShardTenants, RequestError> {
+        let mut previous = Vec::new();
+        loop {
+            let registry = self.node.shards.of(TenantNumber::CLUSTER).read().await?;
+            let (mut inventories, mut all) =
+                (Inventories::new(&registry)?, ShardTenants::default());
+            for shard in self.node.shards.iter() {
+                let tenants = ShardTenants::read_anywhere(self.node, shard).await?;
+                all.present.extend(tenants.present);
+                all.former.extend(tenants.former);
+                all.copies.extend(tenants.copies);
+            }
+            inventories.add(all.copies.clone());
+            let corrections = inventories.corrections();
+            if corrections.is_empty() {
+                return Ok(all);
+            }
+            for correction in &corrections {
+                if previous.contains(correction) {
+                    self.correct(correction.clone(), &all, cause).await?;
+                }
+            }
+            previous = corrections;
         }
-        copies.sort_by_key(|(one, _)| (one.tenant, Reverse(one.generation)));
-        let mut last = None;
-        for (residence @ Residence { tenant, generation, .. }, shard) in copies {
-            if last.replace(tenant) == Some(tenant) {
-                let retire = Advance { from: residence, generation, state: ResidenceState::Gone };
-                self.node.propose_to_any_shard(shard, &retire).await?;
-            } else if generation > 0 {
-                self.node
-                    .propose(TenantNumber::CLUSTER, &Locate(Location { tenant, generation, shard }))
-                    .await?;
+    }
+
+    async fn correct(
+        self,
+        correction: Correction,
+        all: &ShardTenants,
+        cause: Cause,
+    ) -> Result<(), RequestError> {
+        let node = self.node;
+        match correction {
+            Correction::Activate(activate) => {
+                node.propose_to_any_shard(activate.shard, &activate).await.map(drop)
+            }
+            Correction::Advance(shard, advance) => {
+                node.propose_to_any_shard(shard, &advance).await.map(drop)
+            }
+            Correction::Vacate(shard, vacate) => node.propose_to_any_shard(shard, &vacate).await,
+            Correction::Locate(location) => {
+                node.propose(TenantNumber::CLUSTER, &Locate(location)).await
+            }
+            Correction::Reinstate(copy, generation) => {
+                let found = all.former.iter().find(|(former, _)| *former == copy);
+                let (_, tenant) = found.ok_or(Rejection::Stale)?;
+                let settings = node.defaults.with(&tenant.settings)?;
+                let key = self.next_signing_key(tenant, &settings).await?;
+                let step = Reinstate { from: copy.residence, generation, key, cause };
+                while !node.propose_to_any_shard(copy.shard, &step).await? {}
+                tracing::warn!(tenant = %tenant.id, shard = %copy.shard, "a tenant is back at a former copy");
+                Ok(())
             }
         }
-        Ok(())
     }
 
     /// Brings the registry in line with the shards, if a recovery has requested that. This node must lead shard 0.
@@ -144,13 +183,9 @@ impl<'a> Recovery<'a> {
         let reindex =
             View::new(&first.follow()?, TenantNumber::CLUSTER).get::<PendingReindex>(())?;
         let Some(reindex) = reindex else { return Ok(()) };
-        self.settle_copies().await?;
-        let (mut present, mut erased) = (Vec::new(), Vec::new());
-        for shard in self.node.shards.iter() {
-            let tenants = ShardTenants::read_anywhere(self.node, shard).await?;
-            present.extend(tenants.present);
-            erased.extend(tenants.erased);
-        }
+        let ShardTenants { present, mut copies, .. } = self.settle_copies(Cause::Recovered).await?;
+        copies.retain(|copy| copy.content == Content::Purged);
+        let erased: Vec<_> = copies.iter().map(|copy| copy.residence.tenant).collect();
         for entry in
             registry(first).await?.into_iter().filter(|entry| erased.contains(&entry.number))
         {
@@ -179,7 +214,7 @@ impl<'a> Recovery<'a> {
                 && (names.contains(&other.id.as_str()) || names.contains(&&*other.slug))
         });
         if namesakes.iter().any(|other| other.number > tenant.number) {
-            return erasure::erase(self.node, tenant.number).await;
+            return erasure::erase(self.node, tenant.number).await.map(drop);
         }
         for earlier in namesakes {
             self.unpublish(earlier).await?;
@@ -202,41 +237,38 @@ pub(crate) fn require_not_lost(
     if is_lost { Err(RequestError::TenantLost) } else { Ok(()) }
 }
 
-/// The tenants of a shard.
-#[derive(Serialize, Deserialize)]
-struct ShardTenants {
+/// The tenants of one or more shards.
+#[derive(Default, Serialize, Deserialize)]
+pub struct ShardTenants {
     present: Vec<TenantRegistryEntry>,
-    /// Tenants whose erasure has started.
-    erased: Vec<TenantNumber>,
-    /// The residences of both.
-    residences: Vec<Residence>,
+    /// The tenant's record in each former copy.
+    former: Vec<(TenantCopy, Tenant)>,
+    copies: Vec<TenantCopy>,
 }
 
 impl ShardTenants {
     async fn read(shard: &ShardHandle) -> Result<Self, RequestError> {
         let records = shard.read().await?;
-        let view = View::new(&records, TenantNumber::CLUSTER);
-        let erased: Vec<_> =
-            view.list::<PartialErasure>(())?.into_iter().map(|mark| mark.0).collect();
-        let mut present = Vec::new();
-        for number in view.tenants_here()?.into_iter().filter(|number| !erased.contains(number)) {
-            if let Some(Tenant { id, slug, name, revision, .. }) =
-                View::new(&records, number).tenant()?
-            {
+        let copies = TenantCopy::all(&records, shard.id())?;
+        let (mut present, mut former) = (Vec::new(), Vec::new());
+        for copy in copies.iter().filter(|copy| copy.content == Content::Complete) {
+            let number = copy.residence.tenant;
+            let Some(tenant) = View::new(&records, number).tenant()? else { continue };
+            if copy.residence.serves() {
+                let Tenant { id, slug, name, revision, .. } = tenant;
                 present.push(TenantRegistryEntry {
                     id,
                     number,
                     slug,
                     name,
                     revision,
-                    shard: shard.id(),
+                    shard: copy.shard,
                 });
+            } else {
+                former.push((*copy, tenant));
             }
         }
-        let numbers = present.iter().map(|entry| entry.number).chain(erased.iter().copied());
-        let residences =
-            numbers.map(|number| Residence::load(&records, number)).collect::<Result<_, _>>()?;
-        Ok(Self { present, erased, residences })
+        Ok(Self { present, former, copies })
     }
 
     async fn read_anywhere(node: &LocalNode, shard: &ShardHandle) -> Result<Self, RequestError> {
@@ -267,10 +299,14 @@ mod tests {
     use janua_base::golden::{self, Format};
 
     use super::*;
+    use crate::cluster::moves::release::CopyReport;
 
     #[test]
     fn messages_are_read_and_written_alike() {
-        let formats = [("tenants", Format::of_value::<Option<ShardTenants>>())];
+        let formats = [
+            ("tenants", Format::of_value::<Option<ShardTenants>>()),
+            ("copy", Format::of_value::<CopyReport>()),
+        ];
         golden::check("golden/recovery.txt", &formats);
     }
 }

@@ -135,6 +135,7 @@ impl State {
                     | Kind::Position
                     | Kind::Tenants
                     | Kind::Load
+                    | Kind::Copy
                     | Kind::BackUp
                     | Kind::Outbox
                     | Kind::Watch

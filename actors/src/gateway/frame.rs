@@ -67,6 +67,8 @@ pub enum Kind {
     Tenants = 22,
     /// Requests the load of the tenants on the receiver.
     Load = 23,
+    /// Requests the state of a tenant's copy in a replica of the receiver.
+    Copy = 24,
     /// A call type of a newer version. It is never sent.
     Unknown = 127,
 }
@@ -75,7 +77,7 @@ pub enum Kind {
 const ASIDES: u8 = 128;
 
 impl Kind {
-    const ALL: [Self; 24] = [
+    const ALL: [Self; 25] = [
         Self::Request,
         Self::Hash,
         Self::Write,
@@ -100,6 +102,7 @@ impl Kind {
         Self::Sign,
         Self::Tenants,
         Self::Load,
+        Self::Copy,
     ];
 }
 

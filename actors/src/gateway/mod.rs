@@ -49,6 +49,7 @@ pub(crate) use self::frame::Kind;
 use self::frame::{Frame, Part};
 use self::link::PeerLink;
 pub use self::receiving_node::ReceivingNode;
+use crate::cluster::moves::release::report_copy;
 use crate::cluster::recovery;
 use crate::context::Operation;
 use crate::error::RequestError;
@@ -355,6 +356,10 @@ impl Gateway {
                 }
                 Kind::Tenants => {
                     whole(recovery::list_tenants(&*self.0.local.upgrade()?, &part.bytes).await)
+                }
+                Kind::Copy => {
+                    let report = report_copy(&*self.0.local.upgrade()?, &part.bytes).await;
+                    whole(codec::encode(&report).ok())
                 }
                 Kind::Load => whole(codec::encode(&self.0.local.upgrade()?.meters.report()).ok()),
                 Kind::Outbox => {

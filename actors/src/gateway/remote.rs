@@ -224,7 +224,7 @@ impl LocalNode {
         })
     }
 
-    async fn call_peer(
+    pub(crate) async fn call_peer(
         &self,
         peer: u64,
         kind: Kind,

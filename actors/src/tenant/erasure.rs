@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use janua_base::ids::TenantNumber;
 use janua_state::cluster::recovery::PendingReindex;
-use janua_state::cluster::tenant_registry::{IncompleteTenant, RemoveIncomplete, Unpublish};
+use janua_state::cluster::tenant_registry::{
+    IncompleteTenant, Location, RemoveIncomplete, Unpublish,
+};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
@@ -91,19 +93,23 @@ pub async fn remove_part(
         Err(error) => return Err(error),
     }
     let (cluster, context) = (TenantNumber::CLUSTER, Context::system());
-    node.propose_anywhere(cluster, &context, &RemoveIncomplete { number }).await.map(|()| true)
+    node.propose_anywhere(cluster, &context, &RemoveIncomplete { number, generation })
+        .await
+        .map(|()| true)
 }
 
-/// Erases the present generation of a tenant in its shard.
-pub async fn erase(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
+/// Erases the present generation of a tenant in its shard, and returns it.
+pub async fn erase(node: &Arc<LocalNode>, number: TenantNumber) -> Result<u32, RequestError> {
     let generation = generation_of(node, number).await?;
     while !erase_part(node, number, generation).await? {}
-    Ok(())
+    Ok(generation)
 }
 
 async fn generation_of(node: &LocalNode, number: TenantNumber) -> Result<u32, RequestError> {
     let residence = node.get_in_shard::<Residence>(node.shards.of(number), number).await?;
-    Ok(residence.map_or(0, |residence| residence.generation))
+    // A recovered shard may have lost the residence.
+    let location = node.get_anywhere::<Location>(TenantNumber::CLUSTER, number).await?;
+    Ok(residence.map_or(0, |one| one.generation).max(location.map_or(0, |one| one.generation)))
 }
 
 /// Erases the first records of a tenant. Returns true if none remains.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use janua_actors::cluster::moves::Moves;
 use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_engine::Shards;
@@ -96,6 +97,9 @@ impl Monitoring {
         if let Some(app) = self.app() {
             warnings.extend(app.membership().ok().and_then(|membership| membership.problem()));
             warnings.extend(app.warnings());
+            if let Ok(runtime) = app.runtime() {
+                warnings.extend(Moves::of(runtime.node()).warnings());
+            }
         }
         let (room, disk_state) = (shards.room(), shards.space().state());
         if let Some(room) =

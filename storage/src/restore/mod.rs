@@ -7,6 +7,7 @@ pub mod tenant;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{BufReader, Read, Write};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 use janua_base::encryption::Key;
@@ -19,7 +20,8 @@ use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::backup::signer::Signer;
 use janua_engine::backup::stream::Decryptor;
 use janua_engine::recovery::{CutOff, RecoveredShard, RecoveringShard, RecoveryTarget};
-use janua_engine::{DATA_VERSION, OpenError, Options};
+use janua_engine::{DATA_VERSION, OpenError, Options, View};
+use janua_state::cluster::copies::{Inventories, TenantCopy};
 
 use crate::replication::StateMachine;
 
@@ -198,6 +200,45 @@ async fn unpack_shards(
     Ok(reached)
 }
 
+/// The records of an archive, in a temporary directory.
+pub struct Unpacked {
+    /// The records of each shard, in order.
+    pub shards: Vec<View>,
+    head: ClusterHead,
+    signer: String,
+    _target: RecoveryTarget,
+}
+
+impl Unpacked {
+    /// Unpacks an archive that was inspected into the empty directory `scratch`.
+    pub fn new(
+        file: &Path,
+        key: &RecoveryKey,
+        restore_point: &RestorePoint,
+        scratch: &Path,
+    ) -> Result<Self, RestoreError> {
+        let (mut archive, mut shards) = (open(file, key)?, Vec::new());
+        let head = cluster(&mut archive)?;
+        let options = Options { shards: head.shards, ..Options::new(scratch) };
+        let (target, received) =
+            (RecoveryTarget::begin(&options, StateMachine)?, scratch.join("received"));
+        while let Some(shard) = next_shard(&mut archive, restore_point, &target, &received)? {
+            shards.push(shard.into_records()?);
+        }
+        Ok(Self { shards, signer: verify_signer(archive, &head)?, head, _target: target })
+    }
+}
+
+/// Finds the copies of all tenants in the records of all shards.
+pub fn inventories(shards: &[View]) -> Result<Inventories, StorageError> {
+    let Some(registry) = shards.first() else { return Ok(Inventories::default()) };
+    let mut all = Inventories::new(registry)?;
+    for (shard, records) in (0..).map(ShardId).zip(shards) {
+        all.add(TenantCopy::all(records, shard)?);
+    }
+    Ok(all)
+}
+
 /// Verifies that the cluster in an archive has signed it, and returns the fingerprint.
 fn verify_signer(archive: Reader<impl Read>, head: &ClusterHead) -> Result<String, ArchiveError> {
     let signer = Signer::of(&Key::new(head.key))?.fingerprint();
@@ -264,7 +305,7 @@ fn receive(
     bytes: u64,
     to: &Path,
 ) -> Result<(), ArchiveError> {
-    let mut file = File::create(to)?;
+    let mut file = File::options().write(true).create(true).truncate(true).mode(0o600).open(to)?;
     let mut block = vec![0; BLOCK];
     let mut left = bytes;
     while left > 0 {

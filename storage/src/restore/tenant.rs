@@ -6,23 +6,18 @@ use std::path::Path;
 
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
-use janua_base::ids::TenantNumber;
+use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
+use janua_engine::DATA_VERSION;
 use janua_engine::backup::ArchiveError;
 use janua_engine::backup::archive::{Item, RangeHead, Reader};
 use janua_engine::backup::recovery_key::RecoveryKey;
-use janua_engine::recovery::RecoveryTarget;
-use janua_engine::{DATA_VERSION, Options};
-use janua_state::frame::expiry::PartialErasure;
+use janua_state::cluster::copies::{Content, TenantCopy};
 use janua_state::frame::record;
-use janua_state::frame::residence::{Residence, ResidenceState};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::Tenant;
 
-use super::{
-    RestoreError, RestorePoint, cluster, inspect, misplaced, next_shard, open, verify_signer,
-};
-use crate::replication::StateMachine;
+use super::{RestoreError, RestorePoint, Unpacked, inspect, misplaced, open};
 
 /// Receiver of the key and the value of each record.
 pub type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Result<(), StorageError>;
@@ -111,18 +106,14 @@ fn read_from_cluster(
     let summary = inspect(file, key)?;
     selection.require_trusted(summary.signer.clone())?;
     summary.check(selection.restore_point)?;
-    let options = Options { shards: summary.cluster.shards, ..Options::new(selection.scratch) };
-    let (target, received) =
-        (RecoveryTarget::begin(&options, StateMachine)?, selection.scratch.join("received"));
-    let (mut archive, mut copies) = (open(file, key)?, Vec::new());
-    let head = cluster(&mut archive)?;
-    while let Some(shard) = next_shard(&mut archive, selection.restore_point, &target, &received)? {
-        let records = shard.into_records()?;
-        let found = copies_in(&records, selection.name)?;
-        copies.extend(found.into_iter().map(|(rank, tenant)| (rank, tenant, records.clone())));
-    }
+    let unpacked = Unpacked::new(file, key, selection.restore_point, selection.scratch)?;
     // The file may have been replaced since its inspection.
-    selection.require_trusted(verify_signer(archive, &head)?)?;
+    selection.require_trusted(unpacked.signer.clone())?;
+    let (head, mut copies) = (&unpacked.head, Vec::new());
+    for (shard, records) in (0..).map(ShardId).zip(&unpacked.shards) {
+        let found = copies_in(records, shard, selection.name)?;
+        copies.extend(found.into_iter().map(|(rank, tenant)| (rank, tenant, records)));
+    }
     let when = if *selection.restore_point == RestorePoint::End { "" } else { " at that time" };
     let missing = || RestoreError::OutOfReach(format!("it has no tenant {}{when}", selection.name));
     let (_, tenant, records) =
@@ -138,25 +129,22 @@ fn read_from_cluster(
 }
 
 /// The later tenant of a name wins, then the later copy of it.
-type Rank = (TenantNumber, u32, bool);
+type Rank = (TenantNumber, (u32, bool));
 
 /// Finds the complete copies of the tenants with a name. The backup may have read a target before a handover, and the
 /// source after it.
-fn copies_in(records: &dyn Records, name: &str) -> Result<Vec<(Rank, Tenant)>, StorageError> {
-    let (shard, mut copies) = (View::new(records, TenantNumber::CLUSTER), Vec::new());
-    let handed_over = Residence::all(records)?
-        .into_iter()
-        .filter(|residence| matches!(residence.state, ResidenceState::HandedOver { .. }));
-    for number in
-        shard.tenants_here()?.into_iter().chain(handed_over.map(|residence| residence.tenant))
-    {
-        let tenant = View::new(records, number).tenant()?;
-        if let Some(tenant) =
-            tenant.filter(|tenant| [tenant.id.as_str(), &tenant.slug].contains(&name))
-            && !shard.contains::<PartialErasure>(number)?
+fn copies_in(
+    records: &dyn Records,
+    shard: ShardId,
+    name: &str,
+) -> Result<Vec<(Rank, Tenant)>, StorageError> {
+    let mut copies = Vec::new();
+    for TenantCopy { residence, content, .. } in TenantCopy::all(records, shard)? {
+        if content == Content::Complete
+            && let Some(tenant) = View::new(records, residence.tenant).tenant()?
+            && [tenant.id.as_str(), &tenant.slug].contains(&name)
         {
-            let residence = Residence::load(records, number)?;
-            copies.push(((number, residence.generation, residence.serves()), tenant));
+            copies.push(((residence.tenant, residence.rank()), tenant));
         }
     }
     Ok(copies)

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use janua_tests::cluster::{Cluster, Status, is_ready};
-use janua_tests::command::Janua;
+use janua_tests::command::{Backup, Janua};
 use janua_tests::{Node, wait};
 use reqwest::Method;
 use serde_json::json;
@@ -272,6 +272,16 @@ async fn tenants_without_any_replica_are_lost_and_keep_their_names() {
         gone[0].log_in(node).await.expect_error(503, "service_unavailable").text.contains("lost")
     );
     cluster.status_when(number, "the status names the tenant", |status| status.warns(id)).await;
+    let backup = Backup::of(node, node.directory()).await;
+    let setup = Node::prepare().with("cluster.shards", SHARDS);
+    let checked = backup.restore(&setup.data_dir()).and("--check").run().await;
+    let named = checked.expect_success().event("checked")["lost"].clone();
+    assert_eq!(
+        serde_json::from_value::<BTreeSet<String>>(named).unwrap(),
+        BTreeSet::from_iter(ids.clone())
+    );
+    backup.restore(&setup.data_dir()).run().await.expect_success();
+    assert_eq!(listed(&setup.start().await, "lost").await, Some(ids));
     let path = format!("/admin/tenants/{id}");
     assert_eq!(
         node.operator(Method::GET, &path, None).await.expect_ok(200).data()["status"],

@@ -1,17 +1,19 @@
 //! Changes of a stopped cluster: its fork after a restore or a recovery, and a new operator token.
 
-use janua_actors::cluster::moves::Moves;
 use janua_actors::cluster::recovery::Recovery;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::tenant::erasure::erase;
-use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::ids::TenantNumber;
 use janua_base::secret::{Purpose, Secret};
 use janua_state::cluster::recovery::BeginEpochChange;
-use janua_state::cluster::tenant_registry::{IncompleteTenant, RemoveIncomplete, Unpublish};
+use janua_state::cluster::tenant_registry::{
+    IncompleteTenant, RemoveIncomplete, TenantRegistryEntry, Unpublish,
+};
 use janua_state::cluster::{PauseDeliveries, ReplaceClusterId, ReplaceOperatorToken};
+use janua_state::frame::expiry::PartialErasure;
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::{Cause, LostTenant};
+use janua_state::identity::tenants::Cause;
 
 use super::Tenants;
 
@@ -41,14 +43,13 @@ impl Tenants<'_> {
         let (node, mut report) =
             (self.runtime.node(), ForkReport { cluster, ..ForkReport::default() });
         let first = node.shards.of(TenantNumber::CLUSTER);
-        Moves::of(node).complete_handovers().await?;
         let recovery = Recovery::of(node);
         for shard in node.shards.iter() {
             let begin = BeginEpochChange::new(cause, &first.follow()?, shard.id())?;
             node.propose_to_shard(shard, &begin).await?;
             report.ended += recovery.change_epochs(shard).await?;
         }
-        recovery.settle_copies().await?;
+        recovery.settle_copies(cause).await?;
         recovery.reindex_registry().await?;
         if cause == Cause::Restored {
             report.removed = self.remove_incomplete_tenants().await?;
@@ -68,22 +69,23 @@ impl Tenants<'_> {
         Ok(token)
     }
 
-    /// Removes tenants that are only in the tenant registry, or only in their shard. They exist because
+    /// Removes tenants that are erased in their shard, or missing from the registry. They exist because
     /// the backup did not read all shards at the same moment.
     async fn remove_incomplete_tenants(self) -> Result<usize, RequestError> {
         let records = self.runtime.node().shards.of(TenantNumber::CLUSTER).read().await?;
         let view = View::new(&records, TenantNumber::CLUSTER);
         let (known, unsettled) = (view.tenant_registry()?, view.list::<IncompleteTenant>(())?);
         let mut removed = 0;
-        for (id, number) in &known {
-            if !self.is_in_its_shard(*number).await? {
-                self.unpublish(id).await?;
-                self.remove_incomplete(*number).await?;
+        for TenantRegistryEntry { id, number, slug, .. } in view.list::<TenantRegistryEntry>(())? {
+            let node = self.runtime.node();
+            if node.get_in_shard::<PartialErasure>(node.shards.of(number), number).await?.is_some()
+            {
+                self.runtime.cluster(&Context::system(), &Unpublish { id, slug }).await?;
+                self.remove_incomplete(number).await?;
                 removed += 1;
             }
         }
         for IncompleteTenant { number, .. } in unsettled {
-            erase(self.runtime.node(), number).await?;
             self.remove_incomplete(number).await?;
             removed += 1;
         }
@@ -96,19 +98,10 @@ impl Tenants<'_> {
         Ok(removed)
     }
 
-    async fn is_in_its_shard(self, number: TenantNumber) -> Result<bool, RequestError> {
-        let records = self.runtime.node().shards.of(number).read().await?;
-        let is_lost = View::new(&records, TenantNumber::CLUSTER).contains::<LostTenant>(number)?;
-        Ok(is_lost || View::new(&records, number).tenant()?.is_some())
-    }
-
-    async fn unpublish(self, id: &TenantId) -> Result<(), RequestError> {
-        let unpublish = Unpublish { id: id.clone(), slug: String::new() };
-        self.runtime.cluster(&Context::system(), &unpublish).await.map(drop)
-    }
-
+    /// Erases a tenant that the registry does not list, and releases its name.
     pub(super) async fn remove_incomplete(self, number: TenantNumber) -> Result<(), RequestError> {
-        self.runtime.cluster(&Context::system(), &RemoveIncomplete { number }).await
+        let generation = erase(self.runtime.node(), number).await?;
+        self.runtime.cluster(&Context::system(), &RemoveIncomplete { number, generation }).await
     }
 
     /// Lists the numbers of all tenants that have a record in any shard.

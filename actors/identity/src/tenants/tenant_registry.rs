@@ -120,7 +120,6 @@ impl Tenants<'_> {
                 Err(RequestError::unavailable("the creation of the tenant was cancelled"))
             }
             Err(taken @ RequestError::Rejected(Rejection::SlugTaken, _)) => {
-                erase(self.runtime.node(), number).await?;
                 self.remove_incomplete(number).await?;
                 Err(taken)
             }

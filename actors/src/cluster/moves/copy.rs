@@ -81,7 +81,7 @@ impl Task {
         Ok(handed_over)
     }
 
-    fn progress<T: Default>(&self, change: impl FnOnce(&mut Progress) -> T) -> T {
+    pub(super) fn progress<T: Default>(&self, change: impl FnOnce(&mut Progress) -> T) -> T {
         self.node
             .active_moves
             .running

@@ -2,6 +2,7 @@
 //! `docs/internals/moves.md` describes the steps.
 
 mod copy;
+pub(crate) mod release;
 pub(crate) mod routes;
 
 use std::collections::{BTreeSet, HashMap};
@@ -11,9 +12,9 @@ use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
-use janua_state::cluster::backups::BackupHistory;
-use janua_state::cluster::moves::{Activate, Advance, EraseCopy};
-use janua_state::cluster::tenant_registry::{Locate, Location};
+use janua_state::cluster::copies::{Release, Step, Wait};
+use janua_state::cluster::moves::{Advance, EraseCopy};
+use janua_state::frame::command::Rejection;
 use janua_state::frame::effect::Effect;
 use janua_state::frame::expiry::PartialErasure;
 use janua_state::frame::record;
@@ -22,6 +23,7 @@ use janua_state::frame::view::View;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use self::release::waits_for;
 use crate::cluster::recovery::require_not_lost;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
@@ -30,10 +32,10 @@ use crate::shard::ShardHandle;
 /// Maximum number of records in a step of a copy, and the size at which it ends.
 pub(crate) const STEP_RECORDS: usize = 256;
 pub(crate) const STEP_BYTES: usize = 128 * 1024;
-/// Time for which a source keeps its records. Requests that began before the handover may still read them.
-const KEPT: Duration = Duration::from_secs(20);
-/// Time without a step after which a target gives up a copy.
-const ABANDONED: Duration = Duration::from_secs(60);
+/// First pause of a wait. The pauses grow up to [`RETRY_DELAY`].
+const MIN_PAUSE: Duration = Duration::from_millis(20);
+/// Duration from which the status shows a wait.
+const LONG_WAIT: Duration = Duration::from_secs(1);
 /// Pause after a failure, besides that until the next round.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
@@ -50,6 +52,8 @@ struct Progress {
     /// Keys that have changed since they were last copied.
     changed: BTreeSet<Vec<u8>>,
     copied_bytes: u64,
+    /// Cause and remedy of a long wait.
+    warning: Option<String>,
 }
 
 /// The right to work on one copy.
@@ -94,6 +98,12 @@ impl<'a> Moves<'a> {
         running
             .get(&(self.node.shards.shard_of(tenant), tenant))
             .map_or(0, |progress| progress.copied_bytes)
+    }
+
+    /// Describes the moves and former copies that wait. The texts name tenants, so only the operator may read them.
+    pub fn warnings(self) -> BTreeSet<String> {
+        let running = self.node.active_moves.running.lock();
+        running.values().filter_map(|progress| progress.warning.clone()).collect()
     }
 
     /// Continues the moves in the shards that this node leads. Each runs in a task of its own.
@@ -142,18 +152,16 @@ impl<'a> Moves<'a> {
         running.insert((shard.id(), tenant), Progress::default());
         Some(Task { node: self.node.clone(), shard: shard.clone(), tenant })
     }
+}
 
-    /// Completes the handovers in the records of a stopped cluster.
-    pub async fn complete_handovers(self) -> Result<(), RequestError> {
-        for shard in self.node.shards.iter() {
-            for residence in Residence::all(&shard.follow()?)? {
-                if let Some(task) = self.claim(shard, residence.tenant) {
-                    task.complete_handover(residence).await?;
-                }
-            }
-        }
-        Ok(())
-    }
+/// Reads the residence of a tenant from the leader of a shard.
+pub(crate) async fn residence(
+    node: &LocalNode,
+    shard: ShardId,
+    tenant: TenantNumber,
+) -> Result<Residence, RequestError> {
+    let shard = node.shards.get(shard).ok_or(Rejection::NotFound)?;
+    Ok(node.get_in_shard(shard, tenant).await?.unwrap_or(Residence::initial(tenant)))
 }
 
 fn has_records(records: &dyn Records, tenant: TenantNumber) -> Result<bool, RequestError> {
@@ -175,7 +183,7 @@ impl Task {
         let result = tokio::select! {
             biased;
             () = term_ends => Ok(()),
-            result = self.step() => result,
+            result = self.work() => result,
         };
         if let Err(error) = result {
             tracing::warn!(tenant = %self.tenant, shard = %self.shard.id(), ?error, "the move of a tenant will be continued");
@@ -184,70 +192,77 @@ impl Task {
         }
     }
 
-    async fn step(&self) -> Result<(), RequestError> {
-        let residence = self.residence()?;
-        let age = self.node.clock.now().since(residence.since);
-        match residence.state {
-            ResidenceState::Leaving { to, .. } if to == self.shard.id() => {
-                self.advance(residence, residence.generation, ResidenceState::Active).await?;
+    /// Does steps until one neither changes the residence nor waits.
+    async fn work(&self) -> Result<(), RequestError> {
+        loop {
+            let (own, mut release, begun) = (self.residence()?, Release::default(), Instant::now());
+            while self.residence()? == own {
+                let Some(wait) = self.step(own, &mut release).await? else { break };
+                let warning = self.describe(own, &wait).filter(|_| begun.elapsed() >= LONG_WAIT);
+                self.progress(|progress| *progress = Progress { warning, ..Progress::default() });
+                tokio::time::sleep(begun.elapsed().clamp(MIN_PAUSE, RETRY_DELAY)).await;
             }
-            ResidenceState::Leaving { to, .. } => {
-                self.complete_handover(self.copy(residence, to).await?).await?
+            if self.residence()? == own {
+                return Ok(());
             }
-            ResidenceState::HandedOver { .. } => {
-                self.complete_handover(residence).await?;
-                if age >= KEPT && !self.is_backup_running().await? {
-                    self.advance(residence, residence.generation, ResidenceState::Gone).await?;
-                }
-            }
-            ResidenceState::Incoming { .. } if age >= ABANDONED => {
-                self.advance(residence, residence.generation, ResidenceState::Gone).await?;
-            }
-            ResidenceState::Gone => {
-                self.erase().await?;
-                tracing::info!(tenant = %self.tenant, shard = %self.shard.id(), "a former copy of a tenant is erased");
-            }
-            ResidenceState::Active | ResidenceState::Incoming { .. } => {}
+            self.progress(|progress| *progress = Progress::default());
         }
-        Ok(())
     }
 
-    async fn erase(&self) -> Result<(), RequestError> {
+    /// Does the next step, or returns the cause for which it waits.
+    async fn step(
+        &self,
+        own: Residence,
+        release: &mut Release,
+    ) -> Result<Option<Wait>, RequestError> {
+        let now = self.node.clock.now();
+        match Step::next(self.shard.id(), own, now) {
+            Step::Rest => {}
+            Step::Enter(state) => {
+                self.advance(own, own.generation, state).await?;
+            }
+            Step::CopyTo(to) => match residence(&self.node, to, self.tenant).await {
+                Err(error) => return Ok(Some(waits_for(to)(error))),
+                Ok(target) if target.is_held() => return Ok(Some(Wait::Target(to))),
+                Ok(_) => {
+                    self.progress(|progress| progress.warning = None);
+                    self.copy(own, to).await?;
+                }
+            },
+            Step::Release => {
+                let decision = async {
+                    self.complete_handover(own).await?;
+                    let evidence = self.collect_evidence().await?;
+                    release.decide(own, &evidence, now)
+                };
+                match decision.await {
+                    Ok(Some(state)) => {
+                        self.advance(own, own.generation, state).await?;
+                    }
+                    unchanged => return Ok(unchanged.err()),
+                }
+            }
+            Step::Erase => {
+                self.erase(own.generation).await?;
+                tracing::info!(tenant = %self.tenant, shard = %self.shard.id(), "a former copy of a tenant is erased");
+            }
+        }
+        Ok(None)
+    }
+
+    async fn erase(&self, generation: u32) -> Result<(), RequestError> {
         loop {
             let begun = Instant::now();
-            if self.node.propose_to_shard(&self.shard, &EraseCopy(self.tenant)).await? {
+            if self
+                .node
+                .propose_to_shard(&self.shard, &EraseCopy { tenant: self.tenant, generation })
+                .await?
+            {
                 return Ok(());
             }
             // The other tenants get half of the shard's time, and a slower replica can keep up.
             tokio::time::sleep(begun.elapsed()).await;
         }
-    }
-
-    /// Activates the copy in the target and records its location. If the target has lost the copy, the source serves again.
-    async fn complete_handover(&self, residence: Residence) -> Result<(), RequestError> {
-        let ResidenceState::HandedOver { to, steps } = residence.state else { return Ok(()) };
-        let Residence { tenant, generation, .. } = residence;
-        let registry = self.node.shards.of(TenantNumber::CLUSTER).follow()?;
-        let known = View::new(&registry, TenantNumber::CLUSTER).get::<Location>(tenant)?;
-        if known.is_some_and(|known| known.generation >= generation) {
-            return Ok(());
-        }
-        let activate = Activate { tenant, generation, steps, shard: to };
-        let location = if self.node.propose_to_any_shard(to, &activate).await? {
-            tracing::info!(%tenant, shard = %to, "a tenant serves in its new shard");
-            Location { tenant, generation, shard: to }
-        } else {
-            tracing::warn!(%tenant, shard = %to, "the target has lost the copy of a tenant, which stays in its shard");
-            self.advance(residence, generation + 1, ResidenceState::Active).await?;
-            Location { tenant, generation: generation + 1, shard: self.shard.id() }
-        };
-        self.node.propose_to_any_shard(ShardId(0), &Locate(location)).await
-    }
-
-    /// A backup may have read the target before the handover, and then needs the records of the source.
-    async fn is_backup_running(&self) -> Result<bool, RequestError> {
-        let history = self.node.get_anywhere::<BackupHistory>(TenantNumber::CLUSTER, ()).await?;
-        Ok(history.unwrap_or_default().backups.iter().any(|backup| backup.end.is_none()))
     }
 
     fn residence(&self) -> Result<Residence, RequestError> {

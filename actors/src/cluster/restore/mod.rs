@@ -18,7 +18,9 @@ use janua_state::cluster::moves::{CopiedRecord, CopyRecords};
 use janua_state::cluster::restores::{
     self, CLEARED, ClearCopy, EndAccess, FinishRestore, HandOver, Original, Present, RestoredCopy,
 };
-use janua_state::cluster::tenant_registry::{ClaimName, Publish, Rename, TenantRegistryEntry};
+use janua_state::cluster::tenant_registry::{
+    ClaimName, Locate, Location, Publish, Rename, TenantRegistryEntry,
+};
 use janua_state::frame::command::{Command, Rejection};
 use janua_state::frame::ended_secret::EndedSecret;
 use janua_state::frame::record::{self, Record, Restoration};
@@ -30,9 +32,9 @@ use janua_state::space::TenantStorage;
 use zeroize::Zeroizing;
 
 pub use self::plan::RestoreRequest;
-use self::plan::{Plan, reservation, residence};
+use self::plan::{Plan, reservation};
 use crate::bootstrap::api_key_record;
-use crate::cluster::moves::{Moves, STEP_BYTES, STEP_RECORDS};
+use crate::cluster::moves::{Moves, STEP_BYTES, STEP_RECORDS, residence};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
@@ -201,6 +203,9 @@ impl Restore {
         }
         self.send(records).await?;
         if copy.present == Present::Absent {
+            // The end of an earlier erasure must not release the name again.
+            let location = Location { tenant: copy.tenant, generation: copy.generation, shard };
+            self.propose(ShardId(0), &Locate(location)).await?;
             let claim =
                 ClaimName { name: reservation(&node, &id, &slug), number: copy.tenant, shard };
             node.propose_anywhere(TenantNumber::CLUSTER, context, &claim).await?;

@@ -1,6 +1,7 @@
 //! The start of a restore: the choice of number, shard and generation.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
@@ -12,7 +13,7 @@ use janua_state::cluster::tenant_registry::{
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::record::{self, Record};
-use janua_state::frame::residence::{Residence, ResidenceState};
+use janua_state::frame::residence::ResidenceState;
 use janua_state::frame::view::View;
 use janua_state::identity::audit::{AuditKey, Epoch};
 use janua_state::identity::tenants::{AuditKeyChange, LostTenant, Tenant};
@@ -21,9 +22,15 @@ use serde::{Deserialize, Serialize};
 
 use super::Restore;
 use crate::cluster::backup::ClusterBackups;
+use crate::cluster::moves::residence;
+use crate::cluster::recovery::Recovery;
 use crate::context::Context;
-use crate::error::RequestError;
+use crate::error::{Detail, RequestError};
 use crate::runtime::LocalNode;
+
+/// Number of searches for a shard without a held copy, and the pause after each. A release normally takes less.
+const SEARCHES: usize = 15;
+const PAUSE: Duration = Duration::from_millis(200);
 
 /// The tenant of a backup, and the names that it receives.
 pub struct RestoreRequest {
@@ -112,6 +119,10 @@ impl Restore {
         }
         if node.defaults.with(&source.settings).is_err() {
             return Err(RequestError::field("record", "has settings that this cluster rejects"));
+        }
+        // The recovery may still find a copy of a tenant that appears lost.
+        if Recovery::of(node).is_running().await? {
+            return Err(RequestError::Recovering(ShardId(0)));
         }
         let registered = find(node, &request.target).await?;
         let (id, slug) =
@@ -243,15 +254,6 @@ async fn home_shard(node: &LocalNode, number: TenantNumber) -> Result<ShardId, R
     Ok(location.map_or(number.shard(node.shards.iter().len() as u16), |location| location.shard))
 }
 
-pub(super) async fn residence(
-    node: &LocalNode,
-    shard: ShardId,
-    tenant: TenantNumber,
-) -> Result<Residence, RequestError> {
-    let shard = node.shards.get(shard).ok_or(Rejection::NotFound)?;
-    Ok(node.get_in_shard(shard, tenant).await?.unwrap_or(Residence::initial(tenant)))
-}
-
 /// Opens the copy in its shard. Only a tenant that serves meanwhile changes its shard, so that no other route changes.
 async fn begin_copy(
     node: &LocalNode,
@@ -259,8 +261,11 @@ async fn begin_copy(
     home: ShardId,
     present: Present,
 ) -> Result<(RestoredCopy, ShardId), RequestError> {
-    let shard =
-        if matches!(present, Present::Elsewhere(_)) { emptiest_shard(node, home)? } else { home };
+    let shard = if matches!(present, Present::Elsewhere(_)) {
+        emptiest_shard(node, tenant, home).await?
+    } else {
+        home
+    };
     let mut generation = residence(node, shard, tenant).await?.generation + 1;
     if shard != home {
         let from = residence(node, home, tenant).await?;
@@ -278,13 +283,28 @@ async fn begin_copy(
     Ok((copy, shard))
 }
 
-/// The shard with the fewest tenants, other than `home`.
-fn emptiest_shard(node: &LocalNode, home: ShardId) -> Result<ShardId, RequestError> {
+/// The shard with the fewest tenants, other than `home` and those that hold a former copy of the tenant.
+async fn emptiest_shard(
+    node: &LocalNode,
+    tenant: TenantNumber,
+    home: ShardId,
+) -> Result<ShardId, RequestError> {
     let (records, mut counts) = (node.shards.of(TenantNumber::CLUSTER).follow()?, Vec::new());
     for shard in node.shards.for_tenants().filter(|shard| *shard != home) {
         counts.push((View::new(&records, TenantNumber::CLUSTER).tenant_count_of(shard)?, shard));
     }
-    Ok(counts.into_iter().min().ok_or(Rejection::InvalidInput)?.1)
+    counts.sort_unstable();
+    for _ in 0..SEARCHES {
+        for &(_, shard) in &counts {
+            if !residence(node, shard, tenant).await?.is_held() {
+                return Ok(shard);
+            }
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+    let problem =
+        "has a former copy in each other shard; follow the warning of `janua cluster status`";
+    Err(RequestError::Rejected(Rejection::MoveInProgress, vec![Detail::new("target", problem)]))
 }
 
 #[cfg(test)]

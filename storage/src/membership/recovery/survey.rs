@@ -8,8 +8,11 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::Position;
 use janua_engine::forced_election::{ReplicaState, Survey};
+use janua_state::cluster::copies::{Inventories, Setback, TenantCopy};
 use janua_state::cluster::recovery::PendingReindex;
+use janua_state::cluster::tenant_registry::Location;
 use janua_state::cluster::{Node, NodeState};
+use janua_state::frame::residence::ResidenceState;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::PendingEpochChange;
 use serde::{Deserialize, Serialize};
@@ -30,6 +33,8 @@ pub struct RecoveryReport {
     pub unreachable: Vec<Node>,
     /// Shards without a quorum.
     pub shards: Vec<ShardLoss>,
+    /// Tenants that go back to a former copy.
+    pub setbacks: Vec<Setback>,
     /// All members answer, all shards serve, and the registry is complete.
     pub is_finished: bool,
 }
@@ -80,6 +85,8 @@ pub struct NodeSurvey {
     reaches: BTreeSet<u64>,
     /// State of each replica that is not in quarantine.
     replicas: BTreeMap<ShardId, ReplicaState>,
+    /// Their copies of the tenants that have moved.
+    copies: Vec<TenantCopy>,
     /// Reason why one of them does not run.
     problem: Option<String>,
     /// It reaches a leader of each shard, and has no unfinished epoch change.
@@ -244,9 +251,42 @@ impl Inner {
                 .map(|one| one.node.id)
                 .collect(),
             replicas,
+            copies: self.copies_of_moved_tenants().unwrap_or_default(),
             problem,
             is_serving,
         }
+    }
+
+    fn copies_of_moved_tenants(&self) -> Result<Vec<TenantCopy>, StorageError> {
+        let locations = read_registry(&self.shards, |records| {
+            View::new(records, TenantNumber::CLUSTER).list::<Location>(())
+        })?;
+        let moved = BTreeSet::from_iter(locations.iter().map(|location| location.tenant));
+        let mut copies = Vec::new();
+        for shard in self.shards.iter() {
+            let Ok(records) = shard.follow() else { continue };
+            copies.extend(TenantCopy::all(&records, shard.id())?);
+        }
+        copies.retain(|TenantCopy { residence, .. }| {
+            residence.state != ResidenceState::Gone
+                && (residence.generation > 0 || moved.contains(&residence.tenant))
+        });
+        copies.truncate(2 * MAX_TENANTS);
+        Ok(copies)
+    }
+
+    /// Finds the tenants that go back, according to the entries that the best replicas have applied.
+    fn setbacks(&self, cluster: &ClusterSurvey) -> Result<Vec<Setback>, StorageError> {
+        let mut inventories = read_registry(&self.shards, Inventories::new)?;
+        let mut recovered = BTreeMap::new();
+        for shard in (0..cluster.shards).map(ShardId) {
+            let survey = cluster.of(shard);
+            let Some((node, state)) = survey.ranking().first().copied() else { continue };
+            let copies = cluster.answers.get(&node).into_iter().flat_map(|answer| &answer.copies);
+            inventories.add(copies.copied().filter(|copy| copy.shard == shard));
+            recovered.extend((!survey.has_quorum()).then_some((shard, state.time)));
+        }
+        Ok(inventories.setbacks(&recovered))
     }
 
     pub(super) fn recovery_report(
@@ -271,6 +311,13 @@ impl Inner {
             && shards.is_empty()
             && !cluster.is_registry_incomplete()
             && cluster.answers.values().all(|answer| answer.is_serving);
-        Ok(RecoveryReport { nodes: cluster.nodes.clone(), unreachable, shards, is_finished })
+        let setbacks = if is_finished { Vec::new() } else { self.setbacks(cluster)? };
+        Ok(RecoveryReport {
+            nodes: cluster.nodes.clone(),
+            unreachable,
+            shards,
+            setbacks,
+            is_finished,
+        })
     }
 }

@@ -5,6 +5,7 @@
 //! new number, because it has lost its votes.
 
 pub mod backups;
+pub mod copies;
 mod deliveries;
 mod disks;
 mod events;
@@ -36,7 +37,8 @@ use settings::AgreedVersion;
 pub use settings::{AgreeOnVersion, agreed};
 
 use self::recovery::{
-    BeginEpochChange, EndReindex, IndexTenant, PendingReindex, RecordRecovery, SkippedNodes,
+    BeginEpochChange, EndReindex, IndexTenant, PendingReindex, RecordRecovery, Reinstate,
+    SkippedNodes, Vacate,
 };
 pub use self::shard_time::ShardTime;
 use crate::frame::capability::{Capability, CommandType, RecordType};
@@ -60,6 +62,8 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Remove>(),
         CommandType::of::<BeginEpochChange>(),
         CommandType::of::<RecordRecovery>(),
+        CommandType::of::<Reinstate>(),
+        CommandType::of::<Vacate>(),
         CommandType::of::<IndexTenant>(),
         CommandType::of::<EndReindex>(),
         CommandType::of::<AgreeOnVersion>(),

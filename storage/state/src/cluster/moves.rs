@@ -9,6 +9,8 @@ use janua_base::timestamp::Timestamp;
 use janua_base::version;
 use serde::{Deserialize, Serialize, Serializer};
 
+use super::copies::TenantCopy;
+use super::recovery::Vacate;
 use crate::frame::capability::{Capability, CommandType, RecordType, registry};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
@@ -108,7 +110,10 @@ pub struct Activate {
 
 /// Erases a part of a copy that is gone. Repeated until it returns true.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EraseCopy(pub TenantNumber);
+pub struct EraseCopy {
+    pub tenant: TenantNumber,
+    pub generation: u32,
+}
 
 impl Command for StartMove {
     const NAME: &'static str = "moves.start";
@@ -165,7 +170,10 @@ impl Command for PrepareCopy {
         let Self { tenant, generation } = self;
         let (present, state) = (context.residence(tenant)?, ResidenceState::Incoming { steps: 0 });
         let is_repeated = (present.generation, present.state) == (generation, state);
-        if context.has_tenant(tenant)? || present.generation >= generation && !is_repeated {
+        if context.has_tenant(tenant)?
+            || present.is_held()
+            || present.generation >= generation && !is_repeated
+        {
             return Err(Rejection::Stale.into());
         }
         context.set_residence(Residence { generation, state, ..present })?;
@@ -211,6 +219,20 @@ impl Command for CopyRecords {
     }
 }
 
+impl Activate {
+    /// Returns the command that follows the handover of a source.
+    pub fn after(source: Residence) -> Option<Self> {
+        let ResidenceState::HandedOver { to, steps } = source.state else { return None };
+        Some(Self { tenant: source.tenant, generation: source.generation, steps, shard: to })
+    }
+
+    /// True if the target has received all steps, and waits for this command.
+    pub(super) fn completes(&self, target: Residence) -> bool {
+        target.generation == self.generation
+            && target.state == ResidenceState::Incoming { steps: self.steps }
+    }
+}
+
 impl Command for Activate {
     const NAME: &'static str = "moves.activate";
     /// Requests wait for it.
@@ -218,9 +240,10 @@ impl Command for Activate {
     type Reply = bool;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let Self { tenant, generation, steps, shard } = self;
+        let Self { tenant, generation, shard, .. } = self;
         let present = context.residence(tenant)?;
-        if (present.generation, present.state) == (generation, ResidenceState::Incoming { steps }) {
+        if self.completes(present) {
+            context.delete::<LostTenant>(tenant);
             context.set_residence(Residence { state: ResidenceState::Active, ..present })?;
             context.tenant = tenant;
             return record_event(context, MOVED, shard).map(|()| true);
@@ -229,7 +252,14 @@ impl Command for Activate {
         if present.generation > generation || present.generation == generation && present.serves() {
             return Ok(true);
         }
-        context.set_residence(Residence { generation, state: ResidenceState::Gone, ..present })?;
+        // A recovered target may be back at an earlier copy, which keeps its rank.
+        if TenantCopy::load(context.records(), shard, tenant)?.rank().is_none() {
+            context.set_residence(Residence {
+                generation,
+                state: ResidenceState::Gone,
+                ..present
+            })?;
+        }
         Ok(false)
     }
 }
@@ -240,14 +270,15 @@ impl Command for EraseCopy {
     type Reply = bool;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let residence = context.residence(self.0)?;
-        if residence.state != ResidenceState::Gone {
+        let residence = context.residence(self.tenant)?;
+        if (residence.generation, residence.state) != (self.generation, ResidenceState::Gone) {
             return Ok(true);
         }
-        let is_empty = erase_part(context, self.0)?;
+        let is_empty = erase_part(context, self.tenant)?;
         // This shard answers for a lost or erased tenant.
         if is_empty
-            && (context.contains::<LostTenant>(self.0)? || context.is_tenant_erased(self.0)?)
+            && (context.contains::<LostTenant>(self.tenant)?
+                || context.is_tenant_erased(self.tenant)?)
         {
             context.set_residence(Residence { state: ResidenceState::Active, ..residence })?;
         }
@@ -284,8 +315,11 @@ pub(super) fn settle_after_loss(
     }
     for &(tenant, generation) in elsewhere {
         let residence = context.residence(tenant)?;
-        if residence.serves() && residence.generation < generation {
-            context.set_residence(Residence { state: ResidenceState::Gone, ..residence })?;
+        if residence.serves()
+            && residence.generation < generation
+            && !context.is_tenant_erased(tenant)?
+        {
+            Vacate { from: residence, is_lost: false }.apply(context)?;
         }
     }
     Ok(())

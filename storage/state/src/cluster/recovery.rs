@@ -12,17 +12,21 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::events::{RECOVERED, event};
+use super::restores::ENDED_AT_ONCE;
 use super::tenant_registry::{
     IncompleteTenant, LastTenantNumber, Location, SlugOwner, TenantRegistryEntry,
 };
 use super::{Cluster, Node, NodeState, last_node_number, moves, nodes, remove_node};
-use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::Detail;
+use crate::frame::expiry::PartialErasure;
 use crate::frame::record::{Bound, Record};
-use crate::frame::residence::ResidenceState;
+use crate::frame::residence::{Residence, ResidenceState};
 use crate::frame::view::View;
-use crate::identity::tenants::{Cause, LostTenant, PendingEpochChange};
+use crate::identity::audit::Epoch;
+use crate::identity::sessions::{self, EndReason};
+use crate::identity::tenants::{Cause, LostTenant, PendingEpochChange, SigningKey, Tenant};
 
 /// Numbers of nodes that a recovery of shard 0 skips.
 const SKIPPED_NODES: u64 = 100;
@@ -56,7 +60,7 @@ impl Record for PendingReindex {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BeginEpochChange {
     cause: Cause,
-    /// Tenants that the registry lists for the shard. Those that the shard lacks are lost.
+    /// Tenants that the registry lists for the shard. Those that it lacks are lost, until another copy is found.
     registered: Vec<TenantNumber>,
     /// Tenants that have moved to other shards, with their generations.
     elsewhere: Vec<(TenantNumber, u32)>,
@@ -68,6 +72,24 @@ pub struct RecordRecovery {
     pub lost: Vec<u64>,
     /// The shards without a quorum.
     pub shards: Vec<ShardId>,
+}
+
+/// Ends some sessions and single-use tokens of a former copy. Repeated until it returns true: the copy then serves
+/// again, with a new signing key and a new epoch.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reinstate {
+    pub from: Residence,
+    pub generation: u32,
+    pub key: SigningKey,
+    pub cause: Cause,
+}
+
+/// Ends a shard's service for a tenant. Complete records stay as a former copy.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Vacate {
+    pub from: Residence,
+    /// True if no shard has the tenant. This one then reports it as lost.
+    pub is_lost: bool,
 }
 
 /// Copies a tenant from its shard into the registry, unless it is being deleted.
@@ -92,8 +114,7 @@ impl BeginEpochChange {
     pub fn new(cause: Cause, registry: &dyn Records, shard: ShardId) -> Result<Self, StorageError> {
         let registry = View::new(registry, TenantNumber::CLUSTER);
         let mut entries = registry.list::<TenantRegistryEntry>(())?;
-        // A backup reads its shards at different times, so a restore finds incomplete tenants and no lost ones.
-        entries.retain(|entry| cause == Cause::Recovered && entry.shard == shard);
+        entries.retain(|entry| entry.shard == shard);
         let elsewhere =
             registry.list::<Location>(())?.into_iter().filter(|location| location.shard != shard);
         Ok(Self {
@@ -112,7 +133,7 @@ impl Command for BeginEpochChange {
         moves::settle_after_loss(context, &self.elsewhere)?;
         for number in self.registered {
             let residence = context.residence(number)?;
-            let has_left = matches!(residence.state, ResidenceState::HandedOver { .. });
+            let has_left = residence.served_until().is_some();
             if !has_left && !context.has_tenant(number)? && !context.is_tenant_erased(number)? {
                 context.put::<LostTenant>(number, &LostTenant { number, since: context.now })?;
             }
@@ -153,6 +174,54 @@ impl Command for RecordRecovery {
         let recovered = event(context, RECOVERED)?.with("lostNodes", Detail::List(names));
         context.record(recovered.with("shards", Detail::List(shards)));
         Ok(())
+    }
+}
+
+impl Command for Reinstate {
+    const NAME: &'static str = "tenants.reinstate";
+    const CLASS: Class = Class::Removal;
+    type Reply = bool;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+        let Self { from, generation, key, cause } = self;
+        if context.residence(from.tenant)? != from {
+            return Err(Rejection::Stale.into());
+        }
+        context.tenant = from.tenant;
+        if sessions::end_some(context, ENDED_AT_ONCE, EndReason::Restored)? > 0 {
+            return Ok(false);
+        }
+        let epoch = context.view().audit_epoch()?.next(context.now);
+        context.put::<Epoch>((), &epoch)?;
+        Tenant::announce_epoch(context, &key, cause, None)?;
+        context.set_residence(Residence { generation, state: ResidenceState::Active, ..from })?;
+        Ok(true)
+    }
+}
+
+impl Command for Vacate {
+    const NAME: &'static str = "tenants.vacate";
+    const CLASS: Class = Class::Removal;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let (from, number) = (self.from, self.from.tenant);
+        if context.residence(number)? != from {
+            return Err(Rejection::Stale.into());
+        }
+        let residence = if context.has_tenant(number)? {
+            let state = ResidenceState::Former { until: context.now, is_released: false };
+            Residence { generation: from.generation + 1, state, ..from }
+        } else {
+            Residence { state: ResidenceState::Gone, ..from }
+        };
+        context.delete::<PartialErasure>(number);
+        if self.is_lost {
+            context.put::<LostTenant>(number, &LostTenant { number, since: context.now })?;
+        } else {
+            context.delete::<LostTenant>(number);
+        }
+        Ok(context.set_residence(residence)?)
     }
 }
 

@@ -44,7 +44,7 @@ const BEGUN: u64 = 1;
 pub const CLEARED: u64 = 2;
 
 /// Maximum number of sessions or credentials that one command ends.
-const ENDED_AT_ONCE: usize = 250;
+pub(super) const ENDED_AT_ONCE: usize = 250;
 
 /// The tenant from whose backup this one was copied. Its other backups may replace the copy.
 #[derive(Debug, Serialize, Deserialize)]
@@ -215,7 +215,9 @@ impl Command for BeginRestore {
             return Err(Rejection::InsufficientStorage.into());
         }
         let is_here = context.has_tenant(tenant)?;
-        if context.residence(tenant)?.generation >= generation
+        let residence = context.residence(tenant)?;
+        if residence.generation >= generation
+            || residence.is_held()
             || is_here != (present == Present::InTarget)
         {
             return Err(Rejection::Stale.into());
@@ -354,8 +356,8 @@ impl Command for HandOver {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let Self { copy, to, steps, kept } = self;
         let (tenant, handed_over) = (copy.tenant, ResidenceState::HandedOver { to, steps });
-        let Residence { generation, state, .. } = context.residence(tenant)?;
-        if (generation, state) == (copy.generation, handed_over) {
+        let residence @ Residence { generation, state, .. } = context.residence(tenant)?;
+        if generation == copy.generation && !residence.serves() {
             return Ok(());
         }
         let suspension = View::new(context.records(), tenant).get::<Suspension>(())?;

@@ -242,6 +242,8 @@ pub struct Unpublish {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveIncomplete {
     pub number: TenantNumber,
+    /// The erased generation. A restore records a later [`Location`], and keeps its entry.
+    pub generation: u32,
 }
 
 /// Sets the recipient of backups.
@@ -481,6 +483,12 @@ impl Command for RemoveIncomplete {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         require_complete_registry(context)?;
+        if context
+            .get::<Location>(self.number)?
+            .is_some_and(|known| known.generation > self.generation)
+        {
+            return Ok(());
+        }
         let Some(unsettled) = context.get::<IncompleteTenant>(self.number)? else { return Ok(()) };
         let owner = context.get::<SlugOwner>(&unsettled.slug)?;
         if owner.is_some_and(|SlugOwner(number)| number == self.number) {

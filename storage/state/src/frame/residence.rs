@@ -44,6 +44,11 @@ pub enum ResidenceState {
     },
     /// The remaining records are being erased.
     Gone,
+    /// A complete copy that has served until this time. Only a released one may be overwritten.
+    Former {
+        until: Timestamp,
+        is_released: bool,
+    },
 }
 
 impl Record for Residence {
@@ -77,6 +82,28 @@ impl Residence {
         matches!(self.state, ResidenceState::Active | ResidenceState::Leaving { .. })
     }
 
+    /// The time of a former copy.
+    pub fn served_until(self) -> Option<Timestamp> {
+        match self.state {
+            ResidenceState::HandedOver { .. } => Some(self.since),
+            ResidenceState::Former { until, .. } => Some(until),
+            _ => None,
+        }
+    }
+
+    /// True for a former copy that a recovery or a backup may still need.
+    pub fn is_held(self) -> bool {
+        matches!(
+            self.state,
+            ResidenceState::HandedOver { .. } | ResidenceState::Former { is_released: false, .. }
+        )
+    }
+
+    /// The order of complete copies. A former copy has the generation of its successor, and ranks below it.
+    pub fn rank(self) -> (u32, bool) {
+        (self.generation, self.served_until().is_none())
+    }
+
     /// True if commands may change the tenant in this shard.
     pub fn is_writable(self) -> bool {
         matches!(
@@ -98,7 +125,7 @@ impl Residence {
         let shard = match self.state {
             ResidenceState::Active | ResidenceState::Leaving { .. } => None,
             ResidenceState::HandedOver { to, .. } => Some(to),
-            ResidenceState::Incoming { .. } | ResidenceState::Gone => return None,
+            _ => return None,
         };
         Some(Effect::Route { tenant: self.tenant, generation: self.generation, shard })
     }

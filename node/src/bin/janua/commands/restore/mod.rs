@@ -26,7 +26,9 @@ use janua_state::identity::tenants::Cause;
 use janua_storage::cluster_key;
 use janua_storage::membership::node_identity::hex;
 use janua_storage::restore::tenant::inspect_tenant;
-use janua_storage::restore::{ArchiveSummary, RestorePoint, inspect, unpack};
+use janua_storage::restore::{
+    ArchiveSummary, RestorePoint, Unpacked, inspect, inventories, unpack,
+};
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 
@@ -50,7 +52,7 @@ pub struct Restore {
     /// Restore an earlier state: a time (RFC 3339), or positions (SHARD:INDEX, separated by commas)
     #[arg(long, value_name = "TIME|POSITION", value_parser = cut)]
     at: Option<RestorePoint>,
-    /// Verify the whole backup and describe its content, without writing anything
+    /// Verify the whole backup and describe its content; it is unpacked into a temporary directory
     #[arg(long)]
     check: bool,
     /// Sources of the configuration; --data-dir names the directory, which must be empty.
@@ -111,7 +113,8 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
     }
     contents.check(&cut).map_err(|error| about(&error))?;
     if command.check {
-        return print(&contents_report(&contents, &backup.location, command.json));
+        let lost = block_on(async { lost_tenants(&backup.file, &key, &cut) })?;
+        return print(&contents_report(&contents, &lost, &backup.location, command.json));
     }
     print_error(&format!("{}; restoring into {}", describe(&contents), directory.display()));
     let made = block_on(restore(&config, &wrapping, &backup.file, &key, &cut, &contents));
@@ -120,6 +123,19 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
         drop(fs::remove_dir_all(directory.join(INCOMPLETE)));
     })?;
     print(&restore_report(&config, &contents, &reached, &report, command.json))
+}
+
+/// Returns the slugs of the registered tenants of which a backup has no records.
+fn lost_tenants(
+    file: &Path,
+    key: &RecoveryKey,
+    cut: &RestorePoint,
+) -> Result<Vec<String>, Failure> {
+    let scratch = tempfile::tempdir()
+        .map_err(|error| failed(format!("{error}: set TMPDIR to a writable directory")))?;
+    tenant::remove_on_interruption(scratch.path().into())?;
+    let unpacked = Unpacked::new(file, key, cut, scratch.path()).map_err(failed)?;
+    Ok(inventories(&unpacked.shards).map_err(failed)?.lost())
 }
 
 fn ensure_empty(directory: &Path) -> Result<(), Failure> {
@@ -202,7 +218,12 @@ fn describe(contents: &ArchiveSummary) -> String {
     format!("a complete backup of cluster {}, begun at {begun}", hex(cluster))
 }
 
-fn contents_report(contents: &ArchiveSummary, location: &str, json: bool) -> String {
+fn contents_report(
+    contents: &ArchiveSummary,
+    lost: &[String],
+    location: &str,
+    json: bool,
+) -> String {
     let shards: Vec<Value> = contents
         .shards
         .iter()
@@ -219,6 +240,7 @@ fn contents_report(contents: &ArchiveSummary, location: &str, json: bool) -> Str
     if json {
         let all = json!({
             "event": "checked",
+            "lost": lost,
             "bytes": contents.bytes,
             "signer": contents.signer,
             "cluster": hex(&contents.cluster.cluster),
@@ -235,6 +257,12 @@ fn contents_report(contents: &ArchiveSummary, location: &str, json: bool) -> Str
         contents.cluster.program,
         contents.signer
     );
+    if !lost.is_empty() {
+        text.push_str(&format!(
+            "  lost tenants, of which it has no records: {}\n",
+            lost.join(", ")
+        ));
+    }
     for extent in &contents.shards {
         let first = extent.first.map_or(0, |first| first.index);
         let (shard, last, time) = (extent.shard, extent.last.index, extent.last_time);

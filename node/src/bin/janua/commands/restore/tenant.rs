@@ -368,13 +368,13 @@ fn new_slug(text: &str) -> Result<TenantId, &'static str> {
 }
 
 /// Ends the command on SIGINT or SIGTERM. The directory has the unencrypted records of all tenants, and must not remain.
-fn remove_on_interruption(directory: PathBuf) -> Result<(), Failure> {
+pub(super) fn remove_on_interruption(directory: PathBuf) -> Result<(), Failure> {
     let mut signals = Signals::watch(&[SignalKind::interrupt(), SignalKind::terminate()])?;
     Handle::current().spawn(async move {
         signals.next().await;
         // The command may add a file meanwhile.
         let _removed = (0..10).any(|_| fs::remove_dir_all(&directory).is_ok());
-        print_error("interrupted; run the command again to complete the restore");
+        print_error("interrupted; run the command again to complete it");
         process::exit(130);
     });
     Ok(())

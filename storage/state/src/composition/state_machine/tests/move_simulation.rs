@@ -100,11 +100,11 @@ impl Simulation {
                 };
                 self.advance(shard, from, generation, state)?;
             }
-            ResidenceState::Incoming { .. } => {
+            ResidenceState::Incoming { .. } | ResidenceState::Former { .. } => {
                 self.advance(shard, from, generation, ResidenceState::Gone)?;
             }
             ResidenceState::Gone => {
-                self.propose(shard, EraseCopy(TENANT))?;
+                self.propose(shard, EraseCopy { tenant: TENANT, generation })?;
             }
         }
         Some(())

@@ -6,10 +6,11 @@ use super::*;
 use crate::cluster::moves::{
     Activate, Advance, CopiedRecord, CopyRecords, EraseCopy, PrepareCopy, StartMove,
 };
+use crate::cluster::recovery::{Reinstate, Vacate};
 use crate::frame::record;
 use crate::frame::residence::{Residence, ResidenceState};
 use crate::identity::sessions::Session;
-use crate::identity::tenants::{Reactivate, RecordExport, Suspend, Suspension, Tenant};
+use crate::identity::tenants::{Cause, Reactivate, RecordExport, Suspend, Suspension, Tenant};
 
 const CLUSTER: TenantNumber = TenantNumber::CLUSTER;
 const SOURCE: ShardId = ShardId(1);
@@ -126,7 +127,7 @@ fn a_copy_serves_only_when_it_is_complete_and_ignores_late_steps() {
     assert_eq!(target.count::<Session>(), 0, "the target has the expiries");
 
     source.change_residence(3, ResidenceState::Gone);
-    assert_eq!(source.propose_for(CLUSTER, EraseCopy(TENANT)), Ok(true));
+    assert_eq!(source.propose_for(CLUSTER, EraseCopy { tenant: TENANT, generation: 3 }), Ok(true));
     assert!(source.tenant_records().is_empty());
 }
 
@@ -139,4 +140,28 @@ fn an_incomplete_copy_is_never_activated() {
     );
     assert_eq!(target.activate(3, 1), Ok(false));
     assert_eq!((target.copy(3, 1, &[]), target.activate(3, 1)), (Err(Rejection::Stale), Ok(false)));
+}
+
+#[test]
+fn a_former_copy_is_not_overwritten_and_serves_again_without_its_sessions() {
+    let mut world = World::with_tenant();
+    let vacate = Vacate { from: Residence::initial(TENANT), is_lost: false };
+    assert_eq!(world.propose_for(CLUSTER, vacate), Ok(()));
+    assert_eq!(world.guess_wrong(1), Err(Rejection::TenantMoving));
+    let prepare = PrepareCopy { tenant: TENANT, generation: 9 };
+    assert_eq!(world.propose_for(CLUSTER, prepare), Err(Rejection::Stale));
+    assert_eq!(world.activate(9, 1), Ok(false));
+
+    let from = Residence::load(&world.records, TENANT).expect("no fault");
+    let step = Reinstate {
+        from,
+        generation: 10,
+        key: remaining_commands::key(2),
+        cause: Cause::Recovered,
+    };
+    let replies = [(); 3].map(|()| world.propose_for(CLUSTER, step.clone()));
+    assert_eq!(replies, [Ok(false), Ok(true), Err(Rejection::Stale)]);
+    assert_eq!(world.guess_wrong(1), Err(Rejection::InvalidCredentials));
+    assert_eq!((world.count::<Session>(), world.count_events("tenant.restored")), (0, 1));
+    assert_eq!(audit::verify(&world.records, TENANT).expect("a walk").first_invalid, None);
 }

@@ -79,7 +79,10 @@ fn a_restore_that_is_given_up_leaves_no_tenant_or_a_lost_one() {
         world.receive(copy(1, present), &records);
         world.change_residence(1, ResidenceState::Gone);
         assert_eq!(world.propose_for(CLUSTER, finish(copy(1, present))), Err(Rejection::Stale));
-        assert_eq!(world.propose_for(CLUSTER, EraseCopy(TENANT)), Ok(true));
+        assert_eq!(
+            world.propose_for(CLUSTER, EraseCopy { tenant: TENANT, generation: 1 }),
+            Ok(true)
+        );
         assert!(world.tenant_records().is_empty());
         assert!(Residence::load(&world.records, TENANT).expect("no fault").serves());
         let is_lost = View::new(&world.records, CLUSTER).contains::<LostTenant>(TENANT);

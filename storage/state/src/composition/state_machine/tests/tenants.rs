@@ -41,7 +41,7 @@ impl World {
     }
 
     fn remove_incomplete(&mut self, number: TenantNumber) -> Result<(), Rejection> {
-        self.propose_for(CLUSTER, RemoveIncomplete { number })
+        self.propose_for(CLUSTER, RemoveIncomplete { number, generation: 0 })
     }
 
     fn publish(&mut self, name: &str, number: TenantNumber) -> Result<(), Rejection> {
@@ -373,4 +373,14 @@ fn a_tenant_has_a_maximum_number_of_routes() {
             expected
         );
     }
+}
+
+#[test]
+fn the_end_of_an_earlier_erasure_leaves_the_name_of_a_restored_tenant() {
+    let mut world = World::new();
+    let tenant = world.reserve("acme").expect("a number");
+    let location = Location { tenant, generation: 1, shard: ShardId(0) };
+    assert_eq!(world.propose_for(CLUSTER, Locate(location)), Ok(()));
+    assert_eq!(world.remove_incomplete(tenant), Ok(()));
+    assert_eq!(world.publish("acme", tenant), Ok(()));
 }

@@ -6,6 +6,8 @@ mod stopped;
 use clap::Args;
 use janua::serve::wiring;
 use janua_engine::{is_in_use, reject_obsolete};
+use janua_state::cluster::copies::Setback;
+use serde_json::{Value, json};
 
 use crate::cli::Settings;
 use crate::failure::{Failure, failed};
@@ -81,4 +83,19 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
              command the --config or --data-dir of one"
         )))
     }
+}
+
+fn setbacks_as_text(setbacks: &[Setback]) -> String {
+    let line = |Setback { tenant, shard, time }: &Setback| {
+        format!(
+            "Tenant {tenant} goes back to its former copy of {time}, in shard {shard}. Its later changes are lost, \
+             and its sessions, single-use tokens and signing keys end.\n"
+        )
+    };
+    setbacks.iter().map(line).collect()
+}
+
+fn setbacks_as_json(setbacks: &[Setback]) -> Value {
+    let object = |one: &Setback| json!({ "tenant": one.tenant, "shard": one.shard.0, "time": one.time.to_string() });
+    setbacks.iter().map(object).collect()
 }

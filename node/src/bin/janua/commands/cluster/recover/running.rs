@@ -15,7 +15,7 @@ use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::Recover;
+use super::{Recover, setbacks_as_json, setbacks_as_text};
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::{print, print_error, print_result};
@@ -145,6 +145,7 @@ fn report_as_text(report: &RecoveryReport) -> String {
         [] => "All nodes answer.\n".to_owned(),
         names => format!("Unreachable nodes: {}\n", names.join(", ")),
     };
+    text.push_str(&setbacks_as_text(&report.setbacks));
     if report.shards.is_empty() {
         return text + "Every shard has a quorum.\n";
     }
@@ -161,7 +162,10 @@ fn shard_as_text(loss: &ShardLoss) -> String {
             writeln!(text, "best replica on {node}, last entry at {time}")
         }
         _ if loss.tenant_count == 0 => writeln!(text, "no data and no tenants; it starts empty"),
-        _ => writeln!(text, "NO DATA REMAINS; it starts empty, and its tenants are lost"),
+        _ => writeln!(
+            text,
+            "NO DATA REMAINS; it starts empty, and its tenants are lost unless they have a former copy"
+        ),
     };
     let named = &loss.tenants[..loss.tenants.len().min(NAMED_TENANTS)];
     let _ = match loss.tenant_count - named.len() {
@@ -191,5 +195,6 @@ fn report_as_json(report: &RecoveryReport) -> Value {
         })
     };
     let shards: Vec<_> = report.shards.iter().map(shard).collect();
-    json!({ "event": "report", "unreachable": names(report), "shards": shards })
+    let former = setbacks_as_json(&report.setbacks);
+    json!({ "event": "report", "unreachable": names(report), "shards": shards, "formerCopies": former })
 }

@@ -18,14 +18,16 @@ use janua_engine::{Options, shards_of};
 use janua_identity::tenants::ForkReport;
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::cluster::FOUNDER;
+use janua_state::cluster::copies::Setback;
 use janua_state::identity::tenants::Cause;
 use janua_storage::membership::liveness::{self, LiveMember};
 use janua_storage::membership::node_identity::{NodeIdentity, hex};
 use janua_storage::replication::StateMachine;
+use janua_storage::restore::inventories;
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 
-use super::Recover;
+use super::{Recover, setbacks_as_json, setbacks_as_text};
 use crate::commands::restore::{fork_cluster, move_into_place, removed_tenants};
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
@@ -61,7 +63,9 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
         let node_identity = NodeIdentity::read(directory).map_err(failed)?;
         let living = responding_nodes(config, wrapping, node_identity.as_ref()).await?;
         let me = node_identity.map_or(FOUNDER, |identity| identity.node);
-        print(&report(&survived, me, &living, command))?;
+        let setbacks = find_setbacks(&source, &options, &survived);
+        drop(fs::remove_dir_all(directory.join(INCOMPLETE)));
+        print(&report(&survived, &setbacks?, me, &living, command))?;
         if !command.yes {
             return Err(command.not_confirmed());
         }
@@ -89,6 +93,21 @@ async fn inspect_shards(
         survived.push(found.ok_or_else(absent)?);
     }
     Ok(survived)
+}
+
+/// Replays all shards in a temporary directory, and returns the tenants that go back to a former copy.
+fn find_setbacks(
+    source: &RecoverySource,
+    options: &Options,
+    survived: &[RecoverableShard],
+) -> Result<Vec<Setback>, Failure> {
+    let options = Options { data_dir: options.data_dir.join(INCOMPLETE), ..options.clone() };
+    make_private(&options.data_dir)?;
+    let target = RecoveryTarget::begin(&options, StateMachine).map_err(failed)?;
+    let shards = survived.iter().map(|one| source.recover(one.shard, &target)?.into_records());
+    let all = shards.collect::<Result<Vec<_>, _>>().and_then(|shards| inventories(&shards));
+    target.close().map_err(failed)?;
+    Ok(all.map_err(failed)?.setbacks(&survived.iter().map(|one| (one.shard, one.time)).collect()))
 }
 
 /// Returns the other nodes of the cluster that respond.
@@ -167,6 +186,7 @@ fn replace_files(directory: &Path) -> Result<(), Failure> {
 
 fn report(
     survived: &[RecoverableShard],
+    setbacks: &[Setback],
     me: u64,
     living: &[LiveMember],
     command: &Recover,
@@ -177,7 +197,13 @@ fn report(
             .iter()
             .map(|one| json!({ "node": one.node, "address": one.address, "shown": one.is_authenticated }))
             .collect();
-        let all = json!({ "event": "survived", "node": me, "shards": shards, "living": living });
+        let all = json!({
+            "event": "survived",
+            "node": me,
+            "shards": shards,
+            "living": living,
+            "formerCopies": setbacks_as_json(setbacks),
+        });
         return format!("{all}\n");
     }
     let mut text = String::from("State of this node:\n");
@@ -186,6 +212,7 @@ fn report(
         "Writes that other nodes acknowledged after these positions are lost. All writes up to these \
         positions are kept, even if no client received a response.\n",
     );
+    text.push_str(&setbacks_as_text(setbacks));
     if !living.is_empty() {
         text.push_str(&format!("Other nodes of the cluster that respond: {}.\n", names(living)));
     }
