@@ -131,7 +131,9 @@ impl RequestHandler for Echo {
                     request.extend_from_slice(&chunk);
                 }
             }
-            let answer: Vec<u8> = request.iter().rev().copied().collect();
+            // A debug build needs seconds for a large body, which would delay the heartbeats.
+            let reverse = move || request.into_iter().rev().collect::<Vec<u8>>();
+            let answer = tokio::task::spawn_blocking(reverse).await.expect("a reversed body");
             if answer.is_empty() {
                 let numbers =
                     futures::stream::iter((0..100).map(|number: u8| (number, Bytes::new())));
