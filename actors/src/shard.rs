@@ -68,6 +68,11 @@ impl ShardHandle {
         self.0.is_leader()
     }
 
+    /// True while its replicas differ.
+    pub fn is_disputed(&self) -> bool {
+        self.0.is_disputed()
+    }
+
     /// Watches the leadership of the shard.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.0.leadership()
@@ -383,6 +388,11 @@ impl ShardHandles {
     /// Iterates over all shards.
     pub fn iter(&self) -> std::slice::Iter<'_, ShardHandle> {
         self.handles.iter()
+    }
+
+    /// The shards whose replicas differ.
+    pub fn disputed(&self) -> Vec<ShardId> {
+        self.iter().filter(|shard| shard.is_disputed()).map(ShardHandle::id).collect()
     }
 
     /// The underlying shards of the storage engine.

@@ -32,6 +32,7 @@ use utoipa::openapi::schema::{KnownFormat, SchemaFormat, Type};
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
 
 const RECOVERY_KEY: HeaderName = HeaderName::from_static("x-janua-recovery-key");
+const DISPUTED: HeaderName = HeaderName::from_static("x-janua-disputed-shards");
 const SIGNER: HeaderName = HeaderName::from_static("x-janua-signer");
 
 /// The endpoints for backups.
@@ -261,6 +262,9 @@ pub(crate) fn backup(call: &Call, body: Body, key: RecoveryPublicKey) -> Result<
         if let Ok(fingerprint) = HeaderValue::from_str(&fingerprint) {
             headers.insert(name, fingerprint);
         }
+    }
+    for shard in call.app.runtime()?.node().shards.disputed() {
+        headers.append(DISPUTED, shard.0.into());
     }
     Ok(Raw(response))
 }

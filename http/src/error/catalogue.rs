@@ -167,6 +167,9 @@ catalogue! {
     /// The tenant is already on its way to another shard.
     MoveInProgress(MoveInProgress) = row(S::CONFLICT, "move_in_progress",
         "The tenant is being moved; wait, or cancel that with a move to its present shard");
+    /// The replicas of a move's source or target differ.
+    ShardDisputed() = row(S::CONFLICT, "shard_disputed",
+        "The replicas of a shard differ; see `janua cluster status`, and run `janua cluster repair`");
     /// `Last-Event-ID` is from before a restore or a recovery of the tenant.
     EpochChanged(EpochChanged) = row(S::BAD_REQUEST, "epoch_changed",
         "The tenant was restored to an earlier state; load your copy again, and start a new stream");

@@ -113,7 +113,7 @@ groups:
         annotations:
           summary: Replicas of {{ $labels.instance }} differ from those of another node
           description: >-
-            `janua cluster status` names the nodes. The difference ends by itself if a majority of the replicas agrees
+            `janua cluster status` names the nodes. The difference ends by itself if a majority of witnesses agrees
             and all nodes run the same version. Otherwise, follow "Replicas that differ" in the recovery guide.
 
       - alert: JanuaReplicaQuarantined

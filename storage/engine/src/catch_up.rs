@@ -125,7 +125,7 @@ impl Shard {
     /// Decision: a replica that is still moving here is no problem. The removal of one node would
     /// otherwise make all others unready. So would a shard without a leader, or one that has just got a leader again.
     pub(super) fn lag_problem(&self) -> Option<String> {
-        let is_behind = !self.has_caught_up() && self.is_served() && {
+        let is_behind = !self.has_caught_up() && self.is_served() && !self.is_disputed() && {
             let catch_up = self.catch_up.lock();
             catch_up.is_established && catch_up.resumed.is_none_or(|at| at.elapsed() > CAUGHT_UP)
         };

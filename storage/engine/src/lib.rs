@@ -12,6 +12,7 @@ mod catch_up;
 mod closing;
 mod compaction;
 mod data_directory;
+mod dispute;
 pub mod error;
 mod fatal_state;
 pub mod files;
@@ -58,6 +59,7 @@ pub use self::applied::AppliedEntry;
 pub use self::data_directory::{
     Claim, VERSION as DATA_VERSION, is_in_use, reject_obsolete, shards_of,
 };
+pub use self::dispute::Findings;
 pub use self::error::{Cause, OpenError, Unavailable};
 pub use self::health::Health;
 pub use self::logic::{Change, Logic, Observer, ReadRecord, Timeline};
@@ -67,6 +69,7 @@ pub use self::shard::{Leadership, Shard, View};
 pub use self::shards::Shards;
 pub use self::space::{Room, Space};
 pub use self::tree::RangeWalk;
+pub use self::tree::digest::hash as record_hash;
 
 use janua_base::node_clock::NodeClock;
 use janua_base::version;

@@ -35,7 +35,7 @@ const RESPONSE_WINDOW: Duration = IDLE_HEARTBEAT.saturating_add(Duration::from_m
 pub(super) const LOST: Duration = Duration::from_millis(1_500);
 
 /// Waits until another node has all entries that this leader has now.
-async fn wait_for_entries(
+pub(super) async fn wait_for_entries(
     running: &Running,
     node: u64,
     limit: Duration,

@@ -17,6 +17,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::compaction::{Compactor, Schedule};
 use super::data_directory::{Claim, DataDirectory};
+use super::dispute::Disputes;
 use super::error::OpenError;
 use super::fatal_state::FatalState;
 use super::files::Disk;
@@ -252,6 +253,8 @@ pub async fn prepare_shard(
     }
     let promises = Promises::open(opening.log.clone(), id);
     let promises = promises.map_err(|error| tree_loading::failed(&core, &error))?;
+    let disputes = Disputes::open(opening.log.clone(), id);
+    let disputes = disputes.map_err(|error| tree_loading::failed(&core, &error))?;
     let (removals, removal_requests) = mpsc::channel(1);
     let (confirmations, waiting) = mpsc::channel(supervise::WAITING_READS);
     let shard = Arc::new(Shard {
@@ -266,6 +269,7 @@ pub async fn prepare_shard(
         latency: ShardLatency::default(),
         lease: Lease::default(),
         promises,
+        disputes,
         changed: opening.changed.clone(),
         transferred_in_term: AtomicU64::default(),
         quorum_lost: watch::Sender::new(false),

@@ -1,24 +1,32 @@
-//! Quarantine of a bad replica: one that this node cannot repair, or that a majority contradicts. It neither answers,
+//! Quarantine of a bad replica: one that this node cannot repair, or that has lost a dispute. It neither answers,
 //! votes, leads nor supplies a backup. It is then removed like any other replica, and its leader sends it again.
 //!
-//! Invariant: its data is deleted only after a leader has confirmed a quorum without it.
+//! Invariant: its data is deleted only after a leader has confirmed a quorum without it. For a loser, an undisputed
+//! leader of its own term suffices: the two may be the only voters that run.
 
-use std::collections::BTreeSet;
-
-use openraft::async_runtime::watch::WatchReceiver;
-
+use super::dispute::is_majority;
 use super::error::Unavailable;
+use super::link::Link;
 use super::shard::{Phase, Shard};
 
 impl Shard {
-    /// Checks whether a majority of the replicas agrees on other records than this one has.
-    pub fn is_contradicted(&self) -> bool {
-        let (Some(running), Ok(tree)) = (self.running(), self.core.tree()) else { return false };
-        let members: BTreeSet<u64> = {
-            let metrics = running.metrics.borrow_watched();
-            metrics.membership_config.nodes().map(|(id, _)| *id).collect()
-        };
-        tree.comparison.lock().is_contradicted(&members)
+    /// Checks whether this replica has lost a dispute, and the shard has or can elect a leader that replaces it.
+    pub fn is_replaceable_loser(&self, link: &Link) -> bool {
+        let losers = self.findings().losers();
+        let is_better = |node: u64| !losers.contains(&node) && link.is_up(node);
+        self.has_lost()
+            && self.running().is_some()
+            && (self.known_leader().is_some_and(|(_, leader)| is_better(leader))
+                || is_majority(&self.voters(), is_better))
+    }
+
+    pub(crate) fn has_lost(&self) -> bool {
+        self.findings().losers().contains(&self.core.node)
+    }
+
+    /// Returns the term of this node's last vote.
+    pub fn voted_term(&self) -> u64 {
+        self.core.log.voted_term()
     }
 
     /// Puts the replica into quarantine. It stops with the next call of [`Self::remove_replica`], and runs again only
@@ -49,11 +57,21 @@ impl Shard {
     }
 
     /// Allows a node to delete its stopped replica. Only the leader can answer, and sends all entries again.
-    pub async fn allow_rebuild(&self, node: u64) -> Result<(), Unavailable> {
+    pub async fn allow_rebuild(&self, node: u64, voted_term: u64) -> Result<(), Unavailable> {
+        if self.is_disputed() {
+            return Err(Unavailable::new("the shard is disputed"));
+        }
         let running = self.require_running()?;
         let allowed = running.raft.trigger().allow_next_revert(&node, true).await;
         // A node outside the group needs no permission, and `confirm` detects a lost leadership.
         drop(allowed.map_err(|fatal| Unavailable::new(fatal.to_string()))?);
+        if self.findings().losers().contains(&node) && self.elected_term() >= Some(voted_term) {
+            // The dispute was about this tree. Its snapshot file may be the origin of the loser's records.
+            if self.core.log.purged().is_some() {
+                self.snapshot();
+            }
+            return Ok(());
+        }
         super::supervise::confirm_with_quorum(self).await
     }
 }

@@ -33,9 +33,13 @@ pub(super) struct ReplicaRemoval {
 }
 
 impl Shard {
-    /// Checks whether the group has removed a node, as confirmed by the leader after this call.
+    /// Checks whether the group has removed a node, as confirmed by the leader after this call. During a dispute,
+    /// every node keeps its replica.
     pub async fn has_removed(&self, node: u64) -> Result<bool, Unavailable> {
         self.read().await?;
+        if self.is_disputed() {
+            return Ok(false);
+        }
         let running = self.require_running()?;
         let metrics = running.metrics.borrow_watched();
         let holds = |members: &Membership| members.nodes().any(|(id, _)| *id == node);
@@ -79,7 +83,10 @@ pub(super) async fn perform(shard: &Arc<Shard>, start: &Start, removal: ReplicaR
     }
     let restarted = async {
         if is_removed {
-            let emptied = empty(&shard.core, is_bad).await;
+            let emptied = empty(&shard.core, is_bad || shard.has_lost()).await;
+            if emptied.is_ok() {
+                shard.record_emptied();
+            }
             shard.quarantine.write().take();
             emptied.map_err(|error| tree_loading::failed(&shard.core, &error))?;
             tracing::info!(shard = shard.id().0, is_bad, "removed a replica");

@@ -21,6 +21,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::catch_up::CatchUp;
+use super::dispute::Disputes;
 use super::error::Unavailable;
 use super::leader_liveness::LeaderLiveness;
 use super::lease::Lease;
@@ -118,6 +119,7 @@ pub struct Shard {
     pub(super) latency: ShardLatency,
     pub(super) lease: Lease,
     pub(super) promises: Promises,
+    pub(super) disputes: Disputes,
     /// Notified when the server state or the members change.
     pub(super) changed: Arc<Notify>,
     /// Term in which this node has given up its lease for a leadership transfer.
@@ -257,7 +259,10 @@ impl Shard {
 
     /// Checks whether this node has a replica that receives new entries and stays here.
     pub fn has_current_replica(&self) -> bool {
-        !self.is_replica_leaving() && self.known_leader().is_some() && self.follow().is_ok()
+        !self.is_replica_leaving()
+            && self.known_leader().is_some()
+            && self.follow().is_ok()
+            && !self.waits_for_repair()
     }
 
     /// Returns once this node neither leads the shard nor keeps a replica of it. The leader may then stop sending
@@ -277,11 +282,11 @@ impl Shard {
         !self.is_leader() && !*self.placed_here.borrow()
     }
 
-    /// Returns the connected nodes whose replicas differ from this one at the same log position.
+    /// Returns the nodes whose replicas differ from this one at the same log position.
     pub fn differing_nodes(&self) -> Vec<u64> {
-        let Ok(tree) = self.core.tree() else { return Vec::new() };
-        let comparison = tree.comparison.lock();
-        comparison.verdicts().filter(|(_, verdict)| verdict.differs).map(|(node, _)| node).collect()
+        let (me, findings) = (self.core.node, self.findings());
+        let own = findings.differences().filter(|(pair, _)| pair.contains(&me));
+        own.flat_map(|(pair, _)| pair).filter(|node| *node != me).collect()
     }
 
     /// Subscribes to the leadership of the shard.

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::operator_token::Replacement;
 use super::recovery::{NodeSurvey, RecoveryReport};
+use super::repair::{Differences, Dispute, Hashes};
 use super::status::{NodeReport, Sample};
 
 /// Request on the control channel. Append-only.
@@ -43,7 +44,7 @@ pub enum ControlRequest {
     /// Requests the node's samples of the last hour.
     Samples,
     /// Allows the sending node to delete its bad replica of this shard, which the receiver leads.
-    AllowRebuild(ShardId),
+    AllowRebuild { shard: ShardId, voted_term: u64 },
     /// Reports the shards without a quorum. With the ids of the lost nodes, it also performs the next steps of their
     /// recovery. A client without a node id sends it.
     Recover(Option<Vec<u64>>),
@@ -53,6 +54,15 @@ pub enum ControlRequest {
     Ban(BTreeSet<u64>),
     /// Performs a step of a forced election.
     ForceElection(ShardId, Step),
+    /// Reports the dispute of a shard. With a node to keep, it also performs the next step of the repair. A client
+    /// without a node id sends it.
+    Repair { shard: ShardId, keep: Option<String> },
+    /// Compares the records of a dispute's sides behind a key. A client without a node id sends it.
+    CompareRecords { shard: ShardId, after: Vec<u8> },
+    /// Requests the hashes of the records behind a key, once the replica has reached a position.
+    HashRecords { shard: ShardId, after: Vec<u8>, position: u64 },
+    /// Performs a step of a repair, if the receiver is elected.
+    KeepReplica { shard: ShardId, node: u64 },
 }
 
 /// Response on the control channel. Append-only.
@@ -84,6 +94,14 @@ pub enum ControlResponse {
     Survey(NodeSurvey),
     /// State of a replica after a step of a forced election.
     Replica(Box<ReplicaState>),
+    /// State of a dispute before a step of its repair.
+    Dispute(Dispute),
+    /// Records that differ in a range of keys.
+    Differences(Differences),
+    /// Hashes of the records in a range of keys.
+    Hashes(Hashes),
+    /// True if the node is elected, and has performed a step of a repair.
+    Elected(bool),
 }
 
 /// Data that a joining node receives.

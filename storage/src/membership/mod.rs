@@ -21,6 +21,7 @@ mod propose;
 mod rebuild;
 mod reconcile;
 pub mod recovery;
+pub mod repair;
 mod run;
 mod set_time;
 pub mod status;

@@ -167,7 +167,8 @@ impl Inner {
     }
 
     /// Reports the replicas that a starting node waits for: all that are placed on it, also those that it
-    /// has yet to receive, unless their shards have no quorum. After they have caught up once, the engine reports those that fall behind.
+    /// has yet to receive, unless their shards have no quorum or are disputed.
+    /// After they have caught up once, the engine reports those that fall behind.
     pub(super) fn start_problem(&self) -> Option<String> {
         if self.observations.lock().has_started {
             return None;
@@ -180,7 +181,9 @@ impl Inner {
         let behind = self.shards.iter().filter(|shard| {
             !shard.has_caught_up() && !shard.has_lost_quorum() && shard.apply_failure().is_none()
         });
-        let count = behind.filter(|shard| !has_placement || is_placed(shard)).count();
+        let count = behind
+            .filter(|shard| !shard.is_disputed() && (!has_placement || is_placed(shard)))
+            .count();
         let has_started = count == 0 && self.shards.iter().any(|shard| shard.is_served());
         self.observations.lock().has_started |= has_started;
         (count > 0).then(|| format!("the node is catching up: {count} of its replicas are behind"))

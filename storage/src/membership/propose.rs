@@ -171,6 +171,10 @@ impl Inner {
             ControlRequest::ReplaceOperatorToken(request) => {
                 self.replace_operator_token(from, request).await
             }
+            ControlRequest::Repair { shard, keep } => self.repair(shard, keep).await,
+            ControlRequest::CompareRecords { shard, after } => {
+                respond(self.compare_records(shard, &after).await, ControlResponse::Differences)
+            }
             _ if from == 0 => ControlResponse::Rejected("it is not a member".into()),
             ControlRequest::Propose(command) => match self.propose_exclusively(command).await {
                 Ok(outcome) => ControlResponse::Outcome(Box::new(outcome)),
@@ -187,13 +191,15 @@ impl Inner {
                 let is_removed = async { self.shard(shard)?.has_removed(from).await };
                 respond(is_removed.await, ControlResponse::Removed)
             }
-            ControlRequest::AllowRebuild(shard) => {
-                let allowed = async { self.shard(shard)?.allow_rebuild(from).await };
+            ControlRequest::AllowRebuild { shard, voted_term } => {
+                let allowed = async { self.shard(shard)?.allow_rebuild(from, voted_term).await };
                 respond(allowed.await, |()| ControlResponse::Done)
             }
-            ControlRequest::Survey | ControlRequest::Ban(_) | ControlRequest::ForceElection(..) => {
-                self.answer_recovery(message).await
-            }
+            ControlRequest::Survey
+            | ControlRequest::Ban(_)
+            | ControlRequest::ForceElection(..)
+            | ControlRequest::HashRecords { .. }
+            | ControlRequest::KeepReplica { .. } => self.answer_recovery(message).await,
         }
     }
 

@@ -29,16 +29,24 @@ pub async fn run(inner: Arc<Inner>) {
 async fn watch(inner: &Arc<Inner>, shard: &Shard) {
     let (mut checks, mut next_rebuild) = (interval(CHECK), Instant::now());
     checks.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let mut leader = None;
     loop {
         checks.tick().await;
-        if shard.is_contradicted() && inner.has_one_program_version() {
-            shard.quarantine("a majority of the replicas has other records".into());
+        // A stopped replica has no leader, and a leader without a commit is not announced.
+        leader = leader.max(shard.known_leader()).max(inner.link.leader_of(shard.id()));
+        if shard.is_disputed() && inner.has_one_program_version() {
+            shard.decide_by_witnesses();
+        }
+        if shard.is_replaceable_loser(&inner.link) {
+            shard.quarantine("the witnesses or the operator have chosen other records".into());
         }
         if shard.quarantine_reason().is_none() {
             continue;
         }
         let (own, id, is_due) = (inner.clone(), shard.id(), Instant::now() >= next_rebuild);
-        shard.remove_replica(async move { is_due && own.may_rebuild(id).await }.boxed()).await;
+        shard
+            .remove_replica(async move { is_due && own.may_rebuild(id, leader).await }.boxed())
+            .await;
         if shard.quarantine_reason().is_none() {
             next_rebuild = Instant::now() + PAUSE;
         }
@@ -52,9 +60,10 @@ impl Inner {
         nodes.iter().all(|node| node.state == NodeState::Removed || node.version.program == own)
     }
 
-    async fn may_rebuild(&self, shard: ShardId) -> bool {
-        let Some((_, leader)) = self.link.leader_of(shard) else { return false };
-        let response = self.call(leader, &ControlRequest::AllowRebuild(shard)).await;
+    async fn may_rebuild(&self, shard: ShardId, leader: Option<(u64, u64)>) -> bool {
+        let Some((_, leader)) = leader else { return false };
+        let voted_term = self.shards.shard(shard).voted_term();
+        let response = self.call(leader, &ControlRequest::AllowRebuild { shard, voted_term }).await;
         matches!(response, Some(ControlResponse::Done))
     }
 }

@@ -102,17 +102,23 @@ impl Inner {
         rebalance_requested: bool,
     ) -> Duration {
         let step = {
+            let losers = shard.findings().losers();
             let failed =
                 |node| led.failed.get(&node).is_some_and(|(wait, at)| at.elapsed() < *wait);
             let view = ClusterView {
                 responds: &|node| self.link.can_take_over(node),
                 has_responded: &|node| shard.has_recent_response(node),
                 can_lead: &|node| shard.has_recent_response(node) && !failed(node),
-                has_caught_up: &|node| self.link.has_caught_up(node, shard),
+                has_caught_up: &|node| {
+                    self.link.has_caught_up(node, shard) && !losers.contains(&node)
+                },
                 must_not_lead: !self.link.may_lead(shard),
             };
             place.leader =
                 led.choice.update(&self.link, shard, members, &place, &view, rebalance_requested);
+            if shard.is_disputed() {
+                place.keep(members);
+            }
             placement::next(self.me(), members, &place, &view)
         };
         match step {

@@ -112,11 +112,11 @@ fn read_from_cluster(
     let (head, mut copies) = (&unpacked.head, Vec::new());
     for (shard, records) in (0..).map(ShardId).zip(&unpacked.shards) {
         let found = copies_in(records, shard, selection.name)?;
-        copies.extend(found.into_iter().map(|(rank, tenant)| (rank, tenant, records)));
+        copies.extend(found.into_iter().map(|(rank, tenant)| (rank, tenant, shard, records)));
     }
     let when = if *selection.restore_point == RestorePoint::End { "" } else { " at that time" };
     let missing = || RestoreError::OutOfReach(format!("it has no tenant {}{when}", selection.name));
-    let (_, tenant, records) =
+    let (_, tenant, shard, records) =
         copies.into_iter().max_by_key(|(rank, ..)| *rank).ok_or_else(missing)?;
     let mut visited = Ok(());
     records.scan(&record::all_of(tenant.number), None, &mut |key, value| {
@@ -125,7 +125,14 @@ fn read_from_cluster(
     })?;
     visited?;
     let key = *Tenant::decrypt_key(&Key::new(head.key), &tenant.key)?.expose();
-    Ok(RangeHead { cluster: head.cluster, data_version: head.data_version, key, begun: head.begun })
+    let disputed = head.disputed.contains(&shard).then_some(shard);
+    Ok(RangeHead {
+        cluster: head.cluster,
+        data_version: head.data_version,
+        key,
+        begun: head.begun,
+        disputed,
+    })
 }
 
 /// The later tenant of a name wins, then the later copy of it.

@@ -88,15 +88,28 @@ impl BackupStore {
     }
 
     /// Removes the oldest backups of a cluster, until `keep` remain. Only the names in `written` count: those that the
-    /// cluster has recorded, newest first. Files of other clusters and other programs stay.
-    pub async fn prune(&self, written: &[BackupName], keep: usize) -> Result<(), StoreError> {
+    /// cluster has recorded, newest first. Files of other clusters and other programs stay. So does the last backup
+    /// before each name in `disputes`.
+    pub async fn prune(
+        &self,
+        written: &[BackupName],
+        keep: usize,
+        disputes: &[BackupName],
+    ) -> Result<(), StoreError> {
         let stored: BTreeSet<_> = self.list().await?.into_iter().map(|(name, _)| name).collect();
         let own: Vec<_> = written.iter().filter(|name| stored.contains(*name)).collect();
         let Some((kept, surplus)) = own.split_at_checked(keep) else { return Ok(()) };
         let Some(&oldest) = kept.iter().min() else { return Ok(()) };
         // The record does not reach back for ever.
         let older = stored.iter().filter(|name| *name < oldest && name.has_cluster_of(oldest));
-        let outdated: BTreeSet<_> = older.chain(surplus.iter().copied()).collect();
+        let mut outdated: BTreeSet<_> = older.chain(surplus.iter().copied()).collect();
+        for start in disputes {
+            let recorded = own.iter().copied().find(|name| *name < start);
+            let spared = recorded.or_else(|| {
+                stored.iter().rfind(|name| *name < start && name.has_cluster_of(start))
+            });
+            outdated.retain(|name| Some(*name) != spared);
+        }
         for name in outdated {
             match self {
                 Self::Directory(directory) => directory::remove(directory, name.as_str()).await?,
@@ -132,7 +145,7 @@ mod tests {
         }
         let broken = content().chain(stream::iter([Err(StoreError("broken".into()))]));
         assert!(store.put(&name(1, 4), broken.boxed()).await.is_err());
-        store.prune(&[name(1, 4), name(1, 3), name(1, 2)], 2).await.expect("a removal");
+        store.prune(&[name(1, 4), name(1, 3), name(1, 2)], 2, &[]).await.expect("a removal");
         assert_eq!(store.list().await, Ok(vec![(name(2, 0), 3), (name(1, 2), 3), (name(1, 3), 3)]));
         assert!(foreign.iter().all(|file| directory.path().join(file).exists()));
         assert_eq!(std::fs::read_dir(directory.path()).expect("a list").count(), 5);
@@ -147,7 +160,7 @@ mod tests {
             std::fs::write(directory.path().join(name.as_str()), "").expect("a file");
         }
         // The first backup is from a time with a wrong clock.
-        store.prune(&[30, 20, 10, 80].map(name), 2).await.expect("a removal");
+        store.prune(&[30, 20, 10, 80].map(name), 2, &[]).await.expect("a removal");
         let expected = [20, 21, 22, 30, 90, 91].map(|ms| (name(ms), 0));
         assert_eq!(store.list().await, Ok(expected.to_vec()));
     }

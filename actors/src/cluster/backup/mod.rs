@@ -7,7 +7,7 @@ mod tenant;
 use std::sync::Arc;
 
 use janua_base::encryption::Key;
-use janua_base::ids::TenantNumber;
+use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_engine::backup::signer::Signer;
@@ -98,6 +98,7 @@ impl<'a> ClusterBackups<'a> {
         context: &Context,
         scheduled: Option<Scheduled>,
     ) -> Result<RunningBackup, RequestError> {
+        let disputed = self.node.shards.disputed();
         let recipient =
             self.node.get_anywhere::<BackupRecipient>(TenantNumber::CLUSTER, ()).await?;
         let to = self.decrypt_recipient(&recipient.ok_or(Rejection::RecoveryKeyConflict)?)?;
@@ -108,7 +109,7 @@ impl<'a> ClusterBackups<'a> {
         let start =
             StartBackup { id: active.id, node, key_fingerprint: key.fingerprint(), scheduled };
         self.node.propose_anywhere(TenantNumber::CLUSTER, context, &start).await?;
-        match self.archive(to, begun).await {
+        match self.archive(to, begun, disputed).await {
             Ok(archive) => Ok(RunningBackup::new(active, archive, key)),
             Err(error) => {
                 active.fail(reason(&error)).await;
@@ -126,7 +127,12 @@ impl<'a> ClusterBackups<'a> {
     /// Decision: the first shard, which has the directory of tenants, is read first. Every tenant
     /// in that directory is then present in its own shard. A tenant that is created meanwhile may
     /// be in its shard alone; a restore removes it.
-    async fn archive(self, to: Recipient, begun: Timestamp) -> Result<Archive, RequestError> {
+    async fn archive(
+        self,
+        to: Recipient,
+        begun: Timestamp,
+        disputed: Vec<ShardId>,
+    ) -> Result<Archive, RequestError> {
         let mut parts = Vec::new();
         for shard in self.node.shards.iter() {
             parts.push(part_of(self.node, shard).await?);
@@ -142,6 +148,7 @@ impl<'a> ClusterBackups<'a> {
             data_version: agreed(&records)?.into(),
             program: env!("CARGO_PKG_VERSION").into(),
             begun,
+            disputed,
             to,
             random: self.node.clock.random(),
         };

@@ -97,10 +97,17 @@ impl ClusterBackups<'_> {
             return Ok(());
         }
         backup.complete().await;
-        tracing::info!(location, "a scheduled backup is complete");
+        tracing::info!(location, disputed = ?self.node.shards.disputed(), "a scheduled backup is complete");
         let times = [time].into_iter().chain(records.history.scheduled);
         let written: Vec<_> = times.map(|time| BackupName::new(records.cluster, time)).collect();
-        if let Err(error) = schedule.store.prune(&written, schedule.keep).await {
+        let disputes: Vec<_> = self
+            .node
+            .shards
+            .shards()
+            .iter()
+            .filter_map(|shard| Some(BackupName::new(records.cluster, shard.findings().since()?)))
+            .collect();
+        if let Err(error) = schedule.store.prune(&written, schedule.keep, &disputes).await {
             tracing::warn!(%error, "old backups were not removed");
         }
         Ok(())

@@ -39,7 +39,8 @@ impl TenantRef {
         if is_erased || !answers_for(&records, number)? {
             return Err(Rejection::TenantMoving.into());
         }
-        let head = RangeHead { cluster, data_version, key, begun: node.clock.now() };
+        let disputed = self.shard().is_disputed().then(|| self.shard().id());
+        let head = RangeHead { cluster, data_version, key, begun: node.clock.now(), disputed };
         let is_included = |key: &[u8]| restoration(key) != Restoration::Omitted;
         let signer = ClusterBackups::of(node).signer()?;
         Ok(Archive::of_range(head, walk, is_included, to, signer, &node.clock.random())?)

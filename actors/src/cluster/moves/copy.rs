@@ -34,7 +34,7 @@ struct Attempt<'a> {
 }
 
 impl Task {
-    /// Copies the tenant, and hands it over. Returns the residence after that.
+    /// Copies the tenant, and hands it over unless a dispute has begun. Returns the residence after that.
     pub(super) async fn copy(
         &self,
         residence: Residence,
@@ -74,6 +74,9 @@ impl Task {
                 Ok(result) => result?,
                 Err(_) => rest.await?,
             };
+        }
+        if self.dispute(to).is_some() {
+            return self.advance(residence, residence.generation, leaving(false)).await;
         }
         let state = ResidenceState::HandedOver { to, steps: attempt.steps };
         let handed_over = self.advance(residence, attempt.generation, state).await?;

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
-use janua_state::cluster::copies::{Release, Step, Wait};
+use janua_state::cluster::copies::{Content, Release, Step, Wait};
 use janua_state::cluster::moves::{Advance, EraseCopy};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::effect::Effect;
@@ -221,6 +221,7 @@ impl Task {
             Step::Enter(state) => {
                 self.advance(own, own.generation, state).await?;
             }
+            Step::CopyTo(to) if self.dispute(to).is_some() => return Ok(self.dispute(to)),
             Step::CopyTo(to) => match residence(&self.node, to, self.tenant).await {
                 Err(error) => return Ok(Some(waits_for(to)(error))),
                 Ok(target) if target.is_held() => return Ok(Some(Wait::Target(to))),
@@ -233,7 +234,15 @@ impl Task {
                 let decision = async {
                     self.complete_handover(own).await?;
                     let evidence = self.collect_evidence().await?;
-                    release.decide(own, &evidence, now)
+                    match self.dispute(evidence.present.shard) {
+                        Some(wait)
+                            if own.served_until().is_some()
+                                && evidence.present.content != Content::Purged =>
+                        {
+                            Err(wait)
+                        }
+                        _ => release.decide(own, &evidence, now),
+                    }
                 };
                 match decision.await {
                     Ok(Some(state)) => {

@@ -96,6 +96,13 @@ impl Task {
         report.map(|(copy, _)| copy)
     }
 
+    /// Returns the wait for a dispute in this shard or the other one. A move must neither spread a bad copy, nor
+    /// erase the last good one.
+    pub(super) fn dispute(&self, other: ShardId) -> Option<Wait> {
+        let mut disputed = self.node.shards.disputed().into_iter();
+        disputed.find(|id| [self.shard.id(), other].contains(id)).map(Wait::Dispute)
+    }
+
     /// Describes the cause of a wait, and its remedy.
     pub(super) fn describe(&self, residence: Residence, wait: &Wait) -> Option<String> {
         let shard = self.shard.id();
@@ -121,6 +128,9 @@ impl Task {
             Wait::Shard(other) => {
                 format!("for shard {other}: start its nodes, or run `janua cluster recover`")
             }
+            Wait::Dispute(other) => format!(
+                "for the end of the dispute in shard {other}: run `janua cluster repair {other}`"
+            ),
             Wait::Target(to) => format!(
                 "for the former copy in shard {to}: follow the warning about that copy, or cancel the move with \
                  `janua tenant move {slug} --shard {shard}`"

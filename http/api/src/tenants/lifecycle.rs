@@ -33,7 +33,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::ResourceNotFound]),
         post("/admin/tenants/{tenantId}/move", Access::Operator, Limit::Api, start_move)
             .describes("Move a tenant to another shard while it serves")
-            .errors(&[Code::ResourceNotFound, Code::MoveInProgress]),
+            .errors(&[Code::ResourceNotFound, Code::MoveInProgress, Code::ShardDisputed]),
     ]
 }
 
@@ -81,9 +81,11 @@ async fn start_move(
     Json(body): Json<MoveTenantRequest>,
 ) -> Result<Started<Tenant>, Error> {
     let tenant = addressed(&call).await?;
-    Tenants::of(call.app.runtime()?)
-        .start_move(&call.context(), &tenant, ShardId(body.shard))
-        .await?;
+    let (from, to) = (tenant.shard().id(), ShardId(body.shard));
+    if from != to && tenant.node().shards.disputed().iter().any(|id| [from, to].contains(id)) {
+        return Err(Code::ShardDisputed.into());
+    }
+    Tenants::of(call.app.runtime()?).start_move(&call.context(), &tenant, to).await?;
     described(&tenant).await.map(Started)
 }
 

@@ -53,6 +53,8 @@ pub struct RangeHead {
     pub key: [u8; 32],
     /// Start time of the backup.
     pub begun: Timestamp,
+    /// Its shard, if the replicas differed.
+    pub disputed: Option<ShardId>,
 }
 
 impl std::fmt::Debug for RangeHead {
@@ -76,6 +78,8 @@ pub struct ClusterHead {
     pub key: [u8; 32],
     /// Start time of the backup.
     pub begun: Timestamp,
+    /// Shards whose replicas differed. The archive has one of them.
+    pub disputed: Vec<ShardId>,
 }
 
 impl std::fmt::Debug for ClusterHead {

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -52,6 +53,8 @@ pub struct BackupOptions {
     pub program: String,
     /// Start time of the backup.
     pub begun: Timestamp,
+    /// Shards whose replicas differ.
+    pub disputed: Vec<ShardId>,
     /// Recipient to whom the archive is encrypted.
     pub to: Recipient,
     /// Ephemeral private key of the archive.
@@ -215,6 +218,7 @@ where
         shards: parts.len() as u16,
         key: *options.key.expose(),
         begun: options.begun,
+        disputed: options.disputed.clone(),
     }))?;
     for part in parts {
         match part {

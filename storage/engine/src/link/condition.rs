@@ -9,7 +9,7 @@ use std::time::Duration;
 use janua_base::ids::ShardId;
 use serde::{Deserialize, Serialize};
 
-use super::digests::{DigestReports, PONGS_PER_REPORT};
+use super::digests::DigestReports;
 use super::probation::{Probations, ReportedProbation};
 use super::{Link, Peer};
 use crate::members::LOST;
@@ -111,7 +111,7 @@ impl Link {
         let mut condition = Box::new(self.speed());
         condition.probations = self.conditions.lock().probations.report();
         condition.leaders = self.conditions.lock().leaders().collect();
-        condition.digests = pong.is_multiple_of(PONGS_PER_REPORT).then(|| self.digests());
+        condition.digests = self.digests(pong);
         for shard in self.all_shards().filter(|shard| shard.has_caught_up()) {
             condition.caught_up.push(shard.id());
             let term = shard.leadership.borrow().term;

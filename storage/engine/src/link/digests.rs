@@ -7,43 +7,29 @@ use std::collections::BTreeMap;
 use janua_base::ids::ShardId;
 
 use super::Link;
-use crate::tree::comparison::{DigestReport, Verdict};
+use crate::dispute::ReplicaReport;
 
 /// One of this many pongs contains the digests: about one a second.
-pub const PONGS_PER_REPORT: u64 = 4;
+const PONGS_PER_REPORT: u64 = 4;
 
-/// Digests of all replicas of a node.
-pub type DigestReports = BTreeMap<ShardId, DigestReport>;
+/// Digests and findings of a node about all shards.
+pub type DigestReports = BTreeMap<ShardId, ReplicaReport>;
 
 impl Link {
-    pub(super) fn digests(&self) -> DigestReports {
-        let reports = self.all_shards().filter_map(|shard| {
-            Some((shard.id(), shard.core.tree().ok()?.comparison.lock().report()?))
-        });
-        reports.collect()
+    /// Returns the reports for the pong with this number. During a dispute, every pong has them.
+    pub(super) fn digests(&self, pong: u64) -> Option<DigestReports> {
+        let is_due = pong.is_multiple_of(PONGS_PER_REPORT)
+            || self.all_shards().any(|shard| shard.is_disputed());
+        let reports =
+            self.all_shards().filter_map(|shard| Some((shard.id(), shard.replica_report()?)));
+        is_due.then(|| reports.collect())
     }
 
     /// Compares the replicas of another node with those of this one.
     pub(super) fn compare_digests(&self, node: u64, reports: &DigestReports) {
+        let now = self.clock.system_time();
         for shard in self.all_shards() {
-            let Ok(tree) = shard.core.tree() else { continue };
-            let Some(report) = reports.get(&shard.id()) else {
-                tree.comparison.lock().forget(node);
-                continue;
-            };
-            let change = tree.comparison.lock().compare(node, report.clone());
-            let Some(Verdict { position, differs }) = change else { continue };
-            let shard = shard.id().0;
-            if differs {
-                tracing::error!(
-                    shard,
-                    node,
-                    position,
-                    "the replica differs from that of another node"
-                );
-            } else {
-                tracing::info!(shard, node, position, "the replicas are equal again");
-            }
+            shard.compare_with(node, reports.get(&shard.id()), now);
         }
     }
 }

@@ -178,6 +178,7 @@ async fn take(
     if meta != head.meta {
         return Err("the snapshot is not the one that was announced".into());
     }
+    shard.admit_snapshot(meta.last_log_id.map_or(0, |last| last.index + 1)).await.map_err(text)?;
     let running = shard.running().ok_or("the shard does not run")?;
     let snapshot = SnapshotOf::<Types, SnapshotFile> { meta, snapshot: received.snapshot.clone() };
     let installed = running.raft.install_full_snapshot(head.vote, snapshot).await;

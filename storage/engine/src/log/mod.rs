@@ -226,7 +226,15 @@ impl Log {
         self.engine.read().as_deref().map(read)
     }
 
-    fn value(&self, shard: ShardId, key: &[u8]) -> Option<Vec<u8>> {
+    /// Queues the write of a value, and returns `false` if the queue is full. A failed write stops the node.
+    pub fn try_put(&self, shard: ShardId, key: &'static [u8], value: Vec<u8>) -> bool {
+        let (items, waiting) =
+            (vec![writer::Item::Put(key, value)], writer::Waiting::Task(oneshot::channel().0));
+        self.requests.try_send(Request::Write { region: region(shard), items, waiting }).is_ok()
+    }
+
+    /// Returns a value that is stored beside the entries of a shard.
+    pub fn value(&self, shard: ShardId, key: &[u8]) -> Option<Vec<u8>> {
         self.read_engine(|engine| engine.get(region(shard), key)).flatten()
     }
 

@@ -317,6 +317,18 @@ impl RaftNetworkV2<Types> for PeerClient {
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         let no_links = || StreamingError::Unreachable(Unreachable::from_string("no links"));
         let (link, peer) = self.way.as_ref().ok_or_else(no_links)?;
+        let id = self.shard.0;
+        let is_disputed = || link.shard(id).is_none_or(|shard| shard.is_disputed());
+        let withheld =
+            || StreamingError::Unreachable(Unreachable::from_string("the shard is disputed"));
+        if is_disputed() {
+            return Err(withheld());
+        }
+        let dispute_begins = async {
+            while !is_disputed() {
+                tokio::time::sleep(BACKOFF).await;
+            }
+        };
         let _shipment = Shipment::start(&self.shipments);
         let (meta, file) = (snapshot.meta, snapshot.snapshot);
         let unsent = |problem: String| {
@@ -344,6 +356,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         };
         tokio::select! {
             biased;
+            () = dispute_begins => Err(withheld()),
             sent = sending => sent,
             closed = cancel => Err(StreamingError::Closed(closed)),
         }

@@ -36,8 +36,7 @@ struct Fingerprint {
 pub struct DigestReport {
     latest: Fingerprint,
     checkpoint: Option<Fingerprint>,
-    /// Nodes whose replicas were equal to the sender's, each with the position.
-    equal: BTreeMap<u64, u64>,
+    is_witness: bool,
 }
 
 /// Result of the comparison with another replica, at the latest common position.
@@ -50,12 +49,9 @@ pub struct Verdict {
 #[derive(Default)]
 struct OtherReplica {
     verdict: Verdict,
-    /// Position at which the verdict last changed.
-    since: u64,
     /// Reported checkpoint that this replica has not reached yet.
     awaited: Option<Fingerprint>,
-    /// See `DigestReport::equal`.
-    equal: BTreeMap<u64, u64>,
+    is_witness: bool,
 }
 
 /// Recent digests of a tree, and the results of their comparison.
@@ -86,21 +82,19 @@ impl Comparison {
     }
 
     /// Returns the digests for other replicas; `None` if the tree is empty.
-    pub fn report(&self) -> Option<DigestReport> {
+    pub fn report(&self, is_witness: bool) -> Option<DigestReport> {
         let checkpoint = self.checkpoints.back().copied();
-        let equal = self.verdicts().filter(|(_, verdict)| !verdict.differs);
-        let equal = equal.map(|(node, verdict)| (node, verdict.position)).collect();
         (self.latest.position > 0).then_some(DigestReport {
             latest: self.latest,
             checkpoint,
-            equal,
+            is_witness,
         })
     }
 
-    /// Compares the digests of a node with those of this tree. Returns the verdict if a difference begins or ends.
+    /// Compares the digests of a node with those of this tree. Returns the verdict if they share a position.
     pub fn compare(&mut self, node: u64, report: DigestReport) -> Option<Verdict> {
         let other = self.others.entry(node).or_default();
-        let before = other.verdict;
+        let mut verdict = None;
         for theirs in [other.awaited, report.checkpoint, Some(report.latest)].into_iter().flatten()
         {
             let mut own = self.recent.iter().chain(self.checkpoints.iter().rev());
@@ -109,35 +103,25 @@ impl Comparison {
             {
                 other.verdict =
                     Verdict { position: own.position, differs: own.digest != theirs.digest };
+                verdict = Some(other.verdict);
             }
         }
         let is_ahead = |theirs: &Fingerprint| theirs.position > self.latest.position;
         other.awaited = other.awaited.filter(is_ahead).or(report.checkpoint.filter(is_ahead));
-        other.equal = report.equal;
-        if other.verdict.differs == before.differs {
-            return None;
-        }
-        other.since = other.verdict.position;
-        Some(other.verdict)
+        other.is_witness = report.is_witness;
+        verdict
     }
 
-    /// Checks whether a majority of the group's members differs from this tree, and agrees with each other.
-    ///
-    /// Decision: an agreement counts from the start of the difference. Under load, each reported agreement is older
-    /// than the latest verdict.
-    pub fn is_contradicted(&self, members: &BTreeSet<u64>) -> bool {
-        let differing = || {
-            self.others
-                .iter()
-                .filter(|(node, other)| other.verdict.differs && members.contains(node))
-        };
-        differing().any(|(_, one)| {
-            let agreeing = differing().filter(|(node, other)| {
-                let position = one.since.min(other.since);
-                one.equal.get(node).is_some_and(|equal_at| *equal_at >= position)
-            });
-            2 * (agreeing.count() + 1) > members.len()
-        })
+    /// Returns the nodes that agree with this tree at this position or a later one.
+    pub fn agreeing(&self, position: u64) -> BTreeSet<u64> {
+        let equal =
+            self.verdicts().filter(|(_, verdict)| !verdict.differs && verdict.position >= position);
+        equal.map(|(node, _)| node).collect()
+    }
+
+    /// Returns the witnesses among [`Self::agreeing`].
+    pub fn agreeing_witnesses(&self, position: u64) -> BTreeSet<u64> {
+        self.agreeing(position).into_iter().filter(|node| self.others[node].is_witness).collect()
     }
 
     /// Removes the result for a node that is unreachable, or has no replica.
@@ -164,7 +148,7 @@ mod tests {
     }
 
     fn differs(own: &mut Comparison, other: &Comparison) -> bool {
-        own.compare(2, other.report().expect("entries"));
+        own.compare(2, other.report(true).expect("entries"));
         own.verdicts().any(|(_, verdict)| verdict.differs)
     }
 
@@ -193,23 +177,14 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_contradicts_a_replica_that_is_never_idle() {
-        let mut replicas: [Comparison; 3] = Default::default();
-        let mut exchange = |error| {
-            apply(&mut replicas[0], 10, error);
-            replicas[1..].iter_mut().for_each(|replica| apply(replica, 10, 0));
-            let reports = replicas.each_ref().map(|replica| replica.report().expect("entries"));
-            for (own, replica) in (0..).zip(&mut replicas) {
-                for (node, report) in (0..).zip(&reports).filter(|(node, _)| *node != own) {
-                    replica.compare(node, report.clone());
-                }
-            }
-            replicas.each_ref().map(|replica| replica.is_contradicted(&[0, 1, 2].into()))
-        };
-        assert_eq!(exchange(0), [false; 3]);
-        // The others have not yet reported an agreement at a position of the difference.
-        assert_eq!(exchange(1), [false; 3]);
-        assert_eq!(exchange(1), [true, false, false]);
+    fn only_a_witness_that_has_reached_a_difference_counts() {
+        let (mut own, mut other): (Comparison, Comparison) = Default::default();
+        apply(&mut own, 20, 0);
+        apply(&mut other, 17, 0);
+        own.compare(2, other.report(true).expect("entries"));
+        own.compare(3, other.report(false).expect("entries"));
+        assert_eq!(own.agreeing_witnesses(17), BTreeSet::from([2]));
+        assert!(own.agreeing_witnesses(18).is_empty());
     }
 
     #[test]

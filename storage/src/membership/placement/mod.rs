@@ -95,6 +95,13 @@ impl Placement {
             && members.learners == self.learners
     }
 
+    /// Changes the placement so that a group keeps its replicas, its voters and its leader.
+    pub fn keep(&mut self, members: &Members) {
+        self.learners = &(&self.learners | &members.learners) - &members.voters;
+        self.voters.clone_from(&members.voters);
+        self.leader = None;
+    }
+
     /// Checks whether a node has a replica.
     pub fn holds(&self, node: u64) -> bool {
         self.voters.contains(&node) || self.learners.contains(&node)

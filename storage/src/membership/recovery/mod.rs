@@ -59,22 +59,19 @@ impl From<Unavailable> for RecoveryError {
     }
 }
 
-/// Requests the report of a recovery from the node at this address. With the ids of the `lost` nodes, it then
-/// performs the next steps.
+/// Sends a request of the operator's command to the node at this address, which coordinates the work.
 pub async fn request(
     address: &str,
     secrets: &Secrets,
     now: Timestamp,
-    lost: Option<Vec<u64>>,
-) -> Result<RecoveryReport, RecoveryError> {
+    message: &ControlRequest,
+) -> Result<ControlResponse, RecoveryError> {
     let identity = Identity::new(secrets, 0, now).map_err(io::Error::other)?;
-    let (hello, message) =
-        (Hello { data: NEWEST, ..Hello::default() }, ControlRequest::Recover(lost));
-    match join::send_to_member(&identity, address, hello, &message).await?.1 {
-        ControlResponse::Recovery(report) => Ok(report),
+    let hello = Hello { data: NEWEST, ..Hello::default() };
+    match join::send_to_member(&identity, address, hello, message).await?.1 {
         ControlResponse::Rejected(problem) => Err(RecoveryError::Rejected(problem)),
         ControlResponse::Unavailable(problem) => Err(RecoveryError::Interrupted(problem)),
-        _ => Err(RecoveryError::Rejected("unexpected type of response".into())),
+        response => Ok(response),
     }
 }
 
@@ -148,8 +145,8 @@ impl Inner {
         Ok(())
     }
 
-    /// Sends a request of a recovery to a node, which may be this one.
-    async fn ask(
+    /// Sends a request of a recovery or a repair to a node, which may be this one.
+    pub(super) async fn ask(
         &self,
         node: u64,
         message: ControlRequest,
@@ -175,12 +172,20 @@ impl Inner {
     pub(super) async fn answer_recovery(&self, message: ControlRequest) -> ControlResponse {
         match message {
             ControlRequest::Ban(nodes) => {
+                self.shards.iter().for_each(|shard| shard.end_disputes_with(&nodes));
                 respond(self.ban(&nodes).map_err(unavailable), |()| ControlResponse::Done)
             }
             ControlRequest::ForceElection(shard, step) => {
                 respond(self.perform_step(shard, step).await, |state| {
                     ControlResponse::Replica(Box::new(state))
                 })
+            }
+            ControlRequest::HashRecords { shard, after, position } => {
+                respond(self.hash_records(shard, after, position).await, ControlResponse::Hashes)
+            }
+            ControlRequest::KeepReplica { shard, node } => {
+                let step = async { self.shard(shard)?.keep_replica(node).await };
+                respond(step.await, ControlResponse::Elected)
             }
             _ => ControlResponse::Survey(self.survey_node().await),
         }
@@ -226,11 +231,11 @@ impl Inner {
         Some(problems)
     }
 
-    fn registered_tenants(&self) -> Result<Vec<TenantRegistryEntry>, StorageError> {
+    pub(super) fn registered_tenants(&self) -> Result<Vec<TenantRegistryEntry>, StorageError> {
         read_registry(&self.shards, |records| View::new(records, TenantNumber::CLUSTER).list(()))
     }
 }
 
-fn unavailable(error: impl ToString) -> Unavailable {
+pub(super) fn unavailable(error: impl ToString) -> Unavailable {
     Unavailable::new(error.to_string())
 }

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::RecoveryError;
 use crate::membership::control::{ControlRequest, ControlResponse};
-use crate::membership::{Inner, read_registry};
+use crate::membership::{Inner, read_registry, repair};
 
 /// Maximum number of tenants that a report names, so that it fits into a response.
 const MAX_TENANTS: usize = 8_000;
@@ -178,8 +178,7 @@ impl ClusterSurvey {
     }
 
     fn name_of(&self, id: u64) -> String {
-        let node = self.nodes.iter().find(|node| node.id == id);
-        node.map_or_else(|| format!("node {id}"), |node| node.name.clone())
+        repair::name_of(&self.nodes, id)
     }
 }
 

@@ -16,7 +16,7 @@ use janua_state::cluster::{PlacementSettings, Topology};
 use janua_state::frame::view::View;
 use serde::{Deserialize, Serialize};
 
-use self::problems::{differences, warnings};
+use self::problems::{disputes, warnings};
 use super::control::{ControlRequest, ControlResponse, Report};
 use super::exclusions::members_without_room;
 use super::monitor::{MAX_ELECTIONS, tolerated_failures};
@@ -84,8 +84,6 @@ pub struct NodeReport {
     caught_up: Vec<ShardId>,
     /// Shards that the node leads with a quorum.
     serves: Vec<ShardId>,
-    /// Nodes whose replicas differ from those of this node.
-    differing: BTreeMap<ShardId, Vec<u64>>,
     elections: Vec<Election>,
 }
 
@@ -224,7 +222,7 @@ impl Membership {
         });
         let (tolerated, tolerated_zones): (Vec<_>, Vec<_>) = tolerated.unzip();
         let tolerated = tolerated.into_iter().min().flatten();
-        let differences = differences(&nodes, &shards, &reports);
+        let differences = disputes(&inner.shards, &nodes, &inner.all_nodes()?);
         let health = match tolerated {
             None => Health::Unavailable,
             Some(_) if !differences.is_empty() => Health::Degraded,
@@ -313,7 +311,6 @@ impl Inner {
         NodeReport {
             caught_up: shards_that(Shard::has_caught_up),
             serves: shards_that(Shard::serves),
-            differing: self.shards.iter().map(|it| (it.id(), it.differing_nodes())).collect(),
             shards: self.report(),
             voters: voters.collect(),
             disk_problem: self.disk_problem(),

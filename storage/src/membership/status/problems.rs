@@ -2,18 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use janua_base::ids::ShardId;
 use janua_engine::Shards;
 use janua_state::cluster::Node;
 
 use super::{Reports, ShardStatus};
 use crate::membership::Reachability;
+use crate::membership::repair::name_of;
 
-/// Advice for replicas that differ.
+/// Advice for replicas that differ during an upgrade.
 const MIXED_VERSIONS: &str =
-    "none is rebuilt while the nodes run different versions; upgrade no further node";
-const NO_MAJORITY: &str = "a majority rebuilds the bad one; if this lasts, there is none: see \"Replicas that differ\" in \
-    docs/operations/recovery.md";
+    "; none is rebuilt while the nodes run different versions, so upgrade no further node";
 
 /// Collects the problems of the nodes. A problem that all reporting nodes share appears once.
 pub(super) fn warnings(
@@ -60,7 +58,7 @@ pub(super) fn damage(shards: &Shards) -> Vec<String> {
     let replicas = shards.iter().filter_map(|shard| {
         Some(format!(
             "its replica of shard {} serves nothing, because {}: the leader sends it again; without a leader, start \
-             the other nodes, or run `janua cluster recover`",
+             the other nodes, restart this one, or run `janua cluster recover`",
             shard.id(),
             shard.quarantine_reason()?
         ))
@@ -108,30 +106,25 @@ fn differing_settings(nodes: &[Reachability], reports: &Reports) -> Vec<String> 
     keys.into_iter().filter_map(describe).collect()
 }
 
-/// Describes each pair of nodes whose replicas differ.
-pub(super) fn differences(
-    nodes: &[Reachability],
-    shards: &[ShardStatus],
-    reports: &Reports,
-) -> Vec<String> {
-    let has_found = |node: u64, other: u64, shard: ShardId| {
-        let differing = reports.get(&node).and_then(|report| report.differing.get(&shard));
-        differing.is_some_and(|nodes| nodes.contains(&other))
-    };
+/// Describes each pair of nodes whose replicas differ, and each loser that still has its replica.
+pub(super) fn disputes(shards: &Shards, present: &[Reachability], nodes: &[Node]) -> Vec<String> {
+    let versions = if has_mixed_versions(present) { MIXED_VERSIONS } else { "" };
     let mut all = Vec::new();
-    for (index, Reachability { node, .. }) in nodes.iter().enumerate() {
-        for Reachability { node: other, .. } in &nodes[index + 1..] {
-            let differs = |shard: &ShardStatus| {
-                has_found(node.id, other.id, shard.id) || has_found(other.id, node.id, shard.id)
-            };
-            if let Some(list) = list(shards, differs) {
-                all.push(format!(
-                    "error: the replicas of {} and {} differ in {list}: {}",
-                    node.name,
-                    other.name,
-                    if has_mixed_versions(nodes) { MIXED_VERSIONS } else { NO_MAJORITY }
-                ));
-            }
+    for shard in shards.iter() {
+        let (id, findings) = (shard.id(), shard.findings());
+        for (pair, _) in findings.differences() {
+            let [one, other] = pair.map(|node| name_of(nodes, node));
+            all.push(format!(
+                "error: the replicas of {one} and {other} differ in shard {id}: snapshots, moves and removals of nodes \
+                 wait while it is disputed; run `janua cluster repair {id}`{versions}"
+            ));
+        }
+        for loser in present.iter().filter(|one| findings.losers().contains(&one.node.id)) {
+            all.push(format!(
+                "the replica of {} has lost a dispute in shard {id}, and will be rebuilt; if this lasts although all \
+                 nodes run, run `janua cluster repair {id}`",
+                loser.node.name
+            ));
         }
     }
     all

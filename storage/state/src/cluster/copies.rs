@@ -141,6 +141,8 @@ pub enum Wait {
     Recovery,
     /// This shard does not answer.
     Shard(ShardId),
+    /// The replicas of this shard differ.
+    Dispute(ShardId),
     /// This target of a move holds a former copy.
     Target(ShardId),
 }

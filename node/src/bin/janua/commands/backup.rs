@@ -99,6 +99,8 @@ struct BackupSummary {
     bytes: u64,
     sha256: String,
     signer: String,
+    /// Shards whose replicas differ.
+    disputed: Vec<u16>,
 }
 
 /// Takes a backup.
@@ -121,21 +123,32 @@ pub fn run(command: &Backup) -> Result<(), Failure> {
             write_backup(&node, file, request_backup(&node, given, command)).await?
         };
         let fingerprint = to.fingerprint();
-        let BackupSummary { bytes, sha256, signer } = summary;
+        let BackupSummary { bytes, sha256, signer, disputed } = summary;
         let object = json!({
             "event": "backup",
             "file": file,
             "bytes": bytes,
             "sha256": sha256,
             "signer": signer,
+            "disputed": disputed,
             "recoveryKeyFingerprint": fingerprint,
         });
         let text = format!(
             "{}: {bytes} bytes, encrypted to the recovery key {fingerprint}\nsigner {signer}\nSHA-256 {sha256}\n",
             file.display()
         );
-        command.report(&object, &text)
+        command.report(&object, &(text + &dispute_warnings(disputed)))
     })
+}
+
+/// Returns a line for each disputed shard of a backup.
+pub fn dispute_warnings(shards: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
+    let warning = |shard| {
+        format!(
+            "Warning: shard {shard} is disputed, and a backup has only one of its differing replicas\n"
+        )
+    };
+    shards.into_iter().map(warning).collect()
 }
 
 /// Requests the backup, and returns the key to which it is encrypted.
@@ -314,5 +327,12 @@ async fn download(
     out.flush().map_err(write_failure)?;
     print_error(&format!("{bytes} bytes received"));
     let signer = response.headers().get("x-janua-signer").and_then(|signer| signer.to_str().ok());
-    Ok(BackupSummary { bytes, sha256: checksum.hex(), signer: signer.unwrap_or_default().into() })
+    let disputed = response.headers().get_all("x-janua-disputed-shards").iter();
+    let disputed = disputed.filter_map(|shard| shard.to_str().ok()?.parse().ok()).collect();
+    Ok(BackupSummary {
+        bytes,
+        disputed,
+        sha256: checksum.hex(),
+        signer: signer.unwrap_or_default().into(),
+    })
 }

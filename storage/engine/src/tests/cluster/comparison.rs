@@ -40,6 +40,24 @@ async fn a_damaged_replica_of_an_idle_shard_is_reported_until_it_is_equal_again(
     until("all report the difference", || only_the_third_differs(&nodes)).await;
     change(&nodes[2], 0);
     until_equal(&nodes).await;
+    until("the dispute ends", || nodes.iter().all(|node| !shard(&node.shards).is_disputed())).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_and_its_copy_outvote_nobody() {
+    let nodes = three().await;
+    write(&nodes[0].shards, 0..3).await;
+    until_equal(&nodes).await;
+    // No agreement reaches this position, so the copy stays unconfirmed.
+    shard(&nodes[1].shards).admit_snapshot(u64::MAX).await.expect("a write");
+    write(&leader(&nodes.each_ref()).await.shards, 3..4).await;
+    until_equal(&nodes).await;
+    change(&nodes[2], 7);
+    until("all report the difference", || only_the_third_differs(&nodes)).await;
+    for node in &nodes[..2] {
+        shard(&node.shards).decide_by_witnesses();
+        assert!(shard(&node.shards).findings().losers().is_empty());
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -47,13 +65,13 @@ async fn replicas_at_different_positions_are_compared_at_a_checkpoint() {
     let first = linked(1, &[]).await;
     let tree = shard(&first.shards).core.tree().expect("a tree");
     write(&first.shards, 0..CHECKPOINT_INTERVAL + 9).await;
-    let earlier = tree.comparison.lock().report().expect("entries");
+    let earlier = tree.comparison.lock().report(true).expect("entries");
     // One batch each, so that the replica no longer has the digest of that position.
     for number in 0..100 {
         write(&first.shards, number..number + 1).await;
     }
     let mut comparison = tree.comparison.lock();
-    assert_eq!(comparison.compare(2, earlier), None);
+    assert!(comparison.compare(2, earlier).is_some_and(|verdict| !verdict.differs));
     assert!(comparison.verdicts().map(|(_, verdict)| verdict.position).eq([CHECKPOINT_INTERVAL]));
 }
 

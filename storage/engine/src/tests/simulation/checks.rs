@@ -23,6 +23,8 @@ pub struct Checker {
     leaders: BTreeMap<u64, u64>,
     /// Entry applied at each index, and the digest of the tree after it.
     applied: BTreeMap<u64, (LogId, u128)>,
+    /// Nodes that have had a bad replica.
+    faulty: BTreeSet<u64>,
     /// Nodes that a recovery has removed.
     pub ignored: BTreeSet<u64>,
     /// True once a machine has applied an entry differently.
@@ -33,18 +35,19 @@ impl Checker {
     /// Checks all running nodes: each term has one leader, and trees at the same index are equal.
     pub fn look(&mut self, running_nodes: &RunningNodes) {
         let nodes = running_nodes.lock();
-        let bad_copies = nodes.values().filter(|node| has_stray_record(node)).count();
         for (id, node) in nodes.iter() {
             if self.ignored.contains(id) {
                 continue;
             }
             self.look_at_leadership(*id, node.shard());
-            if !has_stray_record(node) {
-                self.look_at_tree(*id, node.shard());
+            if has_stray_record(node) {
+                self.faulty.insert(*id);
+            } else {
                 assert!(
-                    bad_copies > 1 || !node.shard().is_contradicted(),
-                    "sound node {id} is contradicted"
+                    self.faulty.contains(id) || !node.shard().has_lost(),
+                    "sound node {id} has lost a dispute"
                 );
+                self.look_at_tree(*id, node.shard());
             }
         }
     }

@@ -70,27 +70,55 @@ pub async fn delete_removed_replicas(running_nodes: RunningNodes) {
     }
 }
 
-/// Stops each replica that a majority contradicts, and deletes bad replicas if their leader allows it.
+/// Lets witnesses decide, stops the losers, and deletes bad replicas if their leader allows it.
 pub async fn rebuild_bad_replicas(running_nodes: RunningNodes) {
     loop {
         sleep(GLANCE * 10).await;
         let ids: Vec<u64> = running_nodes.lock().keys().copied().collect();
         for id in ids {
             let Some(node) = running_nodes.lock().get(&id).cloned() else { continue };
-            if node.shard().is_contradicted() {
-                node.shard().quarantine("a majority has other records".into());
-            } else if node.shard().quarantine_reason().is_none() {
+            if node.shard().is_disputed() {
+                let link = node.shards.link().expect("links").clone();
+                let judge = |shard: Arc<Shard>| async move {
+                    shard.decide_by_witnesses();
+                    if shard.is_replaceable_loser(&link) {
+                        shard.quarantine("it has lost a dispute".into());
+                    }
+                };
+                drop(node.handle.spawn(judge(node.shard().clone())));
+            }
+            if node.shard().quarantine_reason().is_none() {
                 continue;
             }
             let others = running_nodes.clone();
+            let log = node.shard().core.log.clone();
             let allowed = async move {
+                let term = log.voted_term();
                 let Some(leader) = leader(&others) else { return false };
                 let said =
-                    run_on(leader, |shard| async move { shard.allow_rebuild(id).await }).await;
+                    run_on(leader, |shard| async move { shard.allow_rebuild(id, term).await })
+                        .await;
                 matches!(said, Some(Ok(())))
             };
             run_on(node, |shard| async move { shard.remove_replica(allowed.boxed()).await }).await;
         }
+    }
+}
+
+/// Decides a dispute for the replica of a node.
+pub async fn repair(running_nodes: RunningNodes, keep: u64) {
+    let is_disputed = || running_nodes.lock().values().any(|node| node.shard().is_disputed());
+    while is_disputed() {
+        let elected = running_nodes
+            .lock()
+            .values()
+            .filter(|node| node.shard().elected_term().is_some())
+            .max_by_key(|node| node.shard().elected_term())
+            .cloned();
+        if let Some(node) = elected {
+            run_on(node, |shard| async move { shard.keep_replica(keep).await }).await;
+        }
+        sleep(GLANCE * 10).await;
     }
 }
 

@@ -1,8 +1,10 @@
 //! `janua cluster …`: status and administration of a running cluster.
 
+mod coordinator;
 mod founding;
 mod recover;
 mod removal;
+mod repair;
 mod verdict;
 
 use std::num::NonZeroU32;
@@ -16,6 +18,7 @@ use serde_json::{Value, json};
 
 use self::recover::Recover;
 use self::removal::Removal;
+use self::repair::Repair;
 use self::verdict::{lost_quorum, verdict};
 use crate::cli::Settings;
 use crate::failure::{Failure, failed};
@@ -133,6 +136,8 @@ pub enum ClusterCommand {
     },
     /// Continue without nodes that are lost for good, after shards have lost their quorum; run it on a remaining node
     Recover(Recover),
+    /// Show how the replicas of a disputed shard differ, or keep one of them; run it on a running node
+    Repair(Repair),
 }
 
 /// Runs a `janua cluster` command.
@@ -177,6 +182,7 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
             print_message(&call(remote, Method::POST, "/admin/cluster/time")?, *json)
         }
         ClusterCommand::Recover(command) => recover::run(command),
+        ClusterCommand::Repair(command) => repair::run(command),
     }
 }
 

@@ -34,7 +34,7 @@ use serde_json::{Value, json};
 
 use self::source::Source;
 use crate::cli::Settings;
-use crate::commands::backup::KeySource;
+use crate::commands::backup::{KeySource, dispute_warnings};
 use crate::failure::{Failure, failed};
 use crate::offline::{OfflineNode, block_on};
 use crate::output::{print, print_error, print_result};
@@ -103,9 +103,14 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
             "{}: a complete backup of one tenant of cluster {cluster}, begun at {begun}\n  signer {signer}\n",
             backup.location
         );
-        let report =
-            json!({ "event": "checked", "signer": signer, "cluster": cluster, "begun": begun });
-        return print_result(command.json, &report, &text);
+        let report = json!({
+            "event": "checked",
+            "signer": signer,
+            "cluster": cluster,
+            "begun": begun,
+            "disputed": head.disputed.as_slice(),
+        });
+        return print_result(command.json, &report, &(text + &dispute_warnings(head.disputed)));
     }
     let contents = inspect(&backup.file, &key).map_err(|error| about(&error))?;
     if backup.head.as_ref().is_some_and(|head| *head != contents.cluster) {
@@ -117,6 +122,7 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
         return print(&contents_report(&contents, &lost, &backup.location, command.json));
     }
     print_error(&format!("{}; restoring into {}", describe(&contents), directory.display()));
+    dispute_warnings(&contents.cluster.disputed).lines().for_each(print_error);
     let made = block_on(restore(&config, &wrapping, &backup.file, &key, &cut, &contents));
     let (reached, report) = made.inspect_err(|_| {
         // The subdirectory contains only files of this run.
@@ -246,6 +252,7 @@ fn contents_report(
             "cluster": hex(&contents.cluster.cluster),
             "program": contents.cluster.program,
             "begun": contents.cluster.begun.to_string(),
+            "disputed": contents.cluster.disputed,
             "earliest": contents.earliest().to_string(),
             "shards": shards,
         });
@@ -273,7 +280,7 @@ fn contents_report(
             text.push_str(&format!(", until {time}\n"));
         }
     }
-    text
+    text + &dispute_warnings(&contents.cluster.disputed)
 }
 
 fn restore_report(
@@ -347,6 +354,7 @@ mod tests {
             shards: 16,
             key: [2; 32],
             begun: Timestamp::MIN,
+            disputed: Vec::new(),
         };
         let contents =
             ArchiveSummary { cluster, shards: Vec::new(), bytes: 1, signer: String::new() };

@@ -4,24 +4,18 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use janua::config::Config;
-use janua::serve::membership::{NO_SECRET, known_secrets};
-use janua_engine::link::Secrets;
-use janua_services::clock::{Clock, SystemClock};
-use janua_storage::membership::node_identity::NodeIdentity;
-use janua_storage::membership::recovery::{
-    self, BestReplica, RecoveryError, RecoveryReport, ShardLoss,
-};
+use janua_storage::membership::control::{ControlRequest, ControlResponse};
+use janua_storage::membership::recovery::{BestReplica, RecoveryError, RecoveryReport, ShardLoss};
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use super::{Recover, setbacks_as_json, setbacks_as_text};
+use crate::commands::cluster::coordinator::{Coordinator, PAUSE, UNEXPECTED};
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::{print, print_error, print_result};
 
-/// Pause between two requests.
-const PAUSE: Duration = Duration::from_millis(500);
 /// Time for which the steps may fail before the command gives up. It covers the start of a node.
 const PATIENCE: Duration = Duration::from_secs(40);
 /// Interval between two lines about the progress.
@@ -35,28 +29,12 @@ a revoked key, a changed password or a deleted user may return. Their tenants' s
 tokens and signing keys end. Other tenants keep theirs.
 ";
 
-/// The coordinating node.
-struct Coordinator {
-    address: String,
-    secrets: Secrets,
-}
-
 impl Coordinator {
-    /// Sends a request, and repeats it while it is interrupted.
+    /// Requests the report of a recovery. With the lost nodes, the coordinator also performs the next steps.
     async fn request(&self, lost: Option<&[u64]>) -> Result<RecoveryReport, RecoveryError> {
-        let (deadline, mut shown) = (Instant::now() + PATIENCE, String::new());
-        loop {
-            let now = SystemClock::default().now();
-            match recovery::request(&self.address, &self.secrets, now, lost.map(Vec::from)).await {
-                Err(RecoveryError::Interrupted(problem)) if Instant::now() < deadline => {
-                    if problem != shown {
-                        print_error(&format!("waiting: {problem}"));
-                        shown = problem;
-                    }
-                    sleep(PAUSE).await;
-                }
-                result => return result,
-            }
+        match self.send(&ControlRequest::Recover(lost.map(Vec::from))).await? {
+            ControlResponse::Recovery(report) => Ok(report),
+            _ => Err(RecoveryError::Rejected(UNEXPECTED.into())),
         }
     }
 
@@ -87,14 +65,7 @@ impl Coordinator {
 
 /// Reports the shards without a quorum and, with `--yes`, recovers them.
 pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Result<(), Failure> {
-    let identity = NodeIdentity::read(&config.node.data_dir).map_err(failed)?;
-    let address = identity.and_then(|identity| identity.address);
-    let address = address
-        .ok_or_else(|| failed("this node is no member yet: run the command on a remaining node"))?;
-    let secrets = known_secrets(config, wrapping).map_err(failed)?.ok_or_else(|| {
-        failed(format!("{NO_SECRET}: give this command the --config of the node"))
-    })?;
-    let coordinator = Coordinator { address, secrets };
+    let coordinator = Coordinator::new(config, wrapping, PATIENCE)?;
     block_on(async {
         let report = coordinator.request(None).await.map_err(failed)?;
         print_result(command.json, &report_as_json(&report), &report_as_text(&report))?;
