@@ -323,6 +323,15 @@ impl Cluster {
         command.and("--yes").and("--lost").and(names.join(","))
     }
 
+    /// Prepares `janua cluster repair` at a node. With a node to keep, it repairs; otherwise it only reports.
+    pub fn repair(&self, number: usize, shard: u64, keep: Option<usize>) -> Janua {
+        let command = Janua::command(["cluster", "repair", &shard.to_string(), "--data-dir"]);
+        let command =
+            command.and(self.node(number).data_dir()).with("JANUA_CLUSTER__SECRET", SECRET);
+        let Some(keep) = keep else { return command };
+        command.and("--yes").and("--keep").and(format!("node-{keep}"))
+    }
+
     /// Removes the node with the id `of` from the cluster.
     pub async fn remove_node(&self, number: usize, of: usize) {
         let api = &self.node(number).api;

@@ -36,7 +36,7 @@ async fn a_replica_that_the_majority_contradicts_is_rebuilt() {
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn replicas_that_differ_without_a_majority_are_reported_until_a_node_is_replaced() {
+async fn replicas_that_differ_without_a_majority_are_reported_until_a_second_witness_returns() {
     let mut cluster = Cluster::of(3).await;
     cluster.node(1).register("alice").await;
     cluster.status_when(1, "all have caught up", Status::is_healthy).await;
@@ -47,9 +47,10 @@ async fn replicas_that_differ_without_a_majority_are_reported_until_a_node_is_re
     third.restart().await;
 
     let error = "error: the replicas of node-1 and node-3 differ in shard";
-    let status =
-        cluster.status_when(1, "the difference is reported", |status| status.warns(error)).await;
-    assert!(status.0["health"] == "degraded" && status.warns("Replicas that differ"), "{status:?}");
+    // The shards of node 2 are unavailable until their elections.
+    let is_reported = |status: &Status| status.warns(error) && status.0["health"] == "degraded";
+    let status = cluster.status_when(1, "the difference is reported", is_reported).await;
+    assert!(status.warns("janua cluster repair"), "{status:?}");
     let printed = Janua::command(["cluster", "status"]).against(first).run().await;
     assert!(printed.stdout.lines().any(|line| line.starts_with(error)), "{}", printed.stdout);
     assert!(first.metric("janua_replicas_differing").await > Some(0.0));

@@ -1,6 +1,7 @@
 //! Recovery from the loss of nodes, and repair of bad copies.
 
 mod bad_copies;
+mod disputes;
 mod former_copies;
 mod placement;
 mod quorum;

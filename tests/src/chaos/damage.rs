@@ -1,6 +1,7 @@
 //! Damage of a node's data, and the permanent loss of a quorum.
 
 use std::fs;
+use std::time::{Duration, Instant};
 
 use super::pause;
 use crate::cluster::{Cluster, Status};
@@ -9,6 +10,9 @@ use crate::node::Api;
 use crate::random::SeededRandom;
 use crate::wait;
 use crate::workload::Workload;
+
+/// Time for which the operator leaves a dispute to the witnesses.
+const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Changes a log entry of a running node, and waits until the node has replaced the file.
 pub async fn change_log(cluster: &Cluster, number: usize) {
@@ -21,18 +25,27 @@ pub async fn change_log(cluster: &Cluster, number: usize) {
     cluster.status_when(number, "the cluster is healthy", Status::is_healthy).await;
 }
 
-/// Changes the replicas of a node, and waits until they are rebuilt.
+/// Changes the replicas of a node, and waits until they are rebuilt. Another node may just have received a snapshot,
+/// and be no witness yet. The operator then decides.
 pub async fn change_replicas(cluster: &Cluster, number: usize) {
     let (node, status) =
         (cluster.node(number), cluster.status_when(number, "the node answers", |_| true).await);
     node.kill_9();
     damage::change_replicas(node, status.id_of(number).expect("a member"), cluster.shards()).await;
     node.restart().await;
-    wait::until("a replica is rebuilt", async || {
-        (node.metric("janua_replicas_rebuilt_total").await? > 0.0).then_some(())
+    let (started, sound) = (Instant::now(), number % 3 + 1);
+    wait::until("the replicas are rebuilt", async || {
+        let status = cluster.status_from(number).await?;
+        for shard in 0..cluster.shards() {
+            if started.elapsed() > PATIENCE && status.warns(&format!("differ in shard {shard}")) {
+                println!("the operator repairs shard {shard}");
+                cluster.repair(sound, shard, Some(sound)).run().await.expect_success();
+            }
+        }
+        (status.is_healthy() && node.metric("janua_replicas_rebuilt_total").await? > 0.0)
+            .then_some(())
     })
     .await;
-    cluster.status_when(number, "the cluster is healthy", Status::is_healthy).await;
 }
 
 /// Loses two nodes of three under load, recovers the third, and adds the two again without their data. Returns the
