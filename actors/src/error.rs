@@ -200,6 +200,7 @@ impl From<Rejection> for RequestError {
                 field.clone(),
                 "must be owner, admin, member, viewer or the key or id of a role",
             )],
+            Rejection::InvalidMemberOf(ref rule) => vec![Detail::new("memberOf", rule.clone())],
             Rejection::TooMany => vec![Detail::new("id", "exceeds the maximum number")],
             Rejection::UnknownPermission(ref permission) if permission.is_of_servers() => {
                 let message = format!("{permission} is for secret keys and administrators only");

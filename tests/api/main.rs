@@ -22,6 +22,7 @@ mod fairness;
 mod groups;
 mod hooks;
 mod impersonation;
+mod inherited_groups;
 mod ldap;
 mod ldap_commands;
 mod limits;

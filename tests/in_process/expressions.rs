@@ -10,7 +10,7 @@ fn evaluate(source: &str) -> Result<Json, EvaluationError> {
     let variables = Variables::read::<()>(expression.fields(), |field| {
         Ok(Some(Value::from(&match field {
             Field::Email => json!("ada@example.com"),
-            Field::Groups => json!(["admins", "app-Wiki"]),
+            Field::Groups | Field::DirectGroups => json!(["admins", "app-Wiki"]),
             Field::Permissions | Field::Scopes => json!(["docs:read"]),
             Field::AppMetadata => json!({
                 "seats": 3, "tags": ["admins"], "csv": "a, b", "long": vec![0; 8000],

@@ -92,7 +92,7 @@ fn input(field: Field, unit: &str, metadata: &Json, divisor: usize) -> Json {
     let text = |bytes: usize| unit.repeat((bytes / unit.len()).div_ceil(divisor));
     let texts = |count: usize, bytes| json!(vec![text(bytes); count.div_ceil(divisor)]);
     match field {
-        Field::Groups => texts(200, 256),
+        Field::Groups | Field::DirectGroups => texts(200, 256),
         Field::Roles => texts(21, 32),
         Field::Permissions => texts(600, 81),
         Field::Scopes => texts(207, 128),

@@ -17,6 +17,7 @@ pub enum Field {
     FormerId,
     ExternalId,
     Groups,
+    DirectGroups,
     AppMetadata,
     Metadata,
     OrganizationId,
@@ -37,6 +38,7 @@ pub(crate) type Fields = &'static [(&'static str, Field)];
 const USER: Fields = &[
     ("metadata", Field::Metadata),
     ("appMetadata", Field::AppMetadata),
+    ("directGroups", Field::DirectGroups),
     ("email", Field::Email),
     ("emailVerified", Field::EmailVerified),
     ("externalId", Field::ExternalId),
@@ -82,7 +84,8 @@ impl Field {
             | Self::OrganizationExternalId => Shape::text(255),
             Self::FirstName | Self::LastName | Self::Plan => Shape::text(400),
             Self::AppMetadata | Self::Metadata => Shape::json(16 * 1024),
-            Self::Groups => texts(200, 256),
+            // Inherited groups may exceed this number. Such a list works until the evaluation has used its steps.
+            Self::Groups | Self::DirectGroups => texts(200, 256),
             Self::Roles => texts(21, 32),
             Self::Permissions => texts(600, 81),
             Self::Amr => texts(8, 8),

@@ -70,6 +70,9 @@ impl RequestedServers {
                 "contains an unknown id",
             ));
         }
+        if view.remove_unknown_groups(settings.offline_groups.as_mut())? {
+            return Err(RequestError::field("offlineGroupIds", "contains an unknown id"));
+        }
         let repeated = |field: String| RequestError::field(&field, "must occur only once");
         if let Some(resources) = &self.resources {
             settings.resources.clear();

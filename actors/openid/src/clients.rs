@@ -69,6 +69,7 @@ pub fn without_deleted(view: &View<'_>, mut client: Client) -> Result<Client, St
     defaults.retain(|name| knows_scope(&client.settings, name));
     client.settings.default_scopes = defaults;
     client.settings.access.remove_unknown(view)?;
+    view.remove_unknown_groups(client.settings.offline_groups.as_mut())?;
     Ok(client)
 }
 

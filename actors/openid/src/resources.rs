@@ -53,13 +53,35 @@ fn check_scopes(all: &[Scope]) -> Result<(), RequestError> {
     Ok(())
 }
 
-/// Adds the failures of claims.
+/// Removes the groups of scopes that do not exist. Returns the position of a scope with one.
+fn remove_unknown_groups(
+    view: &View<'_>,
+    all: &mut [Scope],
+) -> Result<Option<usize>, StorageError> {
+    let mut found = None;
+    for (index, scope) in all.iter_mut().enumerate() {
+        if view.remove_unknown_groups(scope.groups.as_mut())? {
+            found = Some(index);
+        }
+    }
+    Ok(found)
+}
+
+/// Adds the failures of claims, and removes deleted groups.
 fn shown(view: &View<'_>, mut server: ResourceServer) -> Result<ResourceServer, StorageError> {
+    remove_unknown_groups(view, &mut server.scopes)?;
     view.add_claim_failures(*server.id.as_bytes(), &mut server.claims)?;
     Ok(server)
 }
 
 impl Provider {
+    async fn check_scope_groups(&self, all: &mut [Scope]) -> Result<(), RequestError> {
+        let Some(index) = self.read(|view| remove_unknown_groups(view, all)).await? else {
+            return Ok(());
+        };
+        Err(RequestError::field(&format!("scopes[{index}].groupIds"), "contains an unknown id"))
+    }
+
     /// Creates a resource server. A taken identifier is `IdentifierTaken`.
     pub async fn create_resource_server(
         &self,
@@ -67,7 +89,8 @@ impl Provider {
         new: NewResourceServer,
     ) -> Result<ResourceServer, RequestError> {
         let settings = self.tenant.settings().await?;
-        let server = self.prepare_resource_server(&settings, new)?;
+        let mut server = self.prepare_resource_server(&settings, new)?;
+        self.check_scope_groups(&mut server.scopes).await?;
         self.tenant.propose(context, CreateResourceServer(server)).await
     }
 
@@ -111,6 +134,7 @@ impl Provider {
             update.claims.as_deref_mut().unwrap_or_default(),
             TokenKind::Provider,
         )?;
+        self.check_scope_groups(update.scopes.as_deref_mut().unwrap_or_default()).await?;
         let server = self.tenant.propose(context, update).await?;
         self.read(|view| shown(view, server)).await
     }

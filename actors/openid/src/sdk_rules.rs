@@ -67,6 +67,7 @@ fn protocol_fields(own: &ClientSettings) -> impl Iterator<Item = &'static str> {
         "federation" = federation,
         "defaultScopes" = default_scopes,
         "deniedScopes" = denied_scopes,
+        "offlineGroupIds" = offline_groups,
         "subject" = subject,
         "audienceIncludesClient" = audience_includes_client,
         "additionalAudiences" = additional_audiences,

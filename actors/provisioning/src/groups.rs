@@ -24,11 +24,12 @@ use crate::scim::resource::{group_data, keep_equal, parse};
 const MAX_ATTEMPTS: usize = 8;
 
 /// Fields of a group: `None` leaves one, `Some(None)` clears it.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct GroupChanges {
     pub name: Option<String>,
     pub description: Option<Option<String>>,
     pub external_id: Option<Option<String>>,
+    pub member_of: Option<Vec<String>>,
 }
 
 impl GroupChanges {
@@ -52,7 +53,13 @@ impl GroupChanges {
         }
         let mut data = group_data(attributes)?;
         keep_equal(&mut data.attributes, stored)?;
-        Ok(SaveGroup { id, expected, data, description: self.description.clone() })
+        let parse_ids = |ids: &[String]| {
+            ids.iter().map(|id| id.parse::<GroupId>()).collect::<Result<Vec<_>, _>>()
+        };
+        let member_of = self.member_of.as_deref().map(parse_ids).transpose();
+        let member_of =
+            member_of.map_err(|_| RequestError::field("memberOf", "contains an invalid id"))?;
+        Ok(SaveGroup { id, expected, data, description: self.description.clone(), member_of })
     }
 }
 
@@ -157,15 +164,26 @@ impl<'a> Groups<'a> {
         .await
     }
 
-    /// Reads a user with their groups, also if these do not count yet.
-    pub async fn of_user(self, id: UserId) -> Result<(User, Vec<TenantGroup>), RequestError> {
+    /// Reads a user with a page of their groups, also if these do not count yet. `true` marks an inherited one.
+    pub async fn of_user(
+        self,
+        id: UserId,
+        request: &PageRequest,
+    ) -> Result<(User, Page<(bool, TenantGroup)>), RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let user = view.get::<User>(id)?.ok_or(Rejection::NotFound)?;
-        let groups = view.scim_groups_of(Scope::Tenant, id)?;
-        let groups: Result<Vec<_>, _> =
-            groups.map(|group| TenantGroup::of(&view, group?)).collect();
-        Ok((user, groups?))
+        let [direct, inherited] = view.group_ids_of(id)?;
+        let all =
+            direct.iter().map(|id| (false, *id)).chain(inherited.iter().map(|id| (true, *id)));
+        let page =
+            Page::of(all, request, |position| *position).try_filter_map(|(is_inherited, id)| {
+                let group = view.get::<Group>((Scope::Tenant, id))?;
+                group
+                    .map(|group| TenantGroup::of(&view, group).map(|it| (is_inherited, it)))
+                    .transpose()
+            })?;
+        Ok((user, page))
     }
 
     async fn scan<T: Send + 'static>(

@@ -74,10 +74,13 @@ impl ClaimInputs<'_> {
             Field::ExternalId => {
                 user.map(|it| it.external_subject(view)).transpose()?.map(|id| id.as_deref().into())
             }
-            Field::Groups => {
+            Field::Groups | Field::DirectGroups => {
                 let Some(user) = user else { return Ok(None) };
-                let groups =
-                    if self.has_groups { view.tenant_groups_of(user)? } else { Vec::new() };
+                let groups = match field {
+                    _ if !self.has_groups => Vec::new(),
+                    Field::Groups => view.tenant_groups_of(user)?,
+                    _ => view.direct_groups_of(user)?,
+                };
                 let names = groups.iter().map(|group| &group.name);
                 Some(Value::texts(names.filter(|name| is_in_claims(name))))
             }

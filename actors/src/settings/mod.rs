@@ -88,6 +88,8 @@ pub struct Settings {
     pub registration: Registration,
     /// The email domains that users may choose.
     pub registration_domains: RegistrationDomains,
+    /// The groups that a new account joins.
+    pub default_group_ids: Vec<String>,
     /// Methods and second factors of logins.
     pub login: LoginSettings,
     /// The terms of service.
@@ -257,6 +259,7 @@ impl Default for Settings {
             magic_link_signup: false,
             registration: Registration::Open,
             registration_domains: RegistrationDomains::default(),
+            default_group_ids: Vec::new(),
             login: LoginSettings::default(),
             terms: Terms::default(),
             usernames: Usernames::default(),

@@ -18,6 +18,9 @@ pub const MAX_TERMS_VERSION: usize = 256;
 /// Maximum number of entries in a list of `login`. Each refresh reads them.
 const MAX_ENTRIES: usize = 100;
 
+/// Maximum number of `defaultGroupIds`.
+const MAX_DEFAULT_GROUPS: usize = 20;
+
 /// The email domains that users may choose. At most one list is set.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -40,8 +43,14 @@ pub enum BotProtection {
 }
 
 impl Settings {
-    /// Rejects a new entry of `login.mfaGroupIds` that names no group. Its rule would apply to nobody.
-    pub fn check_mfa_groups(&self, old: &Self, view: &View<'_>) -> Result<(), RequestError> {
+    /// Rejects a new entry of `defaultGroupIds` or `login.mfaGroupIds` that would apply to nobody.
+    pub fn check_listed_groups(&self, old: &Self, view: &View<'_>) -> Result<(), RequestError> {
+        let added = self.default_group_ids.iter().filter(|id| !old.default_group_ids.contains(id));
+        for id in added.filter_map(|id| id.parse::<GroupId>().ok()) {
+            if let Some(rule) = view.refusal_of_members(id)? {
+                return Err(RequestError::field("settings.defaultGroupIds", rule));
+            }
+        }
         let added =
             self.login.mfa_group_ids.iter().filter(|id| !old.login.mfa_group_ids.contains(id));
         for id in added.filter_map(|id| id.parse::<GroupId>().ok()) {
@@ -63,12 +72,13 @@ impl Settings {
         if !(1..=MAX_ENTRIES).contains(&login.methods.len()) {
             return invalid("login.methods", "must name at least one method, and each only once");
         }
-        let groups = &login.mfa_group_ids;
-        if groups.len() > MAX_ENTRIES || groups.iter().any(|id| id.parse::<GroupId>().is_err()) {
-            return invalid(
-                "login.mfaGroupIds",
-                &format!("must be at most {MAX_ENTRIES} ids of groups"),
-            );
+        for (name, groups, max) in [
+            ("login.mfaGroupIds", &login.mfa_group_ids, MAX_ENTRIES),
+            ("defaultGroupIds", &self.default_group_ids, MAX_DEFAULT_GROUPS),
+        ] {
+            if groups.len() > max || groups.iter().any(|id| id.parse::<GroupId>().is_err()) {
+                return invalid(name, &format!("must be at most {max} ids of groups"));
+            }
         }
         if self.terms.current().is_some_and(|version| version.chars().count() > MAX_TERMS_VERSION) {
             return invalid(

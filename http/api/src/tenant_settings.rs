@@ -138,7 +138,7 @@ fn example(at: &str) -> Option<&'static str> {
         "applicationUrl" | "allowedOrigins" | "webauthn.origins" => "https://app.example.com",
         "tokens.audience" => "https://api.example.com",
         "webauthn.rpId" | "registrationDomains.allow" | "registrationDomains.deny" => "example.com",
-        "login.mfaGroupIds" => "grp_01jhmvcca0000000000000000g",
+        "defaultGroupIds" | "login.mfaGroupIds" => "grp_01jhmvcca0000000000000000g",
         "terms.version" => "2027-01",
         "webauthn.rpName" | "mail.brand" => "Acme",
         "oauth.*.clientId" | "oauth.*.trustedAudiences" => "0oa8f3k2m9XyZ1bQ75d7",
@@ -201,6 +201,11 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
     (
         "branding.termsUrl",
         "URL of your terms of service, to which the hosted pages link; empty for none.",
+    ),
+    (
+        "defaultGroupIds",
+        "Ids of up to 20 groups that a new account joins, unless an import or an organization \
+         brings it.",
     ),
     (
         "hideExistingAccounts",

@@ -121,7 +121,7 @@ async fn test(
 struct ConnectionSection;
 
 impl Section for ConnectionSection {
-    const OUTLINE: Outline = Outline { secrets: &["bindPassword"], ..Outline::new(SECTION, 55) };
+    const OUTLINE: Outline = Outline { secrets: &["bindPassword"], ..Outline::new(SECTION, 5) };
     type Fields = LdapConnectionRequest;
 
     fn list(plan: &Plan<'_>) -> Result<Vec<Resource>, Error> {
@@ -163,8 +163,14 @@ impl Section for ConnectionSection {
         Ok(plan.run(records::Delete { id: id.parse().map_err(|_| Error::not_found())? })?)
     }
 
-    fn reserve_group(plan: &mut Plan<'_>, name: &str) -> Result<Option<String>, Error> {
-        let Some(reserve) = records::ReserveGroup::of(&plan.view(), name)? else { return Ok(None) };
+    fn reserve_group(
+        plan: &mut Plan<'_>,
+        name: &str,
+        connection: Option<records::LdapConnectionId>,
+    ) -> Result<Option<String>, Error> {
+        let Some(reserve) = records::ReserveGroup::of(&plan.view(), name, connection)? else {
+            return Ok(None);
+        };
         let id = reserve.id();
         plan.run(reserve)?;
         Ok(Some(id.to_string()))

@@ -8,6 +8,7 @@ mod plan;
 use futures::future::BoxFuture;
 use garde::Validate;
 use janua_actors::error::RequestError;
+use janua_base::ids::LdapConnectionId;
 use janua_base::secret::{Secret, SecretHash};
 use janua_state::frame::definition::Definition;
 use serde::de::DeserializeOwned;
@@ -48,7 +49,11 @@ pub trait Section: 'static {
     fn delete(plan: &mut Plan<'_>, id: &str) -> Result<(), Error>;
 
     /// Runs the command that reserves an unknown group, if a resource may supply it later. Returns the group's id.
-    fn reserve_group(_plan: &mut Plan<'_>, _name: &str) -> Result<Option<String>, Error> {
+    fn reserve_group(
+        _plan: &mut Plan<'_>,
+        _name: &str,
+        _connection: Option<LdapConnectionId>,
+    ) -> Result<Option<String>, Error> {
         Ok(None)
     }
 }
@@ -99,6 +104,8 @@ pub struct Resource {
     pub fields: Value,
     /// The hash of each secret, by the name of its field.
     pub secrets: Vec<(&'static str, SecretHash)>,
+    /// True if nobody has configured it. It then has a key only while a document manages it.
+    pub is_implicit: bool,
 }
 
 impl Resource {
@@ -110,6 +117,8 @@ impl Resource {
 }
 
 type Saving<'a> = Result<BoxFuture<'a, Result<String, Error>>, Error>;
+type ReserveGroup =
+    fn(&mut Plan<'_>, &str, Option<LdapConnectionId>) -> Result<Option<String>, Error>;
 
 /// A registered section.
 #[derive(Clone, Copy)]
@@ -124,7 +133,7 @@ pub struct SectionType {
     /// See [`Section::delete`].
     pub delete: fn(&mut Plan<'_>, &str) -> Result<(), Error>,
     /// See [`Section::reserve_group`].
-    pub reserve_group: fn(&mut Plan<'_>, &str) -> Result<Option<String>, Error>,
+    pub reserve_group: ReserveGroup,
 }
 
 impl SectionType {

@@ -8,6 +8,7 @@ use janua_actors::error::RequestError;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
 use janua_base::encryption::Key;
+use janua_base::ids::LdapConnectionId;
 use janua_base::records::Records;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::transaction::Transaction;
@@ -17,6 +18,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{self, Record};
 use janua_state::frame::size::MAX_READ_BYTES;
 use janua_state::frame::view::View;
+use janua_state::identity::groups::is_in_claims;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -107,6 +109,21 @@ impl<'r> Plan<'r> {
         Ok(result?)
     }
 
+    /// Creates an unknown group, if an LDAP connection may still supply it. Returns its id.
+    pub fn reserve_group(
+        &mut self,
+        name: &str,
+        connection: Option<LdapConnectionId>,
+    ) -> Result<Option<String>, Error> {
+        if !is_in_claims(name) || name.contains(char::is_control) {
+            return Ok(None);
+        }
+        let mut sections = self.app.sections.iter();
+        sections
+            .find_map(|section| (section.reserve_group)(self, name, connection).transpose())
+            .transpose()
+    }
+
     /// Returns the commands that have run since the last call.
     pub fn take_commands(&mut self) -> Vec<EncodedCommand> {
         std::mem::take(&mut self.commands)
@@ -132,7 +149,14 @@ impl<'r> Plan<'r> {
             let message = "The resources of the tenant exceed the 96 MiB of memory of a plan";
             return Err(Error::new(Code::PayloadTooLarge, message));
         }
-        Ok(Some(Resource { record, definition, key: key.into(), fields, secrets: Vec::new() }))
+        Ok(Some(Resource {
+            record,
+            definition,
+            key: key.into(),
+            fields,
+            secrets: Vec::new(),
+            is_implicit: false,
+        }))
     }
 }
 

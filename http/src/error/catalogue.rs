@@ -15,7 +15,7 @@ use super::code::{Row, Sample, catalogue, row};
 
 catalogue! {
     /// The request cannot be parsed, or a field is missing, malformed or out of range.
-    ValidationError(InvalidInput, CredentialExists, KeyTaken, TooMany, TooManyGroups, GroupNameReserved, UnknownPermission, UnknownRole) = row(S::BAD_REQUEST, "validation_error",
+    ValidationError(InvalidInput, CredentialExists, KeyTaken, TooMany, TooManyGroups, InvalidMemberOf, GroupNameReserved, UnknownPermission, UnknownRole) = row(S::BAD_REQUEST, "validation_error",
         "Invalid input data")
         .sample(Sample::Detail("email", "is required"));
     /// The request line and headers exceed the limit.
@@ -305,7 +305,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             return Some(format!("{rule}; a server can add it to the field features").into());
         }
         Rejection::MfaGroupInUse => {
-            "login.mfaGroupIds names this group of a directory, or one of this connection; change that setting first"
+            "login.mfaGroupIds applies to this group of a directory, or to one of this connection; change that setting or memberOf first"
         }
         Rejection::TooManyChanges => {
             let limit = format!("A request changes at most {MAX_CHANGES} records and events");

@@ -13,7 +13,7 @@ use janua_state::frame::json;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{
     self, GROUP_CREATED, GROUP_UPDATED, Group, GroupId, GroupMember, GroupSource, IndexedAttribute,
-    IndexedValues, Scope, TenantGroupIds, set_member,
+    IndexedValues, ROLE_PREFIX, Scope, TenantGroupIds, set_member,
 };
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
@@ -23,9 +23,6 @@ use crate::EntryProblem;
 
 /// The number of records that one step of a release changes.
 const STEP: usize = 200;
-
-/// The start of the names of groups that stand for roles. Claims trust it, so no group of a directory has it.
-pub const ROLE_PREFIX: &str = "role:";
 
 /// A group's entry after the mapping of its attributes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,6 +99,7 @@ pub(crate) fn save_name(
         name: name.into(),
         description: None,
         source,
+        member_of: before.as_ref().map(|group| group.member_of.clone()).unwrap_or_default(),
         attributes: json::to_text(json!({ "displayName": name })),
         indexed: IndexedValues(vec![(IndexedAttribute::GroupName, name.to_lowercase())]),
         role: None,
@@ -135,7 +133,9 @@ pub(crate) fn set_source(
 ) -> Result<Option<Group>, StorageError> {
     match context.get::<Group>((Scope::Tenant, id))? {
         Some(group) if group.source != source => {
-            write(context, Group { source, ..group }, GROUP_UPDATED).map(Some)
+            let group = Group { source, ..group };
+            group.index_source(context)?;
+            write(context, group, GROUP_UPDATED).map(Some)
         }
         same => Ok(same),
     }
@@ -149,12 +149,12 @@ pub(crate) fn of_connection(
     view.list((Scope::Tenant, prefix(connection)))
 }
 
-/// Rejects the end of a connection's groups while `login.mfaGroupIds` names one. Its members would need no second factor.
+/// Rejects the end of a connection's groups while `login.mfaGroupIds` applies to one. Its members would need no second factor.
 pub(crate) fn require_no_mfa_rule(
     view: &View<'_>,
     connection: LdapConnectionId,
 ) -> Result<(), ApplyError> {
-    for id in view.login_policy()?.mfa_groups() {
+    for id in view.groups_with_mfa()? {
         if id.as_bytes().starts_with(&prefix(connection))
             && view.contains::<Group>((Scope::Tenant, id))?
         {
@@ -191,8 +191,8 @@ pub(crate) fn replace(
         return Ok(None);
     }
     // No limit applies to the groups that require a second factor.
-    let with_mfa = context.view().login_policy()?.mfa_groups();
-    for group in added.extract_if(.., |group| with_mfa.contains(group)) {
+    let with_mfa = context.view().groups_with_mfa()?;
+    for group in added.extract_if(.., |group| with_mfa.contains(*group)) {
         set_member(context, *group, user, true)?;
     }
     for group in added {
@@ -221,7 +221,7 @@ pub(crate) fn assign(
     let view = context.view();
     let wanted = entries.iter().map(|entry| entry.stored_id(&view, connection));
     let wanted = wanted.collect::<Result<Vec<_>, _>>()?;
-    let with_mfa = context.view().login_policy()?.mfa_groups();
+    let with_mfa = context.view().groups_with_mfa()?;
     let present = of_user(&context.view(), connection, user)?;
     if present.iter().any(|group| with_mfa.contains(group) && !wanted.contains(group)) {
         set_left_mfa_group(context, user, true)?;
@@ -261,6 +261,9 @@ pub(crate) fn release(
     let mut managed = of_connection(&context.view(), connection)?;
     managed.retain(|group| group.source.is_managed());
     for group in managed.iter().take(STEP) {
+        if !context.has_room() {
+            return Ok(false);
+        }
         set_source(context, group.id, GroupSource::Api)?;
     }
     Ok(managed.len() <= STEP)

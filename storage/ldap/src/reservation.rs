@@ -69,11 +69,18 @@ pub struct ReserveGroup {
 }
 
 impl ReserveGroup {
-    /// Returns the command, if exactly one connection with groups has not completed a run.
-    pub fn of(view: &View<'_>, name: &str) -> Result<Option<Self>, StorageError> {
+    /// Returns the command, if exactly one connection with groups has not completed a run. `only` excludes the others.
+    pub fn of(
+        view: &View<'_>,
+        name: &str,
+        only: Option<LdapConnectionId>,
+    ) -> Result<Option<Self>, StorageError> {
         let mut unread = Vec::new();
         for LdapConnection { id, settings, .. } in view.list(())? {
-            if settings.groups.is_some() && runs::last_complete(view, id)?.is_none() {
+            if only.is_none_or(|only| only == id)
+                && settings.groups.is_some()
+                && runs::last_complete(view, id)?.is_none()
+            {
                 unread.push(id);
             }
         }

@@ -14,7 +14,7 @@ use janua_state::frame::event::PendingEvent;
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
 use janua_state::identity::applications::KeyHolder;
-use janua_state::identity::groups::{Group, GroupId, Scope};
+use janua_state::identity::groups::GroupId;
 use janua_state::identity::organizations::access::{self, SessionRequest, allows_address};
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::sessions::{Method, Session};
@@ -24,7 +24,7 @@ use serde_json::{Value, json};
 
 use crate::client_options::named_enum;
 use crate::events::ACCESS_DENIED;
-use crate::{Authorization, Client, ClientId, Family, MfaRule};
+use crate::{Authorization, Client, ClientId, Family, MfaRule, scopes};
 
 /// The field `access` of a client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -127,6 +127,14 @@ impl Authorization {
         client: &Client,
         account: Option<&User>,
     ) -> Result<bool, StorageError> {
+        // Offline tokens end with the group that has allowed them.
+        if client.settings.offline_groups.is_some()
+            && self.access.has(scopes::OFFLINE_ACCESS)
+            && let Some(user) = view.get::<User>(self.user)?
+            && !client.withheld_scopes(view, None, &user)?.is_empty()
+        {
+            return Ok(false);
+        }
         Ok(self.refusal(view, client, account)?.is_none()
             && client.external_subject(view, self.user)? == self.external_subject)
     }
@@ -212,7 +220,7 @@ impl AccessRule {
         let stored = if lacks_account { view.get::<User>(user)? } else { None };
         if let Some(account) = account.or(stored.as_ref())
             && account.has_effective_groups()
-            && view.is_listed_in_group(account, &allow.groups)?
+            && view.is_in_group(user, &allow.groups)?
         {
             return Ok(AccessReason::Group);
         }
@@ -235,7 +243,7 @@ impl AccessRule {
             return Ok(None);
         };
         let lists = [
-            ("groupIds", prune(groups, |id| view.contains::<Group>((Scope::Tenant, id)))?),
+            ("groupIds", view.remove_unknown_groups(Some(groups))?),
             ("userIds", prune(users, |id| view.contains::<User>(id))?),
             ("organizationIds", prune(organizations, |id| view.contains::<Organization>(id))?),
         ];

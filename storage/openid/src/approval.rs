@@ -141,14 +141,15 @@ impl Approval {
         let organization = self.organization.or(settings.organization);
         let request = SessionRequest { session: &session, address: self.address, now };
         let applicant = Applicant::of(&session, self.address);
-        let member = client.admit(&view, &context.user()?, applicant, request, organization)?;
+        let user = context.user()?;
+        let member = client.admit(&view, &user, applicant, request, organization)?;
         let earlier = view.get::<Grant>((session.user, client.id))?;
         let is_granted = earlier.is_some_and(|grant| grant.covers(&self.access, organization));
         if !(self.has_consented || settings.is_first_party || is_granted) {
             return Err(Rejection::Stale.into());
         }
 
-        let Self { access, address, max_grants, .. } = self;
+        let Self { mut access, address, max_grants, .. } = self;
         let consented = organization.filter(|_| self.has_consented);
         // Tokens need a grant. An impersonation adds nothing to it, and displaces no other.
         let nothing = Access::default();
@@ -166,6 +167,9 @@ impl Approval {
         let needs_membership = settings.organization.is_some() || access.has(scopes::ORGANIZATION);
         let member = member.filter(|_| needs_membership);
         let server = access.resource.map_or(Ok(None), |id| context.get::<ResourceServer>(id))?;
+        // The grant keeps these scopes. Each later request would otherwise need a consent.
+        let withheld = client.withheld_scopes(&context.view(), server.as_ref(), &user)?;
+        access.scopes.retain(|name| !withheld.contains(name));
         Ok(Authorization {
             user: session.user,
             client: client.id,

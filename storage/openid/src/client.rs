@@ -10,6 +10,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
+use janua_state::identity::groups::GroupId;
 use janua_state::identity::tenants::Algorithm;
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use janua_state::identity::users::User;
@@ -85,6 +86,8 @@ pub struct ClientSettings {
     pub default_scopes: Vec<String>,
     /// Standard scopes that no request receives.
     pub denied_scopes: Vec<String>,
+    /// The groups whose members receive `offline_access`; `None` for every user.
+    pub offline_groups: Option<Vec<GroupId>>,
     pub subject: SubjectSource,
     pub claims: Vec<ClaimDefinition>,
     /// True if the `aud` of access tokens also names the client.
@@ -135,6 +138,7 @@ impl Default for ClientSettings {
             access: AccessRule::OPEN,
             default_scopes: Vec::new(),
             denied_scopes: Vec::new(),
+            offline_groups: None,
             subject: SubjectSource::Id,
             claims: Vec::new(),
             audience_includes_client: false,

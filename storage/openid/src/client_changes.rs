@@ -12,6 +12,7 @@ use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::identity::applications::ApplicationId;
 use janua_state::identity::authorship::Ending;
+use janua_state::identity::groups::GroupId;
 use janua_state::identity::organizations::Organization;
 use serde::{Deserialize, Serialize};
 
@@ -162,11 +163,14 @@ impl Command for UpdateClient {
         let rights = client.rights();
         if self.settings != client.settings.disabled() {
             // The removal of a deleted id changes nothing.
-            client.settings.access.remove_unknown(&context.view())?;
-            self.settings.access.remove_unknown(&context.view())?;
+            for settings in [&mut client.settings, &mut self.settings] {
+                settings.access.remove_unknown(&context.view())?;
+                context.view().remove_unknown_groups(settings.offline_groups.as_mut())?;
+            }
             ExchangeRule::remove_deleted(&mut client.settings.exchanges, &context.view())?;
         }
         let has_other_users = self.settings.access != client.settings.access
+            || self.settings.offline_groups != client.settings.offline_groups
             || self.settings.subject != client.settings.subject;
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
         client.settings = self.settings;
@@ -330,6 +334,7 @@ impl Client {
             .with("access", settings.access.to_json())
             .with("defaultScopes", &settings.default_scopes)
             .with("deniedScopes", &settings.denied_scopes)
+            .with("offlineGroupIds", settings.offline_groups.as_deref().map(GroupId::texts))
             .with("subject", settings.subject.name())
             .with("claims", &settings.claims)
             .with("audienceIncludesClient", settings.audience_includes_client)

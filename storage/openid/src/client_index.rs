@@ -153,7 +153,9 @@ impl Client {
             context.put::<RedirectOrigin>((SecretHash::of(origin), self.id), &RedirectOrigin)?;
         }
         let settings = &self.settings;
-        let is_selective = settings.access.allow.is_some() || settings.subject != SubjectSource::Id;
+        let is_selective = settings.access.allow.is_some()
+            || settings.offline_groups.is_some()
+            || settings.subject != SubjectSource::Id;
         for (list, is_listed) in [
             (ListedClient::WITH_HOME, settings.home_url.is_some()),
             (ListedClient::OF_SERVERS, !self.is_self_registered()),

@@ -8,7 +8,6 @@ use std::net::IpAddr;
 use janua_base::error::StorageError;
 use janua_state::frame::view::View;
 use janua_state::identity::applications::{AccessStep, ApplicationBlocker, DenialCause};
-use janua_state::identity::groups::{Group, Scope, UserGroup};
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::{Passkey, Status, User};
 
@@ -62,16 +61,8 @@ impl Client {
 
     /// True if a group will admit the user once the email address is verified.
     fn admits_after_proof(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {
-        if !user.has_effective_groups() {
-            for &group in self.settings.access.allow.iter().flat_map(|allow| &allow.groups) {
-                if view.contains::<UserGroup>((Scope::Tenant, (user.profile.id, group)))?
-                    && view.contains::<Group>((Scope::Tenant, group))?
-                {
-                    return Ok(true);
-                }
-            }
-        }
-        Ok(false)
+        let Some(allow) = &self.settings.access.allow else { return Ok(false) };
+        Ok(!user.has_effective_groups() && view.is_in_group(user.profile.id, &allow.groups)?)
     }
 }
 

@@ -66,7 +66,11 @@ impl Client {
         if !self.admits_key(view, key.holder, key.methods.as_deref(), address)? {
             return Err(Denial::Refused.into());
         }
-        let groups = view.tenant_groups_of(&user)?;
+        let groups = if self.is_denied_scope(crate::scopes::GROUPS) {
+            Vec::new()
+        } else {
+            view.tenant_groups_of(&user)?
+        };
         let claims = UserClaims {
             subject: key.user.to_string(),
             profile: user.profile,

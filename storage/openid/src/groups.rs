@@ -84,16 +84,17 @@ struct GroupList {
 impl GroupList {
     fn add(&mut self, organization: OrganizationId, name: &str) {
         let value = if self.has_prefix { format!("{organization}:{name}") } else { name.into() };
-        self.push(value);
+        if self.seen.insert(value.clone()) {
+            self.push(value);
+        }
     }
 
+    /// Adds a value that cannot occur twice, such as the name of a tenant's group.
     fn push(&mut self, value: String) {
-        if self.seen.insert(value.clone()) {
-            self.json_bytes += value.len() + r#""","#.len();
-            self.groups.has_overage |= self.json_bytes > self.limits.json_bytes;
-            if !self.groups.has_overage {
-                self.groups.values.push(value);
-            }
+        self.json_bytes += value.len() + r#""","#.len();
+        self.groups.has_overage |= self.json_bytes > self.limits.json_bytes;
+        if !self.groups.has_overage {
+            self.groups.values.push(value);
         }
     }
 
@@ -149,12 +150,13 @@ impl LiveFamily {
         };
         // Invariant: without prefixes, an organization could imitate a group of the tenant.
         if list.has_prefix {
-            for name in view
-                .tenant_groups_of(&self.user)?
-                .iter()
-                .filter_map(|group| claim_value(&group.name))
-            {
-                list.push(name);
+            for group in view.each_group_of(&self.user)? {
+                if let Some(name) = claim_value(&group?.name) {
+                    list.push(name);
+                }
+                if list.groups.has_overage {
+                    return Ok(list.groups);
+                }
             }
             // Decision: applications behind a proxy parse the header loosely, so it has no value of a stranger.
             if self.authorization.is_for_cookie {

@@ -30,6 +30,7 @@ mod pushed;
 mod refresh;
 mod resource;
 mod rights;
+mod scope_groups;
 mod sdk;
 mod settings;
 mod single_use;

@@ -32,6 +32,8 @@ pub struct LiveFamily {
     /// The time at which the session ends without further activity.
     pub ends: Timestamp,
     pub resource: Option<ResourceServer>,
+    /// The scopes for which the user lacks a group.
+    withheld: Vec<String>,
     /// The only organization in which the login can act, if it is restricted.
     pub restriction: Option<OrganizationId>,
 }
@@ -79,6 +81,7 @@ impl Authorization {
             member.filter(|member| member.joined == joined).ok_or(Denial::Ended)?;
         }
         let live = LiveFamily {
+            withheld: client.withheld_scopes(view, resource.as_ref(), &user)?,
             authorization: self,
             client,
             grant,
@@ -128,13 +131,14 @@ impl LiveFamily {
             && self.client.has_kept_grant_type(GrantType::RefreshToken, self.authorization.epochs)
     }
 
-    /// The scopes that the client has been allowed since the authorization.
+    /// The scopes that the client has been allowed since the authorization, and that the user's groups allow now.
     pub(crate) fn kept_scopes(&self) -> Vec<String> {
         let since = self.authorization.epochs;
         let mut kept: Vec<_> = self.client.kept_standard_scopes(since).map(String::from).collect();
         if let Some(server) = &self.resource {
             kept.extend(self.client.kept_scopes(server, since).unwrap_or_default());
         }
+        kept.retain(|name| !self.withheld.contains(name));
         kept
     }
 

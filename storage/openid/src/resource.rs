@@ -11,6 +11,7 @@ use janua_state::frame::event::{EventType, PendingEvent};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
+use janua_state::identity::groups::GroupId;
 use janua_state::identity::tenants::Algorithm;
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,8 @@ pub struct Scope {
     pub name: String,
     /// Text of the consent page; may be empty.
     pub description: String,
+    /// The groups whose members receive it; `None` for every user.
+    pub groups: Option<Vec<GroupId>>,
 }
 
 /// A resource server.
@@ -130,10 +133,23 @@ impl ResourceServer {
     }
 
     fn record(&self, context: &mut ApplyContext<'_, '_>, event_type: EventType) {
+        #[derive(Serialize)]
+        struct ShownScope<'a> {
+            name: &'a str,
+            description: &'a str,
+            #[serde(rename = "groupIds", skip_serializing_if = "Option::is_none")]
+            groups: Option<Vec<String>>,
+        }
+
+        let scopes = self.scopes.iter().map(|Scope { name, description, groups }| ShownScope {
+            name,
+            description,
+            groups: groups.as_deref().map(GroupId::texts),
+        });
         let snapshot = Snapshot::default()
             .with("name", &self.name)
             .with("identifier", &self.identifier)
-            .with("scopes", &self.scopes)
+            .with("scopes", Vec::from_iter(scopes))
             .with("claims", &self.claims)
             .with("accessTokenAlgorithm", self.algorithm)
             .with("accessTtl", self.access_ttl)

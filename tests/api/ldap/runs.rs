@@ -341,9 +341,25 @@ async fn the_new_accounts_of_a_held_run_do_not_lift_its_hold() {
 
 #[tokio::test]
 async fn neither_other_groups_nor_a_new_connection_lift_the_mfa_rule_of_a_group() {
+    expect_lasting_mfa_rule(false).await;
+}
+
+#[tokio::test]
+async fn a_group_that_gives_a_group_with_an_mfa_rule_has_its_protections() {
+    expect_lasting_mfa_rule(true).await;
+}
+
+async fn expect_lasting_mfa_rule(is_inherited: bool) {
     let (node, directory, id) = start().await;
     let staff = read(&node, "/groups").await["groups"][0]["id"].take();
-    node.configure(json!({ "login": { "mfaGroupIds": [staff] } })).await;
+    let mut listed = json!([staff]);
+    if is_inherited {
+        let role = node.manage(Method::POST, "/groups", json!({ "name": "role" })).await;
+        listed = json!([role.text_of("id")]);
+        let path = format!("/groups/{}", staff.as_str().expect("an id"));
+        node.manage(Method::PATCH, &path, json!({ "memberOf": listed })).await.expect_ok(200);
+    }
+    node.configure(json!({ "login": { "mfaGroupIds": listed } })).await;
     directory.add_user("u25");
     (0..201).for_each(|number| directory.add_group(&format!("own-{number}"), &[dn(25)]));
     ldap::synchronize(&node, &id).await;

@@ -4,7 +4,7 @@
 #   BOOLEAN       true or false              %             a digit
 # Each secret contains S3CRET. TENANT becomes the id of the tenant.
 #
-# Fields without random values: tenant, revision, env, file, and the ids userIds, organizationIds and organizationId.
+# Fields without random values: tenant, revision, env, file, ldapConnection, and the ids userIds, organizationIds and organizationId.
 source: git
 settings~:
   applicationUrl~: https://app%.example.com/
@@ -69,9 +69,10 @@ settings~:
     privacyUrl~: *url
   accessKeys~: {enabled~: BOOLEAN, maxTtl~: {min: 86400, max: 900000}}
   openidProvider~: {dynamicRegistration~: BOOLEAN, clientMetadataDocuments~: BOOLEAN, offlineTtl~: {min: 86400, max: 900000}}
+  defaultGroups~groups: *groups
   auditRetentionDays~: {min: 30, max: 400}
 groups~groups:
-  admins: {description~: Group %, externalId~: external-%}
+  admins: {description~: Group %, externalId~: external-%, memberOf~: [Équipe a.b]}
   Équipe a.b: {}
   admins-2~: {description~: "two: # words"}
 permissions~:
@@ -98,7 +99,7 @@ apiKeys~:
 resourceServers~apis:
   Billing API:
     identifier: https://billing.example.com
-    scopes: [{name: "invoices:read", description~: Read %}, {name: "invoices:other%"}]
+    scopes: [{name: "invoices:read", description~: Read %, groups~groups: *groups}, {name: "invoices:other%"}]
     accessTtl~: *ttl
     accessTokenAlgorithm~: &algorithm {oneOf: [ES256, RS256]}
     allowsSelfRegistered~: BOOLEAN
@@ -136,6 +137,7 @@ clients~:
     subject~: {oneOf: [id, externalId, formerId]}
     username~: {oneOf: [username, email, id]}
     deniedScopes~: [phone]
+    offlineGroups~groups: *groups
     accessTokenType~: {oneOf: [at+jwt, JWT]}
     additionalAudiences~: "['api%']"
     redirectPatterns~: ["https://a.example.com/%/*"]

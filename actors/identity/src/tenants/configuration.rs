@@ -243,7 +243,7 @@ impl<'a> TenantConfiguration<'a> {
         if is_new_sender && !new.mail.has_own_delivery() {
             node.authorize_sender(context.authorization.principal, &new.mail.from)?;
         }
-        new.check_mfa_groups(old, view)?;
+        new.check_listed_groups(old, view)?;
         new.check_mapped_groups(old, view)?;
         for extension in node.extensions() {
             extension.check_settings(view, &new)?;

@@ -116,11 +116,7 @@ impl ProxiedSite {
             encode_result(values.remove("groups"))
         } else {
             // The values of the claim are encoded, except for the characters outside ASCII.
-            groups
-                .iter()
-                .filter(|_| allows(scopes::GROUPS))
-                .map(|name| encode(name, CONTROLS))
-                .collect()
+            groups.iter().map(|name| encode(name, CONTROLS)).collect()
         };
         if replaces("preferred_username") {
             username = values.remove("preferred_username").map(to_text).filter(is_proven);

@@ -83,12 +83,16 @@ impl ProxiedSite {
                 let now = provider.now();
                 let live = family.live_at(view, known, address, now)?;
                 let user = live.claims(view, granted.as_slice(), now)?;
-                let groups = live.groups(view, GroupLimits::TOKEN, now)?;
+                let groups = if self.client.is_denied_scope(scopes::GROUPS) {
+                    Vec::new()
+                } else {
+                    live.groups(view, GroupLimits::TOKEN, now)?.values
+                };
                 Ok((live.timeouts, live.session, user, groups))
             });
             if let Verdict::Accepted((timeouts, session, user, groups)) = checked.await? {
                 return match self.record_activity(&session, &timeouts).await {
-                    Ok(()) => self.headers(&user, &groups.values).await.map(VisitorCheck::Accepted),
+                    Ok(()) => self.headers(&user, &groups).await.map(VisitorCheck::Accepted),
                     Err(RequestError::Rejected(..)) => Ok(VisitorCheck::Ended),
                     Err(error) => Err(error),
                 };

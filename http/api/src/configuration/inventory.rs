@@ -25,7 +25,7 @@ impl Inventory {
     /// Reads all sections.
     pub async fn read_all(plan: &Plan<'_>) -> Result<(Vec<Self>, Keys), Error> {
         let (mut all, mut keys) = (Vec::new(), Keys::default());
-        // A document cannot describe the group of a directory, but it can refer to one.
+        // A document can refer to the group of a directory without describing it.
         let groups = plan.view().list::<Group>(Scope::Tenant)?;
         for group in &groups {
             keys.insert(Group::SECTION, &group.name, &group.id.to_string());
@@ -62,6 +62,8 @@ impl Inventory {
         for resource in (section.list)(plan)? {
             if let Some(mark) = marks.get(&resource.definition.id) {
                 resources.insert(mark.key.clone(), resource);
+            } else if resource.is_implicit {
+                continue;
             } else if taken.insert(resource.key.clone()) {
                 resources.insert(resource.key.clone(), resource);
             } else {
@@ -97,29 +99,27 @@ impl Keys {
         self.keys.insert((section, id.into()), key.into());
     }
 
-    /// Adds the group of a directory.
+    /// Marks a group as that of a directory.
     pub fn insert_directory_group(&mut self, name: &str, id: &str) {
-        self.insert(Group::SECTION, name, id);
         self.directory_groups.insert(id.into(), name.into());
     }
 
     /// Returns the names of groups to which fields of the document refer, and that do not exist.
     pub fn unknown_groups(&self, outline: &Outline, given: &Value) -> BTreeSet<String> {
-        let (mut fields, mut names) = (given.clone(), BTreeSet::new());
-        for reference in outline.references.iter().filter(|one| one.section == Group::SECTION) {
-            visit(&mut fields, reference.path, "", &mut |object, _, _| {
-                let keys = object.get(reference.name).map(texts_in).unwrap_or_default();
-                let unknown = keys.into_iter().filter(|key| self.id_of(reference, key).is_none());
-                names.extend(unknown.map(String::from));
-                true
-            });
-        }
-        names
+        let keys = referred_keys(outline, Group::SECTION, given).into_iter();
+        keys.filter(|(reference, key)| self.id_of(reference, key).is_none())
+            .map(|it| it.1)
+            .collect()
     }
 
-    /// Removes a resource, so that nothing can refer to it.
-    pub fn remove(&mut self, section: &'static str, id: &str) {
+    /// Removes a resource, so that nothing can refer to it. The group of a directory remains under its name.
+    pub fn remove(&mut self, section: &'static str, key: &str, id: &str) {
         self.keys.remove(&(section, id.to_owned()));
+        self.ids.remove(&(section, key.to_owned()));
+        if let Some(name) = self.directory_groups.get(id) {
+            self.ids.entry((section, name.clone())).or_insert(id.into());
+            self.keys.insert((section, id.into()), name.clone());
+        }
     }
 
     /// Converts fields of the API into those of the document. References to deleted resources are dropped.
@@ -161,6 +161,7 @@ impl Keys {
         for reference in outline.references {
             visit(&mut fields, reference.path, "", &mut |object, name, at| {
                 let Some(mut value) = object.remove(reference.name) else { return true };
+                let is_list = value.is_array();
                 let keys = match &mut value {
                     Value::Array(keys) => keys.as_mut_slice(),
                     key => std::slice::from_mut(key),
@@ -171,7 +172,8 @@ impl Keys {
                     let Value::String(key) = key else { continue };
                     if let Some(id) = self.id_of(reference, key) {
                         *key = id;
-                    } else if reference.path.ends_with(reference.name)
+                    } else if !is_list
+                        && reference.path.ends_with(reference.name)
                         && key.parse::<GroupId>().is_ok()
                     {
                         // The group is gone, so its entry is dropped.
@@ -218,6 +220,23 @@ impl Keys {
         let id = self.ids.get(&(reference.section, key.to_owned())).cloned().or(as_id)?;
         self.keys.contains_key(&(reference.section, id.clone())).then_some(id)
     }
+}
+
+/// Returns the keys of a section to which fields of the document refer.
+pub(super) fn referred_keys(
+    outline: &Outline,
+    section: &str,
+    given: &Value,
+) -> Vec<(Reference, String)> {
+    let (mut fields, mut found) = (given.clone(), Vec::new());
+    for reference in outline.references.iter().filter(|one| one.section == section) {
+        visit(&mut fields, reference.path, "", &mut |object, _, _| {
+            let keys = object.get(reference.name).map(texts_in).unwrap_or_default();
+            found.extend(keys.into_iter().map(|key| (*reference, key.to_owned())));
+            true
+        });
+    }
+    found
 }
 
 fn remove_secrets(outline: &Outline, fields: &mut Value) {

@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use janua_actors::error::RequestError;
 use janua_base::secret::{Secret, SecretHash};
-use janua_http::configuration::Resource;
+use janua_http::configuration::{Outline, Resource};
 use janua_http::error::{Code, Error};
 use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::size::MAX_CHANGES;
 use janua_state::identity::configuration::{DocumentStep, Mark, require_source};
-use janua_state::identity::groups::{Group, is_in_claims};
-use serde_json::{Value, json};
+use janua_state::identity::groups::Group;
+use serde_json::{Map, Value, json};
 
-use super::inventory::Inventory;
+use super::inventory::{Inventory, referred_keys};
 use super::planner::{Planner, changed_fields, locate};
 use super::{Action, Change};
 
@@ -21,9 +21,6 @@ const MAX_KEY_BYTES: usize = 1040;
 
 /// Maximum number of new resources. Each needs at least a record, a mark and an event.
 const MAX_NEW: usize = MAX_CHANGES / 3;
-
-/// Maximum length of a chain of references among the new resources of one section.
-const MAX_ROUNDS: usize = 16;
 
 /// The fields with secrets that an endpoint rotates.
 const ROTATING_SECRETS: [&str; 3] = ["key", "secret", "secretKey"];
@@ -62,7 +59,7 @@ impl Planner<'_> {
                 let path = format!("{}.{key}", outline.name);
                 let deleted = (inventory.section.delete)(&mut self.plan, &mark.id);
                 deleted.map_err(|error| locate(error, outline, &path))?;
-                self.keys.remove(outline.name, &mark.id);
+                self.keys.remove(outline.name, key, &mark.id);
                 step.expected = Some((stored.record.clone(), Some(stored.definition.clone())));
                 step.commands = self.plan.take_commands();
                 let change =
@@ -91,27 +88,16 @@ impl Planner<'_> {
             |key: &str, error: Error| locate(error, outline, &format!("{}.{key}", outline.name));
         let mut interim = self.planned(inventory)?;
         let mut drafts: Vec<Draft> = Vec::new();
-        let mut waiting: Vec<(&String, &Value)> = given.iter().collect();
-        // The plan does not depend on the order of the keys.
-        waiting.sort_by_key(|(key, _)| *key);
-        for (key, fields) in &waiting {
-            for name in self.keys.unknown_groups(outline, fields) {
-                self.reserve_group(&name).map_err(|error| at(key, error))?;
+        for key in saving_order(outline, given)? {
+            tokio::task::yield_now().await;
+            // `memberOf` cannot name the group of a directory.
+            if outline.name != Group::SECTION {
+                for name in self.keys.unknown_groups(outline, &given[key]) {
+                    self.reserve_group(&name).map_err(|error| at(key, error))?;
+                }
             }
-        }
-        for round in 1..=MAX_ROUNDS {
-            for (key, fields) in std::mem::take(&mut waiting) {
-                tokio::task::yield_now().await;
-                let saved = match self.keys.resolve(outline, fields) {
-                    Ok(fields) => self.save(inventory, key, fields).await,
-                    Err(error) if round == MAX_ROUNDS => Err(error),
-                    Err(_) => {
-                        waiting.push((key, fields));
-                        continue;
-                    }
-                };
-                drafts.extend(saved.map_err(|error| at(key, error))?);
-            }
+            let fields = self.keys.resolve(outline, &given[key]).map_err(|error| at(key, error))?;
+            drafts.extend(self.save(inventory, key, fields).await.map_err(|error| at(key, error))?);
         }
         let mut planned = self.planned(inventory)?;
         for draft in drafts {
@@ -129,19 +115,14 @@ impl Planner<'_> {
 
     /// Creates an unknown group, if a directory may still supply it.
     fn reserve_group(&mut self, name: &str) -> Result<(), Error> {
-        if !is_in_claims(name) || name.contains(char::is_control) {
-            return Ok(());
-        }
-        let app = self.plan.app;
-        for section in &app.sections {
-            let Some(id) = (section.reserve_group)(&mut self.plan, name)? else { continue };
+        if let Some(id) = self.plan.reserve_group(name, None)? {
+            self.keys.insert(Group::SECTION, name, &id);
             self.keys.insert_directory_group(name, &id);
             let commands = self.plan.take_commands();
             self.command.steps.push(DocumentStep { commands, ..DocumentStep::default() });
             let (path, fields) = (format!("{}.{name}", Group::SECTION), vec!["source".into()]);
             let change = Change { action: Action::Create, path, fields, skipped: false };
             self.report(change, &Value::Null, Vec::new());
-            break;
         }
         Ok(())
     }
@@ -193,6 +174,10 @@ impl Planner<'_> {
         let saving = (inventory.section.save)(&mut self.plan, key, id, &fields)?;
         let id = saving.await?;
         self.keys.insert(outline.name, key, &id);
+        if let Some(name) = fields["name"].as_str().filter(|_| fields["ldapConnection"].is_string())
+        {
+            self.keys.insert_directory_group(name, &id);
+        }
         let (commands, generated_secret) =
             (self.plan.take_commands(), self.plan.generated_secret.take());
         Ok(Some(Draft { key: key.to_owned(), id, commands, generated_secret, directory_groups }))
@@ -279,7 +264,10 @@ impl Planner<'_> {
             .secrets
             .extend(generated_secret.map(|secret| (path, secret.expose().to_owned())));
         let record = before.unwrap_or(after).record.clone();
-        let expected = Some((record, before.map(|before| before.definition.clone())));
+        // The group of a directory exists before a document gives it a key.
+        let is_adopted = before.is_none() && !interim.is_null();
+        let expected =
+            (!is_adopted).then(|| (record, before.map(|before| before.definition.clone())));
         // The replacement of a revoked resource has another id.
         let mut marks = Vec::from_iter(old_mark.map(|old| (Mark::path(section, &old.id), None)));
         marks.push((Mark::path(section, &mark.id), Some(mark)));
@@ -287,6 +275,35 @@ impl Planner<'_> {
         self.command.steps.push(DocumentStep { expected, commands, marks });
         Ok(())
     }
+}
+
+/// Orders the keys of a section, so that a resource follows those to which it refers. The document's order does not count.
+fn saving_order<'a>(
+    outline: &Outline,
+    given: &'a Map<String, Value>,
+) -> Result<Vec<&'a String>, Error> {
+    let keys = BTreeSet::from_iter(given.keys());
+    let (mut order, mut started, mut open) =
+        (Vec::new(), BTreeSet::new(), BTreeSet::<&String>::new());
+    let mut stack: Vec<_> = keys.iter().rev().map(|key| (*key, false)).collect();
+    while let Some((key, is_ready)) = stack.pop() {
+        if is_ready {
+            open.remove(key);
+            order.push(key);
+        } else if started.insert(key) {
+            open.insert(key);
+            stack.push((key, true));
+            for (reference, other) in referred_keys(outline, outline.name, &given[key]) {
+                let Some(other) = given.get_key_value(&other).map(|(key, _)| key) else { continue };
+                if open.contains(other) {
+                    let field = format!("{}.{key}.{}", outline.name, reference.name);
+                    return Err(RequestError::field(&field, "must not form a cycle").into());
+                }
+                stack.push((other, false));
+            }
+        }
+    }
+    Ok(order)
 }
 
 fn changed_secrets(before: &Resource, after: &Resource) -> Vec<String> {

@@ -25,6 +25,7 @@ pub const OUTLINE: Outline = Outline {
     secrets: &["oauth.*.clientSecret", "mail.smtpUrl", "mail.secret", "sms.secret"],
     omitted: &["tokens.claims.lastFailure"],
     references: &[
+        Reference { path: "defaultGroupIds", name: "defaultGroups", section: Group::SECTION },
         Reference { path: "login.mfaGroupIds", name: "mfaGroups", section: Group::SECTION },
         Reference {
             path: "oauth.*.groupMapping.groupId",
@@ -183,7 +184,7 @@ fn issuer_of<'a>(settings: &'a Value, path: &str) -> &'a str {
 
 /// The path of a setting in the document.
 fn field_name(path: &str) -> String {
-    path.replace("login.mfaGroupIds", "login.mfaGroups")
+    path.replace("login.mfaGroupIds", "login.mfaGroups").replace("defaultGroupIds", "defaultGroups")
 }
 
 fn find<'a>(settings: &'a Value, path: &str) -> &'a Value {

@@ -60,11 +60,15 @@ pub struct ClientAllowList {
     organization_ids: Option<Vec<String>>,
 }
 
-fn parse_ids<T: FromStr>(list: &str, texts: &Option<Vec<String>>) -> Result<Vec<T>, Error> {
-    let ids: Result<_, _> = texts.iter().flatten().map(|text| text.parse::<T>()).collect();
-    ids.map_err(|_| {
-        Error::invalid(vec![Detail::new(format!("access.allow.{list}"), "contains an invalid id")])
-    })
+/// Parses the ids in a field of a request.
+pub(super) fn parse_ids<T: FromStr>(
+    field: &str,
+    texts: &Option<Vec<String>>,
+) -> Result<Option<Vec<T>>, Error> {
+    let parse =
+        |texts: &[String]| texts.iter().map(|text| text.parse()).collect::<Result<Vec<T>, _>>();
+    let ids = texts.as_deref().map(parse).transpose();
+    ids.map_err(|_| Error::invalid(vec![Detail::new(field, "contains an invalid id")]))
 }
 
 impl ClientAccess {
@@ -72,9 +76,10 @@ impl ClientAccess {
     pub fn changes(&self) -> Result<impl Fn(&mut AccessRule) + Sync + use<>, Error> {
         let allow = match &self.allow {
             Some(Some(lists)) => Some(Some(AllowList {
-                groups: parse_ids("groupIds", &lists.group_ids)?,
-                users: parse_ids("userIds", &lists.user_ids)?,
-                organizations: parse_ids("organizationIds", &lists.organization_ids)?,
+                groups: parse_ids("access.allow.groupIds", &lists.group_ids)?.unwrap_or_default(),
+                users: parse_ids("access.allow.userIds", &lists.user_ids)?.unwrap_or_default(),
+                organizations: parse_ids("access.allow.organizationIds", &lists.organization_ids)?
+                    .unwrap_or_default(),
             })),
             Some(None) => Some(None),
             None => None,

@@ -9,12 +9,13 @@ use janua_openid_actors::{ChosenCredentials, RequestedResource, RequestedServers
 use janua_openid_state::{
     self as records, AccessRule, ClientSettings, ExchangeRule, Source, Workload,
 };
+use janua_state::identity::groups::GroupId;
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
-use super::client_access::ClientAccess;
+use super::client_access::{ClientAccess, parse_ids};
 use super::client_delegation::{ClientExchange, ClientWorkload, workloads};
 use super::client_forward_auth::ClientForwardAuth;
 use super::client_options::{
@@ -117,6 +118,11 @@ pub struct ClientRequest {
     #[garde(length(max = 6))]
     #[schema(max_items = 6, example = json!(["organization"]))]
     denied_scopes: Option<Vec<String>>,
+    /// Ids of the groups whose members receive `offline_access`; `null` for every user.
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(inner(inner(length(max = 100))))]
+    #[schema(max_items = 100, example = json!(["grp_01jhmvcca0000000000000000g"]))]
+    offline_group_ids: Option<Option<Vec<String>>>,
     /// Source of the claim `sub`; `id` by default. With `externalId`, users without one keep their
     /// id.
     subject: Option<ClientSubject>,
@@ -210,6 +216,11 @@ impl ClientRequest {
                 |known: &records::GrantType| sent.iter().any(|one| *known == (*one).into());
             records::GrantType::ALL.into_iter().filter(is_sent).collect::<Vec<_>>()
         });
+        let offline_groups = self
+            .offline_group_ids
+            .as_ref()
+            .map(|ids| parse_ids::<GroupId>("offlineGroupIds", ids))
+            .transpose()?;
         let federation = self.federation.as_deref().map(workloads).transpose()?;
         let jwks = self.jwks.clone().map(|set| set.map(|set| Value::Object(set).to_string()));
         let access =
@@ -249,6 +260,7 @@ impl ClientRequest {
             set(&mut client.claims, &self.claims);
             set(&mut client.default_scopes, &self.default_scopes);
             set(&mut client.denied_scopes, &self.denied_scopes);
+            set(&mut client.offline_groups, &offline_groups);
             set(&mut client.subject, &self.subject.map(Into::into));
             set(&mut client.audience_includes_client, &self.audience_includes_client);
             set(&mut client.additional_audiences, &self.additional_audiences);
@@ -373,6 +385,9 @@ pub struct Client {
     /// Standard scopes that Janua drops from every request.
     #[schema(example = json!(["organization"]))]
     denied_scopes: Vec<String>,
+    /// Ids of the groups whose members receive `offline_access`; `null` for every user.
+    #[schema(example = json!(["grp_01jhmvcca0000000000000000g"]))]
+    offline_group_ids: Option<Vec<String>>,
     /// Source of the claim `sub`. With `externalId`, users without one keep their id.
     subject: ClientSubject,
     /// Custom claims of the client's tokens.
@@ -462,6 +477,7 @@ impl From<records::Client> for Client {
             access: settings.access.to_json(),
             default_scopes: settings.default_scopes,
             denied_scopes: settings.denied_scopes,
+            offline_group_ids: settings.offline_groups.as_deref().map(GroupId::texts),
             subject: settings.subject.into(),
             claims: settings.claims,
             audience_includes_client: settings.audience_includes_client,

@@ -199,6 +199,7 @@ impl Section for ClientSection {
         omitted: &["claims.lastFailure", "allowedRedirectUris"],
         references: &[
             Reference { path: "access.allow.groupIds", name: "groups", section: Group::SECTION },
+            Reference { path: "offlineGroupIds", name: "offlineGroups", section: Group::SECTION },
             Reference {
                 path: "federation.issuerId",
                 name: "issuer",

@@ -2,7 +2,7 @@
 
 use garde::Validate;
 use janua_http::call::Call;
-use janua_http::configuration::{Outline, Plan, Resource, Section};
+use janua_http::configuration::{Outline, Plan, Reference, Resource, Section};
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Detail, Error, Problem};
 use janua_http::request::input::{Empty, StrictJson};
@@ -15,10 +15,12 @@ use janua_openid_actors::{NewResourceServer, Provider};
 use janua_openid_state::{
     self as records, CreateResourceServer, DeleteResourceServer, Scope, UpdateResourceServer,
 };
+use janua_state::identity::groups::{Group, GroupId};
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::client_access::parse_ids;
 use super::client_options::TokenAlgorithm;
 use super::{READ, WRITE};
 use crate::protocol::provider;
@@ -46,6 +48,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 
 /// A scope of a resource server.
 #[derive(Serialize, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
 struct ResourceScope {
     /// The scope as clients request it. Built-in names such as `profile` are not allowed.
     #[garde(skip)]
@@ -56,6 +59,12 @@ struct ResourceScope {
     #[garde(length(chars, max = 200))]
     #[schema(max_length = 200, example = "Read your invoices")]
     description: String,
+    /// Ids of the groups whose members receive the scope; absent or `null` for every user. Client
+    /// credentials are exempt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[garde(length(max = 100))]
+    #[schema(max_items = 100, example = json!(["grp_01jhmvcca0000000000000000g"]))]
+    group_ids: Option<Vec<String>>,
 }
 
 /// Request to create a resource server.
@@ -183,7 +192,11 @@ struct ResourceServers {
 impl From<records::ResourceServer> for ResourceServer {
     fn from(server: records::ResourceServer) -> Self {
         let scopes = server.scopes.into_iter();
-        let scopes = scopes.map(|Scope { name, description }| ResourceScope { name, description });
+        let scopes = scopes.map(|Scope { name, description, groups }| ResourceScope {
+            name,
+            description,
+            group_ids: groups.as_deref().map(GroupId::texts),
+        });
         Self {
             id: server.id.to_string(),
             name: server.name,
@@ -199,16 +212,20 @@ impl From<records::ResourceServer> for ResourceServer {
     }
 }
 
-fn stored(scopes: Vec<ResourceScope>) -> Vec<Scope> {
-    let convert = |ResourceScope { name, description }| Scope { name, description };
-    scopes.into_iter().map(convert).collect()
+fn stored(scopes: Vec<ResourceScope>) -> Result<Vec<Scope>, Error> {
+    let mut all = Vec::new();
+    for ResourceScope { name, description, group_ids } in scopes {
+        let groups = parse_ids(&format!("scopes[{}].groupIds", all.len()), &group_ids)?;
+        all.push(Scope { name, description, groups });
+    }
+    Ok(all)
 }
 
 fn new_server(body: CreateResourceServerRequest) -> Result<NewResourceServer, Error> {
     Ok(NewResourceServer {
         name: body.name.value()?,
         identifier: body.identifier,
-        scopes: stored(body.scopes.unwrap_or_default()),
+        scopes: stored(body.scopes.unwrap_or_default())?,
         claims: body.claims.unwrap_or_default(),
         access_ttl: body.access_ttl,
         algorithm: body.access_token_algorithm.map(Into::into),
@@ -265,7 +282,7 @@ async fn update(
     let update = UpdateResourceServer {
         id,
         name: body.name.value()?,
-        scopes: body.scopes.map(stored),
+        scopes: body.scopes.map(stored).transpose()?,
         claims: body.claims,
         access_ttl: body.access_ttl,
         algorithm: body.access_token_algorithm.map(|sent| sent.map(Into::into)),
@@ -285,8 +302,15 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 pub(super) struct ResourceServerSection;
 
 impl Section for ResourceServerSection {
-    const OUTLINE: Outline =
-        Outline { omitted: &["claims.lastFailure"], ..Outline::new(SECTION, 30) };
+    const OUTLINE: Outline = Outline {
+        omitted: &["claims.lastFailure"],
+        references: &[Reference {
+            path: "scopes.groupIds",
+            name: "groups",
+            section: Group::SECTION,
+        }],
+        ..Outline::new(SECTION, 30)
+    };
     type Fields = CreateResourceServerRequest;
 
     fn list(plan: &Plan<'_>) -> Result<Vec<Resource>, Error> {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use janua_ldap_state::groups::ROLE_PREFIX;
+use janua_state::identity::groups::ROLE_PREFIX;
 use serde_json::{Map, Value, json};
 
 use super::roles::{Hierarchy, Role, RoleSet};

@@ -94,7 +94,7 @@ impl Plan {
         } = scan;
         let (connection, has_groups) = (run.connection, group_error.is_none());
         let is_unknown = |group: &GroupId| !has_groups || incomplete_groups.contains(group);
-        let with_mfa = view.login_policy()?.mfa_groups();
+        let with_mfa = view.groups_with_mfa()?;
         let (mut known, mut new) = (BTreeMap::new(), Vec::new());
         for mut user in users {
             let account = view.get::<EntryAccount>((connection, &user.entry.id))?;

@@ -148,7 +148,7 @@ fn a_full_disk_stops_new_accounts_but_no_suspension() {
 fn the_first_entry_with_the_name_of_a_reserved_group_keeps_its_id() {
     let world = &mut new_world();
     let connection = connect(world, 1, false).id;
-    let reserve = ReserveGroup::of(&world.view(), "staff").unwrap().expect("a command");
+    let reserve = ReserveGroup::of(&world.view(), "staff", None).unwrap().expect("a command");
     let id = reserve.id();
     world.propose(reserve).expect("a group");
     for users in [2, 3] {
@@ -158,5 +158,5 @@ fn the_first_entry_with_the_name_of_a_reserved_group_keeps_its_id() {
         assert_eq!(groups[0].source, GroupSource::Ldap(connection));
         assert_eq!(world.count::<GroupMember>(), usize::from(users));
     }
-    assert_eq!(ReserveGroup::of(&world.view(), "other").unwrap(), None);
+    assert_eq!(ReserveGroup::of(&world.view(), "other", None).unwrap(), None);
 }

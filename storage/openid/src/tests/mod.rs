@@ -336,7 +336,7 @@ fn a_secret_is_rotated_and_a_client_deleted() {
 #[test]
 fn a_resource_server_limits_the_scopes_and_the_life_of_its_tokens() {
     let mut scene = Scene::new();
-    let scope = |name: &str| Scope { name: name.into(), description: String::new() };
+    let scope = |name: &str| Scope { name: name.into(), description: String::new(), groups: None };
     let create = |id, identifier: &str| {
         CreateResourceServer(ResourceServer {
             id,

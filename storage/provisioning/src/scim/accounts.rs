@@ -6,7 +6,7 @@ use janua_state::features::accounts::UpdateAccount;
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::notice::{Notice, NoticeKind};
-use janua_state::identity::groups::{IndexedAttribute, Scope};
+use janua_state::identity::groups::{IndexedAttribute, Scope, join_defaults};
 use janua_state::identity::reset::{self, Claimant};
 use janua_state::identity::users::{
     self, AccountSource, NewUser, Profile, Status, SuspendedBy, User,
@@ -66,6 +66,9 @@ pub(super) fn create(
         ..NewUser::with_email(id, email.into())
     };
     let user = user.create(context, AccountSource::Server("scim"))?;
+    if scope == Scope::Tenant {
+        join_defaults(context, id)?;
+    }
     user.save(context)?;
     Ok(user.profile)
 }

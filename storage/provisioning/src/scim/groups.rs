@@ -61,6 +61,7 @@ pub(super) fn save(
         name: data.name,
         description: before.as_ref().and_then(|group| group.description.clone()),
         source: before.as_ref().map_or(GroupSource::Scim, |group| group.source),
+        member_of: before.as_ref().map(|group| group.member_of.clone()).unwrap_or_default(),
         attributes: data.attributes,
         indexed: data.indexed,
         version: expected.unwrap_or_default() + 1,
@@ -106,11 +107,12 @@ pub(super) fn delete(
     if scope == Scope::Tenant {
         if !matches!(group.source, GroupSource::MissingInLdap(_)) {
             group.require_unmanaged()?;
-        } else if context.view().login_policy()?.mfa_groups().contains(&id) {
+        } else if context.view().groups_with_mfa()?.contains(&id) {
             // A recreated entry would take the name, without the rule.
             return Err(Rejection::MfaGroupInUse.into());
         }
         Counter::Groups.add(context, -1)?;
+        group.clone().leave_graph(context)?;
     }
     index::replace(context, scope, *id.as_bytes(), &group.indexed, &IndexedValues::default())?;
     context.delete::<Group>((scope, id));

@@ -1,11 +1,15 @@
 //! The groups of the tenant: their rules, and the commands of the REST API. SCIM writes the same records.
 
+use std::collections::BTreeSet;
+
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{Counter, Group, GroupId, GroupSource, Scope, set_member};
+use janua_state::identity::groups::{
+    Counter, GROUP_UPDATED, Group, GroupId, GroupSource, Scope, event, set_member,
+};
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
@@ -28,7 +32,8 @@ impl Reply for TenantGroup {
 
 impl TenantGroup {
     /// Reads the size and the source of a group.
-    pub fn of(view: &View<'_>, group: Group) -> Result<Self, StorageError> {
+    pub fn of(view: &View<'_>, mut group: Group) -> Result<Self, StorageError> {
+        view.remove_unknown_groups(Some(&mut group.member_of))?;
         let managed_by = view.managed_by(Group::SECTION, &group.id.to_string())?;
         Ok(Self { member_count: Counter::MembersOf(group.id).read(view)?, managed_by, group })
     }
@@ -47,6 +52,8 @@ pub struct SaveGroup {
     pub data: GroupData,
     /// `None` keeps the description.
     pub description: Option<Option<String>>,
+    /// `None` keeps the list. It is the only field that changes in an LDAP group.
+    pub member_of: Option<Vec<GroupId>>,
 }
 
 impl Command for SaveGroup {
@@ -54,18 +61,44 @@ impl Command for SaveGroup {
     type Reply = TenantGroup;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantGroup, ApplyError> {
-        let Self { id, expected, data, description } = self;
-        let (mut version, mut source, mut present) = (None, GroupSource::Api, None);
-        if let Some(expected) = expected {
-            let before = find(context, id)?;
-            if before.attributes != expected {
-                return Err(Rejection::Stale.into());
-            }
-            (version, source, present) = (Some(before.version), before.source, before.description);
+        let Self { id, expected, data, description, mut member_of } = self;
+        let before = expected.as_ref().map(|_| find(context, id)).transpose()?;
+        if before.as_ref().map(|group| &group.attributes) != expected.as_ref() {
+            return Err(Rejection::Stale.into());
         }
+        let mut seen = BTreeSet::new();
+        member_of.iter_mut().for_each(|ids| ids.retain(|id| seen.insert(*id)));
+        let entries = before.as_ref().map_or(&[][..], |group| &group.member_of[..]);
+        let member_of = member_of.filter(|ids| ids.as_slice() != entries);
+        let present = before.as_ref().and_then(|group| group.description.clone());
         let description = description.unwrap_or_else(|| present.clone());
-        groups::save(context, Scope::Tenant, id, version, data, description != present)?;
-        let group = Group { description, source, ..find(context, id)? };
+        let mut group = match before {
+            Some(group) if group.source.is_managed() => {
+                if data.name != group.name
+                    || description != present
+                    || data.indexed.group_external_id().is_some()
+                {
+                    return Err(Rejection::ManagedResource.into());
+                }
+                if member_of.is_some() {
+                    context.record(event(Scope::Tenant, GROUP_UPDATED, id));
+                }
+                group
+            }
+            before => {
+                let (version, source) = before.map(|group| (group.version, group.source)).unzip();
+                let has_changes = description != present || member_of.is_some();
+                groups::save(context, Scope::Tenant, id, version, data, has_changes)?;
+                Group {
+                    description,
+                    source: source.unwrap_or(GroupSource::Api),
+                    ..find(context, id)?
+                }
+            }
+        };
+        if let Some(ids) = member_of {
+            group.set_member_of(context, ids)?;
+        }
         context.put::<Group>((Scope::Tenant, id), &group)?;
         Ok(TenantGroup::of(&context.view(), group)?)
     }

@@ -11,6 +11,7 @@ use serde_json::Value;
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::groups::GroupId;
 use crate::identity::organizations::IdleLimit;
 use crate::identity::sessions::Method;
 use crate::identity::single_sign_on::domain_of;
@@ -23,6 +24,8 @@ pub struct LoginPolicy {
     pub login: LoginSettings,
     pub registration: Registration,
     pub account: AccountSettings,
+    /// The groups that a new account joins.
+    pub default_group_ids: Vec<String>,
     pub terms: Terms,
     pub usernames: Usernames,
     pub impersonation: ImpersonationSettings,
@@ -210,6 +213,11 @@ impl LoginPolicy {
     /// True if the method is enabled.
     pub fn allows(&self, method: LoginMethod) -> bool {
         self.login.methods.contains(&method)
+    }
+
+    /// The groups in `defaultGroupIds`.
+    pub(crate) fn default_groups(&self) -> Vec<GroupId> {
+        self.default_group_ids.iter().filter_map(|id| id.parse().ok()).collect()
     }
 
     /// Derives the records from the tenant's settings.

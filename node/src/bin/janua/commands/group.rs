@@ -18,6 +18,14 @@ const COLUMNS: &[Column] = &[
     ("NAME", |group| text(&group["name"])),
 ];
 
+const OF_USER: &[Column] = &[
+    COLUMNS[0],
+    COLUMNS[1],
+    COLUMNS[2],
+    ("INHERITED", |group| (group["inherited"] == true).to_string()),
+    COLUMNS[3],
+];
+
 const MEMBERS: &[Column] = &[
     ("ID", |member| text(&member["id"])),
     ("EMAIL", crate::commands::users::login_name),
@@ -41,6 +49,9 @@ pub enum GroupCommand {
         /// The id in another system
         #[arg(long, value_name = "ID")]
         external_id: Option<String>,
+        /// Give its members the group with this name or id; can be repeated
+        #[arg(long, value_name = "GROUP")]
+        member_of: Vec<String>,
         #[command(flatten)]
         target: Target,
     },
@@ -62,14 +73,19 @@ pub enum GroupCommand {
         #[command(flatten)]
         target: Target,
     },
-    /// Change the name, description or externalId of a group
-    #[command(after_help = "Example:\n  janua group update engineering name=developers")]
+    /// Change the name, description, externalId or memberOf of a group
+    #[command(
+        after_help = "Examples:\n  janua group update engineering name=developers\n  janua group update backend --member-of engineering"
+    )]
     Update {
         /// The group's name or id
         group: String,
         /// A field of `get` and its new value: JSON, or else text
-        #[arg(value_name = "KEY=VALUE", value_parser = Change::parse, required = true)]
+        #[arg(value_name = "KEY=VALUE", value_parser = Change::parse, required_unless_present = "member_of")]
         changes: Vec<Change>,
+        /// Replace the groups that its members inherit; can be repeated. `memberOf=[]` removes all
+        #[arg(long, value_name = "GROUP")]
+        member_of: Vec<String>,
         #[command(flatten)]
         target: Target,
     },
@@ -111,10 +127,11 @@ pub enum GroupCommand {
 /// `janua group …`
 pub fn run(command: &GroupCommand) -> Result<(), Failure> {
     match command {
-        GroupCommand::Create { name, description, external_id, target } => {
+        GroupCommand::Create { name, description, external_id, member_of, target } => {
             target.run(async |node| {
-                let body =
+                let mut body =
                     json!({ "name": name, "description": description, "externalId": external_id });
+                set_member_of(node, &mut body, member_of).await?;
                 node.call(Method::POST, "/groups", Some(body)).await.map(table::of_resource)
             })
         }
@@ -124,13 +141,15 @@ pub fn run(command: &GroupCommand) -> Result<(), Failure> {
                 None => "/groups".into(),
             };
             let groups = node.list(&path, &[("search", search.as_deref())], None).await?;
-            Ok(table::of_list("groups", &groups, COLUMNS, "No group was found."))
+            let columns = if user.is_some() { OF_USER } else { COLUMNS };
+            Ok(table::of_list("groups", &groups, columns, "No group was found."))
         }),
         GroupCommand::Get { group, target } => target.run(async |node| {
             node.call(Method::GET, &path(node, group).await?, None).await.map(table::of_resource)
         }),
-        GroupCommand::Update { group, changes, target } => target.run(async |node| {
-            let (patch, path) = (merge_patch(changes)?, path(node, group).await?);
+        GroupCommand::Update { group, changes, member_of, target } => target.run(async |node| {
+            let (mut patch, path) = (merge_patch(changes)?, path(node, group).await?);
+            set_member_of(node, &mut patch, member_of).await?;
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
         }),
         GroupCommand::Delete { group, target } => target.run(async |node| {
@@ -158,6 +177,22 @@ pub fn run(command: &GroupCommand) -> Result<(), Failure> {
             Ok((result, format!("Removed {user} from {group}.\n")))
         }),
     }
+}
+
+/// Adds the groups of `--member-of` to a request.
+async fn set_member_of(
+    node: &OperatorClient,
+    body: &mut Value,
+    groups: &[String],
+) -> Result<(), Failure> {
+    let mut ids = body["memberOf"].as_array().cloned().unwrap_or_default();
+    for group in groups {
+        ids.push(lookup::group_id(node, group).await?.into());
+    }
+    if !groups.is_empty() {
+        body["memberOf"] = ids.into();
+    }
+    Ok(())
 }
 
 async fn path(node: &OperatorClient, group: &str) -> Result<String, Failure> {

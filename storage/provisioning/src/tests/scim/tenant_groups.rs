@@ -1,6 +1,7 @@
 //! Groups of the tenant.
 
 use janua_state::features::upstream::{CompleteProviderLogin, NextStep};
+use janua_state::frame::job::StoredJob;
 use janua_state::identity::groups::{Counter, MAX_GROUPS, Scope};
 use janua_state::testing::fixtures::accounts::provider_login;
 
@@ -11,7 +12,7 @@ fn new_group(number: u8) -> SaveGroup {
     let name = number.to_string();
     let indexed = IndexedValues(vec![(IndexedAttribute::GroupName, name.clone())]);
     let data = GroupData { name, attributes: "{}".into(), indexed };
-    SaveGroup { id: group(number), expected: None, data, description: None }
+    SaveGroup { id: group(number), expected: None, data, description: None, member_of: None }
 }
 
 fn by_scim(number: u8, added: Vec<GroupMember>) -> Write {
@@ -54,6 +55,23 @@ fn the_limits_of_groups_hold_for_rest_and_scim() {
     for beyond in [request(server, &new_group(202)), request(server, &by_scim(202, Vec::new()))] {
         assert_eq!(world.send(beyond), Err(Rejection::TooManyGroups));
     }
+}
+
+#[test]
+fn the_review_of_a_lost_group_takes_steps_and_ends() {
+    let (mut world, server) = (new_world(), Principal::Operator);
+    world.must(request(server, &new_group(0)));
+    world.must(request(server, &SaveGroup { member_of: Some(vec![group(0)]), ..new_group(1) }));
+    for number in 1..=120 {
+        world.register(number).expect("a user");
+        world.must(request(server, &AddGroupMember { group: group(1), user: user(number) }));
+    }
+    assert!(world.view().is_in_group(user(120), &[group(0)]).unwrap());
+    world.must(request(server, &DeleteGroup { id: group(0) }));
+    assert!(!world.view().is_in_group(user(120), &[group(0)]).unwrap());
+    assert_eq!(world.count::<StoredJob>(), 1);
+    world.run_jobs();
+    assert_eq!(world.count::<StoredJob>(), 0);
 }
 
 #[test]

@@ -157,6 +157,8 @@ pub enum Rejection {
     RunInProgress,
     /// The tenant or the user has the maximum number of groups.
     TooManyGroups,
+    /// A group's `memberOf` breaks this rule.
+    InvalidMemberOf(String),
     /// The permission is in the catalogue, and cannot be changed.
     PredefinedPermission,
     /// The organization does not accept email addresses of the domain.
@@ -209,7 +211,7 @@ pub enum Rejection {
     LastOperator,
     /// The tenant requires a verified address for a login.
     EmailNotVerified,
-    /// `login.mfaGroupIds` names an LDAP group that would be deleted, or whose connection would.
+    /// An LDAP group that is or gives one of `login.mfaGroupIds` would be deleted, or its connection would.
     MfaGroupInUse,
     /// A directory's request was proposed as a removal, and contains another change.
     WidensAccess,

@@ -12,7 +12,7 @@ use crate::frame::permission::{Permission, Permissions};
 use crate::frame::snapshot::{Found, PersonalData, Snapshot, SnapshotType};
 use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKey, ApiKeyKind, Usage};
-use crate::identity::groups::{Counter, Group};
+use crate::identity::groups::{Counter, Group, GroupId};
 use crate::identity::organizations::{Invitation, Member, Organization};
 use crate::identity::roles::{PermissionDefinition, RoleId, TenantRole};
 use crate::identity::single_sign_on::{Connection, Domain};
@@ -216,15 +216,17 @@ fn invitation(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
 /// A group can have any number of members. The details of the event list their changes.
 fn group(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(id) = object_id(event) else { return Ok(None) };
-    let Some(group) = view.get::<Group>((event.organization.into(), id))? else {
+    let Some(mut group) = view.get::<Group>((event.organization.into(), id))? else {
         return Ok(None);
     };
     let mut snapshot = Snapshot::default()
         .with("displayName", &group.name)
         .with("externalId", group.indexed.group_external_id());
     if event.organization.is_none() {
+        view.remove_unknown_groups(Some(&mut group.member_of))?;
         snapshot = snapshot
             .with("name", group.name)
+            .with("memberOf", GroupId::texts(&group.member_of))
             .with("description", group.description)
             .with("source", group.source.name().as_str())
             .with("memberCount", Counter::MembersOf(id).read(view)?)

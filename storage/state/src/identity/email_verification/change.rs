@@ -115,8 +115,10 @@ pub(crate) fn require_no_waiting_directory(
     }
     let mut is_matched = matches!(user.directory_id, Some((Scope::Tenant, _)));
     let view = context.view();
+    let defaults = view.login_policy()?.default_groups();
     for group in view.scim_groups_of(Scope::Tenant, user.profile.id)? {
-        is_matched |= group?.source == GroupSource::Scim;
+        let group = group?;
+        is_matched |= group.source == GroupSource::Scim && !defaults.contains(&group.id);
     }
     if is_matched { Err(Rejection::ProvisionedMember.into()) } else { Ok(()) }
 }

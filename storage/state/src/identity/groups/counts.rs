@@ -1,5 +1,6 @@
 //! Numbers of the tenant's groups and of their members. The storage quota limits those of an organization.
 
+use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::key_part::KeyPart;
@@ -13,7 +14,7 @@ use crate::frame::view::View;
 /// Maximum number of groups of a tenant.
 pub const MAX_GROUPS: u32 = 10_000;
 
-/// Maximum number of those groups that one user has.
+/// Maximum number of those groups that one user has directly.
 pub const MAX_GROUPS_OF_USER: u32 = 200;
 
 /// A number that is stored, so that no request counts records.
@@ -59,8 +60,10 @@ impl Counter {
 }
 
 /// The groups of the tenant that list a user. A proxy needs them for each request, and only single records are cached.
+///
+/// Decision: the ids are one byte string. Each rule reads them, and a list would be decoded byte by byte.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TenantGroupIds(Vec<GroupId>);
+pub struct TenantGroupIds(#[serde(with = "codec::bytes")] Vec<u8>);
 
 impl Record for TenantGroupIds {
     const KIND: u16 = 235;
@@ -71,7 +74,8 @@ impl Record for TenantGroupIds {
 impl TenantGroupIds {
     /// The ids, in ascending order.
     pub fn read(view: &View<'_>, user: UserId) -> Result<Vec<GroupId>, StorageError> {
-        Ok(view.get::<Self>(user)?.map(|ids| ids.0).unwrap_or_default())
+        let bytes = view.get::<Self>(user)?.map(|ids| ids.0).unwrap_or_default();
+        Ok(bytes.as_chunks::<16>().0.iter().map(|id| GroupId::from_bytes(*id)).collect())
     }
 
     /// Adds or removes a group.
@@ -90,7 +94,10 @@ impl TenantGroupIds {
             context.delete::<Self>(user);
             return Ok(());
         }
-        context.put::<Self>(user, &Self(ids))
+        context.put::<Self>(
+            user,
+            &Self(Vec::from_iter(ids.iter().map(|id| *id.as_bytes())).into_flattened()),
+        )
     }
 }
 
@@ -106,6 +113,6 @@ impl View<'_> {
             || TenantGroupIds::read(self, user)?.len() < MAX_GROUPS_OF_USER as usize
             || self.contains::<UserGroup>((scope, (user, group)))?
             // Invariant: nobody avoids a second factor by joining other groups.
-            || self.login_policy()?.mfa_groups().contains(&group))
+            || self.groups_with_mfa()?.contains(&group))
     }
 }

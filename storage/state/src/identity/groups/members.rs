@@ -84,6 +84,8 @@ pub fn record_members(
 pub struct FormerGroups {
     scope: Scope,
     user: UserId,
+    /// The groups in which the user stays.
+    kept: Vec<GroupId>,
 }
 
 impl Job for FormerGroups {
@@ -99,12 +101,15 @@ impl Job for FormerGroups {
     }
 
     fn step(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let Self { scope, user } = *self;
+        let Self { scope, user, .. } = *self;
         let has_scope =
             scope.organization().map_or(Ok(true), |id| context.contains::<Organization>(id))?;
         let entries = context.view().first::<UserGroup>((scope, user), CHUNK)?;
         let has_more = entries.len() == CHUNK;
         for (_, UserGroup(id)) in entries {
+            if self.kept.contains(&id) {
+                continue;
+            }
             if !context.has_room() {
                 return Ok(false);
             }
@@ -122,17 +127,18 @@ impl Job for FormerGroups {
     }
 }
 
-/// Removes a user who leaves the scope from all groups.
+/// Removes a user from all groups of a scope, except the `kept` ones.
 pub(crate) fn leave_all(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     user: UserId,
+    kept: Vec<GroupId>,
 ) -> Result<(), ApplyError> {
-    context.run_job(FormerGroups { scope, user })
+    context.run_job(FormerGroups { scope, user, kept })
 }
 
 impl View<'_> {
-    /// The groups of a user, in the order of their creation. They are read one at a time.
+    /// The direct groups of a user, in the order of their creation. They are read one at a time.
     pub fn scim_groups_of(
         &self,
         scope: Scope,

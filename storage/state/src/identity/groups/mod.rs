@@ -2,7 +2,9 @@
 
 mod claim_value;
 mod counts;
+mod graph;
 pub mod index;
+mod inheritance;
 mod members;
 pub(super) mod records;
 mod remapping;
@@ -11,6 +13,8 @@ mod tenant;
 
 pub use claim_value::{claim_value, claim_value_with, is_in_claims};
 pub use counts::{Counter, MAX_GROUPS, MAX_GROUPS_OF_USER, TenantGroupIds};
+pub(crate) use graph::GroupGraph;
+pub use inheritance::HeldGroups;
 use janua_base::ids::UserId;
 pub(crate) use members::leave_all;
 pub use members::{FormerGroups, add_member, record_members, remove_member};
@@ -19,7 +23,7 @@ pub use records::{
 };
 pub use remapping::Remapping;
 pub use roles::{default_role, role_sources};
-pub use tenant::{admit, is_reserved_name, set_member};
+pub use tenant::{ROLE_PREFIX, admit, is_reserved_name, join_defaults, set_member};
 pub(crate) use tenant::{apply_mapping, leave_mapped};
 
 use crate::frame::capability::{Capability, JobType, RecordType};
@@ -38,16 +42,23 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<counts::GroupCount>(),
         RecordType::of::<index::IndexEntry>(),
         RecordType::of::<TenantGroupIds>(),
+        RecordType::of::<GroupGraph>(),
     ],
-    jobs: &[JobType::of::<Remapping>(), JobType::of::<FormerGroups>()],
+    jobs: &[
+        JobType::of::<Remapping>(),
+        JobType::of::<FormerGroups>(),
+        JobType::of::<inheritance::MemberReview>(),
+    ],
     server_permissions: &PERMISSIONS,
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED],
     hooks: Hooks {
-        erase_user: Some(|context, user| leave_all(context, Scope::Tenant, user.profile.id)),
+        erase_user: Some(|context, user| {
+            leave_all(context, Scope::Tenant, user.profile.id, Vec::new())
+        }),
         // A group is no way into an account.
         reset_account: Some(|_, _, _| Ok(())),
         end_membership: Some(|context, member| {
-            leave_all(context, Scope::Organization(member.organization), member.user)
+            leave_all(context, Scope::Organization(member.organization), member.user, Vec::new())
         }),
         ..Hooks::NONE
     },

@@ -1,5 +1,7 @@
 //! Records of groups and their members.
 
+use std::collections::BTreeSet;
+
 use janua_base::ids::{LdapConnectionId, OrganizationId, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::timestamp::Timestamp;
@@ -47,12 +49,19 @@ janua_base::declare_ids! {
     GroupId = "grp_";
 }
 
+impl GroupId {
+    /// A list of ids as responses and events show it.
+    pub fn texts(ids: &[Self]) -> Vec<String> {
+        ids.iter().map(Self::to_string).collect()
+    }
+}
+
 /// The route by which a group was created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GroupSource {
     Api,
     Scim,
-    /// An LDAP directory, which alone changes the group.
+    /// An LDAP directory, which alone changes the name and the members.
     Ldap(LdapConnectionId),
     /// The same, after the entry has vanished. A server may delete the group, to release its name.
     MissingInLdap(LdapConnectionId),
@@ -68,7 +77,7 @@ impl GroupSource {
         }
     }
 
-    /// True if nobody changes the group by hand.
+    /// True if nobody changes the name or the members by hand.
     pub const fn is_managed(self) -> bool {
         matches!(self, Self::Ldap(_) | Self::MissingInLdap(_))
     }
@@ -83,6 +92,8 @@ pub struct Group {
     /// A note for administrators. SCIM neither shows nor changes it.
     pub description: Option<String>,
     pub source: GroupSource,
+    /// The groups that its members inherit. Deleted ones stay here until the list is replaced.
+    pub member_of: Vec<GroupId>,
     /// The attributes except the members: a JSON object in text form.
     pub attributes: String,
     /// The values by which the directory searches.
@@ -103,10 +114,12 @@ impl Record for Group {
     const OF_ORGANIZATION: bool = true;
     const DEFINE: Option<Define<Self>> = Some(|group, key| {
         // The scope of the tenant is an id of zeros.
-        if !key.starts_with(&[0; 16]) || group.source.is_managed() {
+        if !key.starts_with(&[0; 16]) {
             return Ok(Vec::new());
         }
-        let values = (&group.name, &group.description, group.indexed.group_external_id());
+        let own = (&group.name, &group.description, group.indexed.group_external_id());
+        let values =
+            ((!group.source.is_managed()).then_some(own), BTreeSet::from_iter(&group.member_of));
         Ok(vec![Definition::new(Self::SECTION, group.id, &values)?])
     });
     type Key<'a> = (Scope, GroupId);

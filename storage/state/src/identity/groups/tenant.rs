@@ -1,6 +1,6 @@
 //! Groups of the tenant, which grant access to its applications.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
@@ -9,14 +9,18 @@ use serde_json::Value;
 
 use super::index::ids_with;
 use super::{
-    Counter, GROUP_UPDATED, Group, GroupId, GroupMember, IndexedAttribute, MAX_GROUPS, Scope,
-    UserGroup, add_member, event, record_members, remove_member,
+    Counter, FormerGroups, GROUP_UPDATED, Group, GroupGraph, GroupId, GroupMember, HeldGroups,
+    IndexedAttribute, MAX_GROUPS, Scope, UserGroup, add_member, event, record_members,
+    remove_member,
 };
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::tenants::Tenant;
 use crate::identity::users::User;
+
+/// The start of the names of groups that stand for roles. Claims trust it, so no LDAP group has it.
+pub const ROLE_PREFIX: &str = "role:";
 
 /// True if a name could pass for an organization's value in the claim `groups`.
 pub fn is_reserved_name(name: &str) -> bool {
@@ -75,7 +79,13 @@ pub fn set_member(
     Ok(())
 }
 
-/// Does the same for a `groupMapping`, which leaves the groups of an LDAP directory alone.
+/// Adds a new account to the groups in `defaultGroupIds`.
+pub fn join_defaults(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<(), StorageError> {
+    let groups = context.view().login_policy()?.default_groups();
+    groups.into_iter().try_for_each(|id| set_member(context, id, user, true))
+}
+
+/// Sets a membership for a `groupMapping`, which leaves the groups of an LDAP directory alone.
 fn set_mapped(
     context: &mut ApplyContext<'_, '_>,
     id: GroupId,
@@ -148,28 +158,78 @@ impl User {
 }
 
 impl View<'_> {
-    /// The groups of the tenant that count for a user, in the order of their creation.
+    /// The ids of a user's direct groups and of the inherited ones, even if they give no access yet.
+    pub fn group_ids_of(&self, user: UserId) -> Result<[Vec<GroupId>; 2], StorageError> {
+        let ids = HeldGroups::read(self, user)?.into_ids();
+        let is_leaving =
+            !ids[0].is_empty() && self.job::<FormerGroups>((Scope::Tenant, user))?.is_some();
+        Ok(if is_leaving { Default::default() } else { ids })
+    }
+
+    /// The groups of the tenant that count for a user: the direct ones, then the inherited ones. They are read one at a time.
+    pub fn each_group_of(
+        &self,
+        user: &User,
+    ) -> Result<impl Iterator<Item = Result<Group, StorageError>>, StorageError> {
+        let ids = if user.has_effective_groups() {
+            self.group_ids_of(user.profile.id)?.concat()
+        } else {
+            Vec::new()
+        };
+        Ok(ids.into_iter().filter_map(move |id| self.get::<Group>((Scope::Tenant, id)).transpose()))
+    }
+
+    /// All groups of [`Self::each_group_of`].
     pub fn tenant_groups_of(&self, user: &User) -> Result<Vec<Group>, StorageError> {
+        self.each_group_of(user)?.collect()
+    }
+
+    /// The direct groups of the tenant that count for a user, in the order of their creation.
+    pub fn direct_groups_of(&self, user: &User) -> Result<Vec<Group>, StorageError> {
         if !user.has_effective_groups() {
             return Ok(Vec::new());
         }
         self.scim_groups_of(Scope::Tenant, user.profile.id)?.collect()
     }
 
-    /// True if one of these groups of the tenant lists a user, even if it gives no access yet.
-    pub fn is_listed_in_group<'g>(
+    /// True if a user has or inherits one of these groups, even if it gives no access yet.
+    pub fn is_in_group(&self, user: UserId, groups: &[GroupId]) -> Result<bool, StorageError> {
+        Ok(!groups.is_empty() && HeldGroups::read(self, user)?.has_any(self, groups)?)
+    }
+
+    /// The groups in `login.mfaGroupIds`, and all that give one of them.
+    pub fn groups_with_mfa(&self) -> Result<BTreeSet<GroupId>, StorageError> {
+        let listed = self.login_policy()?.mfa_groups();
+        Ok(if listed.is_empty() {
+            BTreeSet::new()
+        } else {
+            GroupGraph::read(self)?.with_givers(&listed)
+        })
+    }
+
+    /// The reason for which `memberOf` and `defaultGroupIds` cannot name a group.
+    pub fn refusal_of_members(&self, id: GroupId) -> Result<Option<String>, StorageError> {
+        Ok(match self.get::<Group>((Scope::Tenant, id))? {
+            None => Some(format!("{id} is no group of the tenant")),
+            Some(group) => group
+                .source
+                .is_managed()
+                .then(|| format!("{id} receives its members only from LDAP")),
+        })
+    }
+
+    /// Keeps each existing group of a list once. Returns true if one does not exist.
+    pub fn remove_unknown_groups(
         &self,
-        user: &User,
-        groups: impl IntoIterator<Item = &'g GroupId>,
+        ids: Option<&mut Vec<GroupId>>,
     ) -> Result<bool, StorageError> {
-        for &group in groups {
-            // The members of a deleted group are removed in steps.
-            if self.contains::<UserGroup>((Scope::Tenant, (user.profile.id, group)))?
-                && self.contains::<Group>((Scope::Tenant, group))?
-            {
-                return Ok(true);
+        let Some(ids) = ids else { return Ok(false) };
+        let mut seen = BTreeSet::new();
+        for id in std::mem::take(ids) {
+            if seen.insert(id) && self.contains::<Group>((Scope::Tenant, id))? {
+                ids.push(id);
             }
         }
-        Ok(false)
+        Ok(ids.len() < seen.len())
     }
 }

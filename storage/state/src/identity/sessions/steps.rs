@@ -15,7 +15,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
-use crate::identity::groups::{Group, GroupId, GroupSource, Scope};
+use crate::identity::groups::{Group, GroupId, GroupSource, HeldGroups, Scope};
 use crate::identity::login_policy::{LoginPolicy, MfaPolicy};
 use crate::identity::organizations::access;
 use crate::identity::users::{Passkey, RequiredAction, User};
@@ -274,7 +274,7 @@ fn meets_mfa_rule(methods: &[Method]) -> bool {
 
 impl LoginPolicy {
     /// The groups in `login.mfaGroupIds`.
-    pub fn mfa_groups(&self) -> Vec<GroupId> {
+    pub(crate) fn mfa_groups(&self) -> Vec<GroupId> {
         self.login.mfa_group_ids.iter().filter_map(|id| id.parse().ok()).collect()
     }
 
@@ -286,8 +286,19 @@ impl LoginPolicy {
             return Ok(true);
         }
         let groups = self.mfa_groups();
+        if self.login.mfa == MfaPolicy::Required || groups.is_empty() {
+            return Ok(self.login.mfa == MfaPolicy::Required);
+        }
+        let held = HeldGroups::read(view, user.profile.id)?;
         if let Some(entry) = &user.ldap {
-            for &id in &groups {
+            let mut suspects = groups.clone();
+            if user.has_left_mfa_group || !held.graph.missing.is_empty() {
+                let givers = held.graph.with_givers(&groups).into_iter();
+                suspects.extend(
+                    givers.filter(|id| user.has_left_mfa_group || held.graph.missing.contains(id)),
+                );
+            }
+            for id in suspects {
                 let source = view.get::<Group>((Scope::Tenant, id))?.map(|group| group.source);
                 if source == Some(GroupSource::MissingInLdap(entry.connection))
                     || (user.has_left_mfa_group
@@ -297,7 +308,7 @@ impl LoginPolicy {
                 }
             }
         }
-        Ok(self.login.mfa == MfaPolicy::Required || view.is_listed_in_group(user, &groups)?)
+        held.has_any(view, &groups)
     }
 }
 

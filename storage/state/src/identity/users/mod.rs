@@ -197,7 +197,8 @@ pub(crate) fn change_email(
     // Invariant: the proof of another address activates nothing that was meant for the owner of the old one.
     if !user.has_effective_groups() && !context.principal.is_server() {
         email_verification::require_no_waiting_directory(context, user)?;
-        groups::leave_all(context, groups::Scope::Tenant, user.profile.id)?;
+        let defaults = context.view().login_policy()?.default_groups();
+        groups::leave_all(context, groups::Scope::Tenant, user.profile.id, defaults)?;
     }
     erasure::give_up_address(context, user)?;
     linked_accounts::unlink_address(context, &user.profile, email.as_deref())?;

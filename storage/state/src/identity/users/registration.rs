@@ -14,7 +14,7 @@ use crate::frame::command::{ApplyError, Class, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::identity::sessions::{Login, LoginKind, LoginOutcome, Method, NewSession};
-use crate::identity::{decisions, sessions};
+use crate::identity::{decisions, groups, sessions};
 
 /// A new account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -155,6 +155,15 @@ impl NewUser {
             user.accept_terms(context, version)?;
         }
         search::add(context, &user.profile)?;
+        // An import brings its own groups. SCIM adds the defaults itself, unless the directory is an organization's.
+        if !matches!(
+            source,
+            AccountSource::Invitation(_)
+                | AccountSource::Connection
+                | AccountSource::Server("import" | "scim")
+        ) {
+            groups::join_defaults(context, user.profile.id)?;
+        }
         Ok(user)
     }
 }

@@ -86,7 +86,10 @@ impl State {
 
     pub fn create_mfa_group(&mut self, party: Party) -> Option<()> {
         let (by, id) = (self.with_scope(party, "groups:write")?, mfa_group());
-        self.send(by, SaveGroup { id, expected: None, data: group(), description: None })?;
+        self.send(
+            by,
+            SaveGroup { id, expected: None, data: group(), description: None, member_of: None },
+        )?;
         self.change_settings(|login| login.mfa_group_ids.push(id.to_string()));
         Some(())
     }

@@ -1,10 +1,11 @@
 //! Endpoints for the groups of a tenant.
 
+mod section;
+
 use garde::Validate;
 use janua_base::ids::UserId;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::configuration::{Outline, Plan, Resource, Section};
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
 use janua_http::error::{Code, Error};
 use janua_http::openapi::Tag;
@@ -14,10 +15,10 @@ use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_provisioning_actors::groups::{GroupChanges, Groups};
-use janua_provisioning_state::scim::{AddGroupMember, DeleteGroup, RemoveGroupMember, TenantGroup};
+use janua_provisioning_state::scim::{AddGroupMember, RemoveGroupMember, TenantGroup};
 use janua_state::frame::pagination::Page;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::groups::{Group, GroupId, Scope};
+use janua_state::identity::groups::GroupId;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -33,7 +34,7 @@ const TAG: Tag = Tag {
 };
 
 pub(crate) fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG).with_section::<GroupSection>()
+    Capability::new(endpoints()).with_tag(TAG).with_section::<section::GroupSection>()
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -88,6 +89,11 @@ struct CreateGroupRequest {
     #[garde(length(min = 1, max = 1024))]
     #[schema(min_length = 1, max_length = 1024, example = "00g1emaKYZ")]
     external_id: Option<String>,
+    /// Ids of the groups that its members inherit. A cycle and an LDAP group are not allowed.
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(length(max = 2000))]
+    #[schema(max_items = 2000, example = json!(["grp_01jhmvcca0000000000000000g"]))]
+    member_of: Option<Vec<String>>,
 }
 
 /// Changes of a group: absent fields stay unchanged.
@@ -109,6 +115,12 @@ struct UpdateGroupRequest {
     #[garde(inner(inner(length(min = 1, max = 1024))))]
     #[schema(min_length = 1, max_length = 1024, example = "00g1emaKYZ")]
     external_id: Option<Option<String>>,
+    /// Ids of the groups that its members inherit. They replace the previous ones, also in an LDAP
+    /// group.
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(length(max = 2000))]
+    #[schema(max_items = 2000, example = json!(["grp_01jhmvcca0000000000000000g"]))]
+    member_of: Option<Vec<String>>,
 }
 
 #[derive(Default, Deserialize, Validate, ToSchema)]
@@ -137,6 +149,13 @@ struct GroupResponse {
     /// Id of the group in another system; `null` if there is none.
     #[schema(example = "00g1emaKYZ")]
     external_id: Option<String>,
+    /// Ids of the groups that its members inherit.
+    #[schema(example = json!(["grp_01jhmvcca0000000000000000g"]))]
+    member_of: Vec<String>,
+    /// In a list of a user's groups: true if the user has it only through another group. Else absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    inherited: Option<bool>,
     /// The route that has created it: `api`, `scim` or an LDAP connection's id.
     #[schema(example = "api")]
     source: String,
@@ -144,7 +163,7 @@ struct GroupResponse {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
     managed_by: Option<String>,
-    /// Number of users in the group.
+    /// Number of direct members.
     #[schema(example = 12)]
     member_count: u32,
     /// Time at which the group was created.
@@ -215,10 +234,18 @@ impl From<TenantGroup> for GroupResponse {
             description: group.description,
             external_id: group.indexed.group_external_id().map(str::to_owned),
             source: group.source.name(),
+            member_of: GroupId::texts(&group.member_of),
+            inherited: None,
             member_count,
             managed_by,
             created_at: group.created.to_string(),
         }
+    }
+}
+
+impl From<(bool, TenantGroup)> for GroupResponse {
+    fn from((is_inherited, group): (bool, TenantGroup)) -> Self {
+        Self { inherited: is_inherited.then_some(true), ..Self::from(group) }
     }
 }
 
@@ -228,6 +255,7 @@ impl From<CreateGroupRequest> for GroupChanges {
             name: Some(body.name),
             description: Some(body.description),
             external_id: Some(body.external_id),
+            member_of: Some(body.member_of.unwrap_or_default()),
         }
     }
 }
@@ -272,9 +300,9 @@ async fn update(
     call: Call,
     StrictJson(body, _): StrictJson<UpdateGroupRequest, GroupResponse>,
 ) -> Result<Data<GroupResponse>, Error> {
-    let UpdateGroupRequest { name, description, external_id } = body;
+    let UpdateGroupRequest { name, description, external_id, member_of } = body;
     let (id, changes) =
-        (call.parameter("groupId")?, GroupChanges { name, description, external_id });
+        (call.parameter("groupId")?, GroupChanges { name, description, external_id, member_of });
     Ok(Data(Groups::of(call.tenant()?).update(&call.context(), id, &changes).await?.into()))
 }
 
@@ -309,45 +337,12 @@ async fn list_of_user(
     let is_own = call.parameters.get("userId").is_none();
     let id: UserId = if is_own { call.session()?.user() } else { call.parameter("userId")? };
     let list = ListId::new(&call, "userGroups", &id);
-    let (user, mut found) = Groups::of(call.tenant()?).of_user(id).await?;
+    let request = list.request(page)?;
+    let (user, mut found) = Groups::of(call.tenant()?).of_user(id, &request).await?;
     let effective = user.has_effective_groups();
     if is_own && !effective {
-        found.clear();
+        found = Page::of([], &request, |_| ());
     }
-    let (groups, page) = list.split(Page::of(found, &list.request(page)?, |one| one.group.id));
+    let (groups, page) = list.split(found);
     Ok(Data(UserGroups { groups, effective, page }))
-}
-
-/// The groups in the configuration document.
-struct GroupSection;
-
-impl Section for GroupSection {
-    const OUTLINE: Outline = Outline::new(Group::SECTION, 10);
-    type Fields = CreateGroupRequest;
-
-    fn list(plan: &Plan<'_>) -> Result<Vec<Resource>, Error> {
-        let mut found = Vec::new();
-        for group in plan.view().list::<Group>(Scope::Tenant)? {
-            let shown = GroupResponse::from(TenantGroup::of(&plan.view(), group.clone())?);
-            found.extend(plan.resource((Scope::Tenant, group.id), &group, &group.name, &shown)?);
-        }
-        Ok(found)
-    }
-
-    async fn save(
-        plan: &mut Plan<'_>,
-        _: &str,
-        id: Option<&str>,
-        fields: CreateGroupRequest,
-    ) -> Result<String, Error> {
-        let (ms, random) = plan.tenant.node().clock.id_bits();
-        let id = id.and_then(|id| id.parse().ok()).unwrap_or(GroupId::new(ms, random));
-        let stored = plan.view().get::<Group>((Scope::Tenant, id))?;
-        plan.run(GroupChanges::from(fields).command(id, stored.map(|group| group.attributes))?)?;
-        Ok(id.to_string())
-    }
-
-    fn delete(plan: &mut Plan<'_>, id: &str) -> Result<(), Error> {
-        Ok(plan.run(DeleteGroup { id: id.parse().map_err(|_| Error::not_found())? })?)
-    }
 }
