@@ -72,6 +72,8 @@ enum Row {
     Keycloak,
     /// Instructions of each token check, counted by callgrind
     Instructions,
+    /// Rules and lists with inherited groups, and the removal of one
+    Groups,
     /// Checks of forward authentication, against GET /users/me and oauth2-proxy
     ForwardAuth,
     /// CPU time of token requests with ten custom claims, and without.
@@ -200,6 +202,7 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
         Row::Claims => rows::claims::measure(effort, table).await,
         Row::Openid => rows::openid::measure(effort, table).await,
         Row::Keycloak => rows::against_keycloak::measure(effort, table).await,
+        Row::Groups => rows::groups::measure(table).await,
         Row::Instructions => rows::instructions::measure(table).await,
         Row::ForwardAuth => rows::forward_auth::measure(effort, table).await,
         Row::Start => rows::start::measure(effort, table).await,

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use janua_tests::node::Setup;
 use janua_tests::oauth_client::{OAuthClient, path};
 use janua_tests::proxied_site::ProxiedSite;
 use janua_tests::requirements::{Requirement, require};
@@ -28,7 +29,7 @@ pub async fn measure(table: &mut Table) {
     require(Requirement::Valgrind);
     let profiles = program::janua().with_file_name("callgrind");
     fs::create_dir_all(&profiles).expect("a directory");
-    let mut callgrind = Callgrind::start().await;
+    let mut callgrind = Callgrind::start(cheap_logins()).await;
     let checks = checks(&callgrind.node).await;
     let session = callgrind.node.register("refresher").await.session;
     let refresh = Refresh::with(vec![session.refresh_token]);
@@ -94,16 +95,16 @@ struct Count {
 }
 
 /// A node without rate limits that runs in callgrind.
-struct Callgrind {
-    node: Node,
+pub(super) struct Callgrind {
+    pub node: Node,
     reset_at: Instant,
     dumps: usize,
 }
 
 impl Callgrind {
-    async fn start() -> Self {
+    pub async fn start(setup: Setup) -> Self {
         // The first OAuth client waits for an RSA key, which takes long in callgrind.
-        let mut setup = cheap_logins().with("http.request_timeout", "10min").with_launcher(&[
+        let mut setup = setup.with("http.request_timeout", "10min").with_launcher(&[
             "valgrind",
             "--tool=callgrind",
             "--instr-atstart=no",
@@ -122,6 +123,14 @@ impl Callgrind {
         self.reset();
         let (measured, _) = run_at(&self.node, clients, TIME).await;
         (measured.good as f64, self.save(profile))
+    }
+
+    /// The instructions of one request, with its share of the node's background work.
+    pub async fn count_each(&mut self, client: impl Client) -> f64 {
+        self.control(&["instrumentation", "on"]);
+        let profile = self.node.directory().join("profile");
+        let (requests, count) = self.count(client, &profile).await;
+        count.instructions / requests
     }
 
     fn control(&self, command: &[&str]) {

@@ -9,6 +9,7 @@ pub mod cluster;
 pub mod console;
 pub mod day;
 pub mod forward_auth;
+pub mod groups;
 pub mod instructions;
 pub mod isolation;
 pub mod login;
