@@ -78,7 +78,7 @@ test('group', async () => {
   const [{ id, memberCount }] = (await api('GET /groups?search=sales')).groups;
   assert.equal(memberCount, 1);
   await act('Remove');
-  await visitor.see('The group has no members.');
+  await visitor.see('The group has no direct members.');
   await open(`groups/${id}/settings`);
   await save('Profile', { Name: 'Field' });
   await act('Edit', { 'Groups at the provider': 'emea' }, page.getByRole('row', { name: 'corp' }));

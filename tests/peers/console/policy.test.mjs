@@ -210,3 +210,38 @@ test('find out why a user cannot sign in', async () => {
     assert.ok((await logIn(email)).data.session, code);
   }
 });
+
+test('give a role to a team, see why a user has it, and limit scopes to it', async () => {
+  const { id, api } = await start('nested');
+  const role = await api('POST /groups', { name: 'Editors' });
+  await api('POST /groups', { name: 'Staff', memberOf: [role.id] });
+  const team = await api('POST /groups', { name: 'Finance' });
+  await follow('Groups', 'Finance', 'Member of');
+  await save('Member of', { Staff: true });
+  await visitor.see('Through Staff');
+
+  await follow('Sign-in', 'Registration');
+  await save('Registration', { Finance: true });
+  await api('POST /users', { email: 'ada@example.com' });
+  const [ada] = (await api(`GET /groups/${team.id}/members`)).members;
+  await visitor.open(`${id}/groups?user=${ada.id}`);
+  await visitor.see('Through Finance');
+  assert.equal(await visitor.button('Remove').count(), 1);
+
+  const limited = { 'Members of some groups': true, Editors: true };
+  const client = await api('POST /clients', { name: 'Wiki', redirectUris: ['https://wiki.example/'] });
+  await visitor.open(`${id}/applications/${client.id}/access`);
+  await save('Offline access', limited);
+  assert.deepEqual((await api(`GET /clients/${client.id}`)).offlineGroupIds, [role.id]);
+
+  const server = await api('POST /resource-servers', { name: 'Files', identifier: 'urn:files', scopes: [{ name: 'write' }] });
+  await visitor.open(`${id}/applications?view=apis&row=${server.id}`);
+  for (const [button, values] of [['Choose groups', limited], ['Edit', { Scopes: 'read\nwrite' }]]) {
+    await visitor.button(button).click();
+    await visitor.fill(dialog, values);
+    await confirm();
+    await visitor.see('Editors');
+  }
+  const { scopes } = await api(`GET /resource-servers/${server.id}`);
+  assert.deepEqual(scopes.map(({ groupIds }) => groupIds), [undefined, [role.id]]);
+});

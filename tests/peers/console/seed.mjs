@@ -179,7 +179,7 @@ export function tenantPages({ user, group, organization, connection, client, sho
     `users/${user.id}`,
     `users/${user.id}/access-keys`,
     `groups?user=${user.id}`,
-    ...tabs(`groups/${group.id}`, 'members', 'settings'),
+    ...tabs(`groups/${group.id}`, 'members', 'member-of', 'settings'),
     ...tabs(
       `organizations/${organization.id}`,
       'members',

@@ -37,6 +37,23 @@ const COLUMNS = [
   { label: t('Source'), cell: (group) => SOURCES[group.source] ?? 'LDAP' },
 ];
 
+/**
+ * The column with the reason for a membership.
+ * @param {Api.Group[]} held all groups of the member
+ * @param {(group: Api.Group) => boolean} isDirect
+ * @returns {Column<Api.Group>}
+ */
+function reasonColumn(held, isDirect) {
+  return {
+    label: t('Membership'),
+    cell(group) {
+      const names = held.filter(({ memberOf }) => memberOf.includes(group.id)).map(({ name }) => name);
+      const inherited = names.length > 0 && t('Through {names}', { names: names.join(', ') });
+      return [isDirect(group) && t('Direct'), inherited].filter(Boolean).join(' · ');
+    },
+  };
+}
+
 /** @type {Field<'name' | 'description'>[]} */
 const FIELDS = [
   { name: 'name', label: t('Name'), isRequired: true, hint: t('Applications receive it in the claim "groups".') },
@@ -83,10 +100,9 @@ function AllGroups({ params: { search, cursor } }) {
 }
 
 /** @param {PageProps} props */
-function GroupsOfUser({ params: { user: userId = '', cursor } }) {
-  const query = useQuery(
-    request('GET /users/{userId}/groups', { path: { userId }, query: { cursor, limit: PAGE_SIZE } }),
-  );
+function GroupsOfUser({ params: { user: userId = '' } }) {
+  const list = request('GET /users/{userId}/groups', { path: { userId }, query: { limit: 100 } });
+  const query = useQuery(list, { allOf: 'groups' });
   const add = addMember(t('Add to group'), { label: t('Group'), type: 'groups' }, (groupId) => ({ groupId, userId }));
   const lead = html`
     <div class="actions"><${NameOf} kind="users" id=${userId} />${query.data?.effective === false && effect(false)}</div>`;
@@ -97,7 +113,12 @@ function GroupsOfUser({ params: { user: userId = '', cursor } }) {
         ${table({
           query,
           rows: query.data?.groups,
-          columns: [...COLUMNS, { label: t('Actions'), isActions: true, cell: (group) => removeMember(group, userId) }],
+          cursor: false,
+          columns: [
+            ...COLUMNS,
+            reasonColumn(query.data?.groups ?? [], ({ inherited }) => !inherited),
+            { label: t('Actions'), isActions: true, cell: (group) => !group.inherited && removeMember(group, userId) },
+          ],
           empty: { icon: 'layers', text: t('The user belongs to no group.') },
         })}
       <//>
@@ -108,6 +129,7 @@ function GroupsOfUser({ params: { user: userId = '', cursor } }) {
 
 const TABS = [
   { name: 'members', label: t('Members'), component: Members },
+  { name: 'member-of', label: t('Member of'), component: MemberOf },
   { name: 'settings', label: t('Settings'), component: Settings },
 ];
 
@@ -146,7 +168,39 @@ function Members({ group, params: { cursor } }) {
           { label: t('Membership'), cell: (user) => effect(user.effective) },
           { label: t('Actions'), isActions: true, cell: (user) => removeMember(group, user.id) },
         ],
-        empty: { icon: 'users', text: t('The group has no members.') },
+        empty: { icon: 'users', text: t('The group has no direct members.') },
+      })}
+    <//>`;
+}
+
+/** @param {TabProps} props */
+function MemberOf({ group }) {
+  const query = useQuery(request('GET /groups', { query: { limit: 100 } }), { allOf: 'groups' });
+  const all = new Map(query.data?.groups.map((one) => [one.id, one]));
+  // The loop also visits the ids that it adds.
+  const ids = new Set(group.memberOf);
+  for (const id of ids) all.get(id)?.memberOf.forEach((next) => ids.add(next));
+  const given = [...ids].flatMap((id) => all.get(id) ?? []);
+  const edit = action({
+    operation: 'PATCH /groups/{groupId}',
+    path: { groupId: group.id },
+    role: 'admin',
+    label: t('Save'),
+    title: t('Member of'),
+    description: t('The members of this group inherit these groups. Removing one ends its access at once.'),
+    current: group,
+    fields: [{ name: 'memberOf', label: t('Groups'), type: 'groups' }],
+    success: t('Saved {name}.', { name: group.name }),
+  });
+  return html`
+    <${FormCard} action=${edit} />
+    <${Card} title=${t('All groups that it gives')}>
+      ${table({
+        query,
+        rows: query.data && given,
+        cursor: false,
+        columns: [...COLUMNS, reasonColumn(given, ({ id }) => group.memberOf.includes(id))],
+        empty: { icon: 'layers', text: t('The group gives no other group.') },
       })}
     <//>`;
 }

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 
 import { Card, FormCard, person, status } from '../../components/index.js';
 import { action, html, link, request, t, useDebounced, useQuery } from '../../lib/index.js';
+import { OfflineAccess } from './scope-groups.js';
 
 /** @type {Record<string, string>} */
 const REASONS = {
@@ -62,7 +63,8 @@ const FIELDS = [
 ];
 
 /** @param {{ client: import('./list.js').Client }} props */
-export function Access({ client: { id: clientId, name, access: saved } }) {
+export function Access({ client }) {
+  const { id: clientId, name, access: saved } = client;
   const audience = saved.allow ? 'selected' : 'all';
   const save = action({
     operation: 'PATCH /clients/{clientId}',
@@ -80,7 +82,11 @@ export function Access({ client: { id: clientId, name, access: saved } }) {
     },
     success: t('Saved {name}.', { name }),
   });
-  return html`<${FormCard} action=${save} /><${Check} clientId=${clientId} />`;
+  const hasTokens = !client.sdk && client.grantTypes.includes('refresh_token');
+  return html`
+    <${FormCard} action=${save} />
+    <${Check} clientId=${clientId} />
+    ${hasTokens && html`<${OfflineAccess} client=${client} />`}`;
 }
 
 /** @param {{ clientId: string }} props */

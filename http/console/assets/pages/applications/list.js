@@ -23,6 +23,7 @@ import { placesOf, saveSection } from '../settings/section.js';
 import { Claims } from './claims.js';
 import { callbackOf, connectApplication, presetOf } from './connect.js';
 import { TrustedIssuers, trustIssuer } from './issuers.js';
+import { ScopeGroups } from './scope-groups.js';
 
 /** @typedef {Output<'GET /clients/{clientId}'>} Client */
 
@@ -197,7 +198,7 @@ const createResourceServer = action({
     },
     ...SETTINGS,
   ],
-  body: withScopes,
+  body: (values) => withScopes(values, []),
   success: ({ name }) => t('Created {name}.', { name }),
 });
 
@@ -212,7 +213,7 @@ function ResourceServers() {
       ${table({
         ...list,
         columns: SERVER_COLUMNS,
-        details: { id: ({ id }) => id, content: serverClaims },
+        details: { id: ({ id }) => id, content: serverDetails },
         empty: { icon: 'server', text: t('No API is registered yet.'), action: createResourceServer, example },
       })}
     <//>`;
@@ -221,19 +222,21 @@ function ResourceServers() {
 /**
  * Converts the lines of the field "Scopes".
  * @param {Values} values
+ * @param {Server['scopes']} saved the present scopes, which keep their groups
  */
-function withScopes({ local, ...others }) {
+function withScopes({ local, ...others }, saved) {
   const scopes = local?.scopes.map((/** @type {string} */ line) => {
     const [name, ...words] = line.split(/\s+/);
-    return { name, description: words.join(' ') || name };
+    return { ...saved.find((scope) => scope.name === name), name, description: words.join(' ') || name };
   });
   return { ...others, scopes };
 }
 
 /** @param {Server} server */
-function serverClaims({ id: resourceServerId, claims }) {
+function serverDetails(server) {
+  const { id: resourceServerId, claims } = server;
   const owner = { operation: 'PATCH /resource-servers/{resourceServerId}', path: { resourceServerId } };
-  return html`<div class="stack"><${Claims} claims=${claims} owner=${owner} /></div>`;
+  return html`<div class="stack"><${ScopeGroups} server=${server} /><${Claims} claims=${claims} owner=${owner} /></div>`;
 }
 
 /** @param {Server} server */
@@ -251,7 +254,7 @@ function serverActions(server) {
       title: name,
       current: { ...server, local: { scopes } },
       fields: [NAME, ...SETTINGS],
-      body: withScopes,
+      body: (values) => withScopes(values, server.scopes),
       success: t('Saved {name}.', { name }),
     }),
     action({

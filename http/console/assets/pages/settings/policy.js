@@ -129,6 +129,13 @@ export const REGISTRATION = {
     { name: 'settings.requireVerifiedEmail', label: t('Require a verified email address'), type: 'checkbox' },
     { name: 'settings.magicLinkSignup', label: t('Allow sign-up by magic link or email code'), type: 'checkbox' },
     { name: 'settings.hideExistingAccounts', label: t('Hide whether an address has an account'), type: 'checkbox' },
+    {
+      name: 'settings.defaultGroupIds',
+      label: t('Groups of new users'),
+      type: 'groups',
+      isHalf: false,
+      hint: t('Not for users whom an import or an organization brings.'),
+    },
   ],
 };
 
