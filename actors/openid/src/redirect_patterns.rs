@@ -40,11 +40,22 @@ pub(crate) fn is_at_pattern(settings: &ClientSettings, uri: &str) -> bool {
     })
 }
 
+/// True if the former server would have accepted a URI: it begins like a pattern that ends with `*`.
+fn matches_pattern(settings: &ClientSettings, uri: &str) -> bool {
+    let page = uri.split('?').next().unwrap_or_default();
+    // A browser or the application may resolve these, and leave the path of the pattern.
+    let has_parent = page.to_ascii_lowercase().replace("%2e", ".").contains("..");
+    let mut starts = settings.redirect_patterns.iter().filter_map(|it| it.strip_suffix('*'));
+    is_at_pattern(settings, uri)
+        && !has_parent
+        && starts.any(|start| page.starts_with(start) || start.strip_suffix('/') == Some(page))
+}
+
 impl Provider {
     /// Remembers a refused redirect URI, if an administrator could allow it.
     pub fn remember_refused_uri(&self, client: &Client, uri: &str) {
         // The command line prints the URI between single quotes.
-        if !is_at_pattern(&client.settings, uri)
+        if !matches_pattern(&client.settings, uri)
             || check_redirect_uri(uri).is_err()
             || uri.contains('\'')
         {
@@ -62,7 +73,7 @@ impl Provider {
         let known = self.shared.refused_uris.0.get(&(self.tenant.number(), client.id));
         let mut uris = known.unwrap_or_default();
         uris.retain(|uri| {
-            is_at_pattern(&client.settings, uri) && !self.allows_callback(client, uri)
+            matches_pattern(&client.settings, uri) && !self.allows_callback(client, uri)
         });
         uris
     }
@@ -89,5 +100,15 @@ mod tests {
         ] {
             assert!(!is_at_pattern(&settings, uri), "{uri}");
         }
+    }
+
+    #[test]
+    fn a_pattern_matches_only_below_its_path() {
+        let redirect_patterns =
+            ["https://app.example/a/*", "https://app.example/*/b"].map(String::from).into();
+        let settings = ClientSettings { redirect_patterns, ..ClientSettings::default() };
+        let matches = |path| matches_pattern(&settings, &format!("https://app.example/{path}"));
+        assert!(["a", "a?b", "a/b/c?d=.."].into_iter().all(matches));
+        assert!(!["", "ab", "c/b", "a/../b", "a/%2E%2e/b"].into_iter().any(matches));
     }
 }
