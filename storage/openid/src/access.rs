@@ -252,7 +252,10 @@ impl Client {
             },
         };
         let requested = match scope {
-            None => return Ok((Some(server), require_size(allowed)?)),
+            None if self.settings.default_scopes.is_empty() => {
+                return Ok((Some(server), require_size(allowed)?));
+            }
+            None => return Ok((Some(server), select(allowed, &self.with_default_scopes("")))),
             Some(_) if resource.is_some() => complete(scope, &server, &allowed),
             Some(scope) => scope.into(),
         };
