@@ -1,6 +1,5 @@
 //! Claims about a user, as JSON.
 
-use janua_actors::custom_claims::ClaimResults;
 use janua_actors::tokens::OrganizationClaims;
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
@@ -12,6 +11,8 @@ use janua_state::identity::tenants::claims::ClaimTarget;
 use serde_json::{Map, Value, json};
 
 use crate::authentication::audiences;
+use crate::custom_claims::AddedClaims;
+use crate::{ErrorCode, OAuthError};
 
 /// The `acr` of a login with one factor.
 pub const ACR_SINGLE: &str = "urn:janua:acr:single";
@@ -30,7 +31,7 @@ pub(crate) const MAX_TOKEN_CLAIMS_BYTES: usize = 8704;
 /// Length that the claims of most tokens do not exceed, in bytes.
 const USUAL_TOKEN_CLAIMS_BYTES: usize = 768;
 
-/// The claims that a longer token loses, in this order. `/userinfo` has them. The limits of the others ensure that they fit.
+/// The claims that a longer token loses, in this order. `/userinfo` has them. Of the others, only roles may not fit.
 const OPTIONAL_CLAIMS: [&str; 7] =
     ["permissions", "groups", "roles", "picture", "name", "given_name", "family_name"];
 
@@ -50,8 +51,9 @@ impl Claims {
     }
 
     /// Adds custom claims. They may replace others, so they follow those of the scopes.
-    pub fn add_custom(&mut self, custom: &ClaimResults, target: ClaimTarget) {
-        custom.add_to(&mut self.0, Some(target));
+    pub fn add_custom(&mut self, custom: &AddedClaims, target: ClaimTarget) {
+        custom.results.add_to(&mut self.0, Some(target));
+        custom.roles.add_to(&mut self.0, target);
     }
 
     pub fn finish(self) -> Value {
@@ -61,7 +63,7 @@ impl Claims {
     /// Returns the claims for a token, as JSON.
     ///
     /// Invariant: Janua accepts every token that it issues, so no token exceeds the limit.
-    pub fn finish_token(mut self) -> Vec<u8> {
+    pub fn finish_token(mut self) -> Result<Vec<u8>, OAuthError> {
         let mut json = self.to_json();
         for name in OPTIONAL_CLAIMS {
             let excess = json.len().saturating_sub(MAX_TOKEN_CLAIMS_BYTES);
@@ -75,7 +77,11 @@ impl Claims {
             }
             json = self.to_json();
         }
-        json
+        if json.len() > MAX_TOKEN_CLAIMS_BYTES {
+            let description = "The roles do not fit into a token; remove some, or limit them with roleClaims.visibleRoles of the client";
+            return Err(OAuthError::new(ErrorCode::InvalidScope, description));
+        }
+        Ok(json)
     }
 
     fn to_json(&self) -> Vec<u8> {

@@ -221,6 +221,10 @@ impl Provider {
         check("deniedScopes", require(settings.denied_scopes.iter().all(may_deny), rule));
         let is_offered = matches!(settings.id_token_algorithm, Algorithm::RS256 | Algorithm::ES256);
         check("idTokenAlgorithm", require(is_offered, "must be RS256 or ES256"));
+        check(
+            "roleClaims",
+            settings.role_claims.as_ref().map_or(Ok(()), crate::role_claims::check),
+        );
         if let Some(expression) = &settings.additional_audiences
             && let Err(error) = Expression::compile(expression, false)
         {

@@ -14,6 +14,7 @@ use janua_state::identity::users::User;
 
 use crate::Provider;
 use crate::claims::MAX_TOKEN_CLAIMS_BYTES;
+use crate::role_claims::TokenRoles;
 
 /// The space for the required claims of a token, without scopes, audience, client and nonce.
 const REQUIRED_CLAIMS_BYTES: usize = 2048;
@@ -64,6 +65,13 @@ impl<'a> TokenParties<'a> {
     }
 }
 
+/// The claims that a tenant adds to those of the protocol.
+#[derive(Default)]
+pub(crate) struct AddedClaims {
+    pub results: ClaimResults,
+    pub roles: TokenRoles,
+}
+
 /// A request to evaluate claims without a token.
 pub struct ClaimPreview {
     pub user: UserId,
@@ -82,7 +90,7 @@ impl Provider {
         &self,
         parties: TokenParties<'_>,
         nonce: Option<&str>,
-    ) -> Result<ClaimResults, RequestError> {
+    ) -> Result<AddedClaims, RequestError> {
         let settings = &parties.client.settings;
         let mut own = Cow::from(&settings.claims);
         if let Some(expression) = &settings.additional_audiences {
@@ -91,10 +99,16 @@ impl Provider {
         let of_client = (*parties.client.id.as_bytes(), &*own);
         let of_server = parties.resource.map(|it| (*it.id.as_bytes(), it.claims.as_slice()));
         let lists = [of_client, of_server.unwrap_or_default()];
-        if lists.iter().all(|(_, list)| list.is_empty()) {
-            return Ok(ClaimResults::default());
+        let mut added = AddedClaims::default();
+        if lists.iter().any(|(_, list)| !list.is_empty()) {
+            added.results =
+                Box::pin(CustomClaims::of(&self.tenant).build(&lists, &parties.inputs(nonce)))
+                    .await?;
         }
-        Box::pin(CustomClaims::of(&self.tenant).build(&lists, &parties.inputs(nonce))).await
+        if let Some(option) = &settings.role_claims {
+            added.roles = Box::pin(self.token_roles(option, parties)).await?;
+        }
+        Ok(added)
     }
 
     /// Evaluates claims as if the user had signed in with a password now, and had granted all scopes of the client.

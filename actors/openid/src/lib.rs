@@ -25,6 +25,7 @@ mod keys;
 mod logout;
 mod redirect_patterns;
 mod resources;
+mod role_claims;
 mod sdk_rules;
 mod token;
 mod trusted_issuers;

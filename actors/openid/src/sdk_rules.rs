@@ -71,6 +71,7 @@ fn protocol_fields(own: &ClientSettings) -> impl Iterator<Item = &'static str> {
         "subject" = subject,
         "audienceIncludesClient" = audience_includes_client,
         "additionalAudiences" = additional_audiences,
+        "roleClaims" = role_claims,
         "rotatesRefreshTokens" = rotates_refresh_tokens,
         "firstParty" = is_first_party,
         "organizationId" = organization,

@@ -229,14 +229,14 @@ impl Provider {
             issued: self.now(),
             ends: None,
         };
-        Ok(self.access_token(request, content).await?)
+        self.access_token(request, content).await
     }
 
     async fn user_tokens(
         &self,
         request: &TokenRequest<'_>,
         issuance: Issuance,
-    ) -> Result<Tokens, RequestError> {
+    ) -> Result<Tokens, OAuthError> {
         let Issuance { family, claims: user, scopes, audience, resource_ttl, nonce, .. } = issuance;
         let mut claims = self.read(|view| Claims::of_subject(view, &user)).await?;
         if scopes.iter().any(|name| name == scopes::GROUPS) {
@@ -276,7 +276,7 @@ impl Provider {
                 .set("at_hash", jwt::digest(&tokens.access_token, 16))
                 .set("nonce", nonce);
             let token =
-                self.sign(settings.id_token_algorithm, ID_TOKEN, &claims.finish_token()).await?;
+                self.sign(settings.id_token_algorithm, ID_TOKEN, &claims.finish_token()?).await?;
             tokens.id_token = Some(token);
         }
         Ok(tokens)
@@ -299,7 +299,7 @@ impl Provider {
         &self,
         request: &TokenRequest<'_>,
         content: AccessTokenContent,
-    ) -> Result<Tokens, RequestError> {
+    ) -> Result<Tokens, OAuthError> {
         let AccessTokenContent { mut claims, owner, scope, audience, issued, .. } = content;
         let ttl = match content.resource_ttl.or(request.client.settings.access_ttl) {
             Some(seconds) => seconds.into(),
@@ -325,7 +325,7 @@ impl Provider {
         let algorithm =
             content.resource_algorithm.unwrap_or(client.settings.access_token_algorithm);
         let token_type = client.settings.access_token_type.name();
-        let access_token = self.sign(algorithm, token_type, &claims.finish_token()).await?;
+        let access_token = self.sign(algorithm, token_type, &claims.finish_token()?).await?;
         self.tenant.node().tokens.add(TokenDigest::of(&access_token), expires, issued);
         Ok(Tokens { access_token, expires_in, scope, id_token: None, refresh_token: None })
     }

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     AccessRule, AccessTokenType, AuthMethod, ClientId, ExchangeRule, ForwardAuth, GrantType,
-    ResourceServerId, RightsHistory, Sdk, SubjectSource, Username, Workload,
+    ResourceServerId, RightsHistory, RoleClaims, Sdk, SubjectSource, Username, Workload,
 };
 
 /// Origin of a client. Append-only.
@@ -94,6 +94,7 @@ pub struct ClientSettings {
     pub audience_includes_client: bool,
     /// An expression with the list of further values of that `aud`.
     pub additional_audiences: Option<String>,
+    pub role_claims: Option<RoleClaims>,
     /// A public client rotates them in any case.
     pub rotates_refresh_tokens: bool,
     /// True if users are not asked for consent.
@@ -143,6 +144,7 @@ impl Default for ClientSettings {
             claims: Vec::new(),
             audience_includes_client: false,
             additional_audiences: None,
+            role_claims: None,
             rotates_refresh_tokens: true,
             is_first_party: false,
             organization: None,

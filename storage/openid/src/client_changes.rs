@@ -339,6 +339,7 @@ impl Client {
             .with("claims", &settings.claims)
             .with("audienceIncludesClient", settings.audience_includes_client)
             .with("additionalAudiences", &settings.additional_audiences)
+            .with("roleClaims", &settings.role_claims)
             .with("rotatesRefreshTokens", settings.rotates_refresh_tokens)
             .with("firstParty", settings.is_first_party)
             .with("organizationId", settings.organization.map(|id| id.to_string()))

@@ -30,6 +30,7 @@ mod pushed;
 mod refresh;
 mod resource;
 mod rights;
+mod role_claims;
 mod scope_groups;
 mod sdk;
 mod settings;
@@ -74,6 +75,7 @@ pub use self::resource::{
     same_identifier,
 };
 pub use self::rights::{Epochs, RightsHistory};
+pub use self::role_claims::{GroupRole, RoleClaim, RoleClaimName, RoleClaims};
 pub use self::sdk::Sdk;
 pub use self::settings::ProviderSettings;
 pub use self::single_use::{Spend, SpendInLogin, SpentId};

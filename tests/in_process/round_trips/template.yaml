@@ -140,6 +140,7 @@ clients~:
     offlineGroups~groups: *groups
     accessTokenType~: {oneOf: [at+jwt, JWT]}
     additionalAudiences~: "['api%']"
+    roleClaims~: {claims~: [{name: resource_access, in: [idToken], scope~: profile, clientId~: api}], visibleRoles~: ["role:realm:a%"], serviceRoles~: ["role:client:api:b%"]}
     redirectPatterns~: ["https://a.example.com/%/*"]
     audienceIncludesClient~: BOOLEAN
     enabled~: BOOLEAN

@@ -59,6 +59,7 @@ export const OMISSIONS = {
     'POST /clients redirectPatterns',
     'POST /clients allowedRedirectUris',
   ],
+  'One field has the whole object as JSON.': ['PATCH /clients/{clientId} roleClaims.…', 'POST /clients roleClaims.…'],
   'An import sets it for the users of a former server.': [
     'POST /users passwordMigration',
     'PATCH /users/{userId} passwordMigration',

@@ -22,6 +22,7 @@ use super::client_options::{
     ClientAccessTokenType, ClientAuthMethod, ClientGrantType, ClientSource, ClientSubject,
     ClientUsername, TokenAlgorithm,
 };
+use super::client_roles::ClientRoleClaims;
 use super::client_sdk::ClientSdk;
 
 /// A resource server that a client may use.
@@ -65,7 +66,7 @@ pub struct ClientRequest {
     #[schema(max_items = 100, example = json!(["https://app.example.com/callback"]))]
     redirect_uris: Option<Vec<String>>,
     /// Redirect URIs with `*` from a former server. They match no request. Janua lists the refused
-    /// URIs at their origins, so that you can allow them.
+    /// URIs that they would match, so that you can allow them.
     #[garde(length(max = 100), inner(inner(length(min = 1, max = 2048))))]
     #[schema(max_items = 100, example = json!(["https://app.example.com/*"]))]
     redirect_patterns: Option<Vec<String>>,
@@ -137,6 +138,11 @@ pub struct ClientRequest {
     #[serde(deserialize_with = "json::nullable")]
     #[schema(max_length = 2048, example = "['billing']")]
     additional_audiences: Option<Option<String>>,
+    /// Builds `realm_access`, `resource_access` and their audiences from the user's groups. It replaces
+    /// the previous value; `{}` selects the defaults, and `null` turns it off.
+    #[serde(deserialize_with = "json::nullable_object")]
+    #[schema(value_type = Option<ClientRoleClaims>)]
+    role_claims: Option<Option<records::RoleClaims>>,
     /// True if each refresh returns a new refresh token; true by default. A public client always
     /// rotates.
     rotates_refresh_tokens: Option<bool>,
@@ -264,6 +270,7 @@ impl ClientRequest {
             set(&mut client.subject, &self.subject.map(Into::into));
             set(&mut client.audience_includes_client, &self.audience_includes_client);
             set(&mut client.additional_audiences, &self.additional_audiences);
+            set(&mut client.role_claims, &self.role_claims);
             set(&mut client.rotates_refresh_tokens, &self.rotates_refresh_tokens);
             set(&mut client.is_first_party, &self.first_party);
             set(&mut client.organization, &organization);
@@ -347,7 +354,7 @@ pub struct Client {
     /// Further URIs for logins and logouts, at the origins of `redirectPatterns`.
     #[schema(example = json!(["https://app.example.com/orders"]))]
     allowed_redirect_uris: Vec<String>,
-    /// Up to ten URIs at those origins that Janua has recently refused, the newest first. Any visitor
+    /// Up to ten URIs of those patterns that Janua has recently refused, the newest first. Any visitor
     /// can add one. Only the response for one client has them, and a restart or failover clears them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false, example = json!(["https://app.example.com/cart"]))]
@@ -398,6 +405,9 @@ pub struct Client {
     /// A CEL expression whose list of texts is added to that `aud`; `null` if there is none.
     #[schema(example = "['billing']")]
     additional_audiences: Option<String>,
+    /// The claims with the user's roles, in the form of Keycloak; `null` if there are none.
+    #[schema(value_type = Option<ClientRoleClaims>)]
+    role_claims: Option<records::RoleClaims>,
     /// True if each refresh returns a new refresh token. A public client always rotates.
     rotates_refresh_tokens: bool,
     /// True if users are not asked for consent.
@@ -482,6 +492,7 @@ impl From<records::Client> for Client {
             claims: settings.claims,
             audience_includes_client: settings.audience_includes_client,
             additional_audiences: settings.additional_audiences,
+            role_claims: settings.role_claims,
             rotates_refresh_tokens: settings.rotates_refresh_tokens,
             first_party: settings.is_first_party,
             organization_id: settings.organization.map(|id| id.to_string()),

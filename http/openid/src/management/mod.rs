@@ -5,6 +5,7 @@ mod client_access;
 mod client_delegation;
 mod client_forward_auth;
 mod client_options;
+mod client_roles;
 mod client_sdk;
 mod client_types;
 mod clients;

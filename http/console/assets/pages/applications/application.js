@@ -304,6 +304,13 @@ const PROTOCOL = [
     placeholder: "['billing']",
     hint: t('A CEL expression that returns a list.'),
   },
+  {
+    name: 'roleClaims',
+    label: t('Role claims'),
+    type: 'json',
+    placeholder: '{"visibleRoles": ["role:realm:staff"]}',
+    hint: t('Builds realm_access and resource_access from the groups named role:…. An empty object includes all roles.'),
+  },
   { name: 'audienceIncludesClient', label: t('Name the client in the audience of access tokens'), type: 'checkbox' },
   { name: 'rotatesRefreshTokens', label: t('Rotate refresh tokens'), type: 'checkbox' },
   { name: 'requirePkce', label: t('Require PKCE'), type: 'checkbox' },

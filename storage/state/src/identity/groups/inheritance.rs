@@ -54,6 +54,15 @@ impl HeldGroups {
     }
 }
 
+impl View<'_> {
+    /// These groups, and all that they give.
+    pub fn with_given_groups(&self, groups: &[GroupId]) -> Result<BTreeSet<GroupId>, StorageError> {
+        let graph = GroupGraph::read(self)?;
+        let marks = graph.mark_given(groups);
+        Ok(graph.marked(&marks).chain(groups.iter().copied()).collect())
+    }
+}
+
 impl Group {
     /// Replaces `memberOf` by a list without repetitions. The caller saves the group.
     pub fn set_member_of(
