@@ -1,6 +1,6 @@
 //! The content of all export files, after each file has been read completely.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Seek, Write};
 use std::path::PathBuf;
@@ -46,19 +46,43 @@ pub trait Source {
         &[]
     }
 
-    /// The names of the groups of the export.
-    fn groups(&self) -> BTreeSet<&str> {
-        BTreeSet::new()
+    /// The names of the groups of the export, each with those in its `memberOf`.
+    fn groups(&self) -> BTreeMap<&str, BTreeSet<String>> {
+        BTreeMap::new()
     }
 
     /// Descriptions of the parts of the export that are not imported, and belong to no user.
-    fn omissions(&self) -> &[String] {
-        &[]
+    fn omissions(&self) -> Notes {
+        Notes::default()
     }
 
     /// Translates the configuration in the export. The omissions then describe what the result lacks.
-    fn translate_configuration(&mut self) -> Option<Configuration> {
+    ///
+    /// The argument has the enabled providers of the tenant, by their names in the source.
+    fn translate_configuration(&mut self, _: &BTreeMap<String, String>) -> Option<Configuration> {
         None
+    }
+}
+
+/// Descriptions of the parts of an export that are not imported.
+#[derive(Clone, Default)]
+pub struct Notes {
+    /// The parts that stay closed or broken until the operator acts.
+    pub decisions: Vec<String>,
+    pub differences: Vec<String>,
+}
+
+impl Notes {
+    pub(crate) fn decide(&mut self, note: impl Into<String>) {
+        self.decisions.push(note.into());
+    }
+
+    pub(crate) fn push(&mut self, note: String) {
+        self.differences.push(note);
+    }
+
+    pub(crate) fn extend(&mut self, notes: impl IntoIterator<Item = String>) {
+        self.differences.extend(notes);
     }
 }
 

@@ -30,9 +30,15 @@ fn command_of_guide(node: &Node, source: &str) -> Janua {
         fs::read_to_string(workspace().join(format!("docs/guides/import-from-{source}.md")))
             .unwrap();
     let line = guide.lines().find_map(|line| line.strip_prefix("janua users import")).unwrap();
-    let arguments = line
-        .split_whitespace()
-        .map(|word| if word.contains('.') { sample(word) } else { word.into() });
+    let arguments = line.split_whitespace().map(|word| {
+        if word.ends_with(".yaml") {
+            node.directory().join(word)
+        } else if word.contains('.') {
+            sample(word)
+        } else {
+            word.into()
+        }
+    });
     Janua::command(["users".into(), "import".into()].into_iter().chain(arguments))
         .against(node)
         .and("--json")
@@ -280,7 +286,7 @@ async fn a_value_that_no_parser_reads_is_lost_alone() {
         (
             "keycloak",
             "",
-            r#"{"realm":"r","users":[{"id":"k%","email":"k%@example.com","attributes":?}]}"#,
+            r#"{"realm":"r","users":[{"id":"k%","email":"k%@example.com","enabled":true,"attributes":?}]}"#,
             "",
         ),
         (
@@ -336,7 +342,7 @@ async fn a_realm_keeps_what_fits_and_names_the_rest() {
     let node = Node::start().await;
     let hash = "$2b$12$R9h/cIPz0gi.URNNX3kh2OPST9/PgBkqquzi.Ss7KIUgO2t0jWMUW";
     let secret = json!({ "value": hash, "salt": "" }).to_string();
-    let users = json!([
+    let mut users = json!([
         { "username": "ada@example.com" },
         { "username": "ａda", "email": "mallory@example.com", "groups": ["/staff", "/org_x"] },
         { "username": "ada", "email": "ada@example.com", "groups": ["/Staff"],
@@ -344,11 +350,12 @@ async fn a_realm_keeps_what_fits_and_names_the_rest() {
         { "username": "bo@example.com", "emailVerified": true },
         { "username": "kiosk", "credentials": [{ "type": "password", "secretData": secret }] },
     ]);
+    users.as_array_mut().unwrap().iter_mut().for_each(|user| user["enabled"] = true.into());
     let clients = json!([{ "clientId": "account" }, { "clientId": "shop" }]);
     let realm = json!({ "realm": "shop", "clients": clients, "users": users }).to_string();
     let result = import_content(&node, "keycloak", &realm).await;
     let lost = "field_lost";
-    assert_eq!(codes(&result), ["email_already_exists", lost, lost, lost, lost, "no_email"]);
+    assert_eq!(codes(&result), ["email_already_exists", lost, lost, lost, lost, lost, "no_email"]);
     assert_eq!(result["notImported"], json!(["clients: shop"]));
     let ada = user(&node, "ada").await;
     assert_eq!(ada["username"], "ada");
@@ -364,6 +371,21 @@ async fn a_realm_keeps_what_fits_and_names_the_rest() {
     let result = import_content(&node, "keycloak", &realm).await;
     assert_eq!([&result["created"], &result["passwords"], &result["unchanged"]], [1, 1, 3]);
     assert_eq!(get(&node, "/groups").await["groups"][0]["memberCount"], 0);
+}
+
+#[tokio::test]
+async fn a_repetition_follows_a_composite_role_that_has_changed_its_direction() {
+    let node = Node::start().await;
+    for (outer, inner) in [("b", "a"), ("a", "b")] {
+        let roles = json!({ "realm": [{ "name": outer, "composites": { "realm": [inner] } }] });
+        let realm = json!({ "realm": "shop", "users": [], "roles": roles }).to_string();
+        import_content(&node, "keycloak", &realm).await;
+        let group = async |name: &str| {
+            get(&node, &format!("/groups?search=realm:{name}")).await["groups"][0].take()
+        };
+        let (outer, inner) = (group(outer).await, group(inner).await);
+        assert_eq!(json!([outer["memberOf"], inner["memberOf"]]), json!([[inner["id"]], []]));
+    }
 }
 
 #[tokio::test]

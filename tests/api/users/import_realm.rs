@@ -63,7 +63,7 @@ async fn a_realm_of_keycloak_becomes_a_document_that_applies() {
     for (pointer, expected) in [
         ("/clients/shop/redirectUris", json!(["https://shop.example.com/callback"])),
         ("/clients/shop/requirePkce", json!(true)),
-        ("/clients/shop/subject", json!("externalId")),
+        ("/clients/shop/subject", json!("formerId")),
         ("/clients/shop/accessTtl", json!(300)),
         ("/settings/registration", json!("closed")),
         ("/clients/shop/redirectPatterns", json!(["https://shop.example.com/*"])),
@@ -172,7 +172,7 @@ async fn the_groups_of_a_directory_keep_their_roles_and_follow_its_changes() {
     let mappers = json!({ "org.keycloak.storage.ldap.mappers.LDAPStorageMapper": [mapper] });
     let provider = json!({ "id": "corp", "name": "corp", "providerId": "ldap", "config": config, "subComponents": mappers });
     let ada = json!({
-        "id": "former", "username": "ada", "email": "ada@corp.example", "groups": ["/staff"],
+        "id": "former", "username": "ada", "email": "ada@corp.example", "groups": ["/staff"], "enabled": true,
         "federationLink": "corp", "attributes": { "LDAP_ID": ["00616461-0000-0000-0000-000000000000"] },
     });
     let realm = json!({
@@ -198,5 +198,6 @@ async fn the_groups_of_a_directory_keep_their_roles_and_follow_its_changes() {
     let (ada, eve) = (token("ada").await, token("eve").await);
     assert!(ada["sub"] == "former" && ada["realm_access"].is_null(), "{ada}");
     let roles = ["employee", "default-roles-works", "offline_access", "uma_authorization"];
-    assert_eq!(eve["realm_access"]["roles"], json!(roles));
+    let held = eve["realm_access"]["roles"].as_array().unwrap().iter().filter_map(Value::as_str);
+    assert_eq!(BTreeSet::from_iter(held), BTreeSet::from(roles));
 }

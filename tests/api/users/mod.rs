@@ -3,6 +3,7 @@
 mod export;
 mod import_command;
 mod import_realm;
+mod import_realm_rules;
 mod imports;
 mod managed;
 mod required_actions;

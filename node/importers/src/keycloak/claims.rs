@@ -4,23 +4,19 @@
 
 use janua_actors::custom_claims::{MAX_CLAIMS, TokenKind, is_name};
 use janua_expressions::Expression;
+use janua_openid_state::scopes::{EMAIL, ORGANIZATION};
+use janua_state::identity::tenants::claims::ClaimTarget;
 use serde_json::{Value, json};
 
-use super::mappers::{Mappers, Part, literal, object, quote};
-use super::realm::{Notes, is_true};
-use super::scopes::ClientScope;
+use super::mappers::{EACH_CLIENT, Mappers, Part, literal, object, quote};
+use super::realm::is_true;
+use super::roles::Role;
+use super::scopes::{ClientScope, ORGANIZATION_CLAIMS};
+use crate::export::Notes;
 use crate::user::{elements, text};
 
 /// Number of lists of roles in one expression for which the limit of its cost has room.
 const MAX_OPEN_PARTS: usize = 2;
-
-/// The parties that receive the tokens of a client.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Subjects {
-    Users,
-    Service,
-    Both,
-}
 
 /// One claim with all its parts.
 struct Claim<'a> {
@@ -34,28 +30,39 @@ struct Claim<'a> {
 /// The claims of one client.
 pub struct ClientClaims<'a> {
     mappers: Mappers<'a>,
-    subjects: Subjects,
+    /// True if the client has a service account.
+    has_service: bool,
     claims: Vec<Claim<'a>>,
-    audiences: Vec<Part>,
+    /// The entries of `roleClaims.claims`.
+    role_claims: Vec<Value>,
+    /// The expressions of lists of audiences.
+    audiences: Vec<String>,
     notes: &'a mut Notes,
 }
 
 impl<'a> ClientClaims<'a> {
     /// Starts without claims.
-    pub fn new(mappers: Mappers<'a>, subjects: Subjects, notes: &'a mut Notes) -> Self {
-        Self { mappers, subjects, claims: Vec::new(), audiences: Vec::new(), notes }
+    pub fn new(mappers: Mappers<'a>, has_service: bool, notes: &'a mut Notes) -> Self {
+        Self {
+            mappers,
+            has_service,
+            claims: Vec::new(),
+            role_claims: Vec::new(),
+            audiences: Vec::new(),
+            notes,
+        }
     }
 
-    /// Adds `claims` and the audiences to the entry of a client.
+    /// Adds `claims`, `roleClaims` and the audiences to the entry of a client.
     pub fn write(mut self, client: &Value, scopes: &[ClientScope<'a>], entry: &mut Value) {
         let own = elements(&client["protocolMappers"]).iter().map(|mapper| (mapper, None));
         let of_scopes =
             scopes.iter().flat_map(|it| it.mappers().iter().map(move |one| (one, Some(it))));
-        let has_email = scopes.iter().any(|scope| scope.name == "email" && scope.is_default);
+        let has_email = always_has_email(client, scopes);
         for (mapper, scope) in own.chain(of_scopes) {
             // The scope of Janua has `email` and `email_verified`.
             if is_usual_email(&mapper["config"])
-                && (has_email || scope.is_some_and(|it| it.name == "email"))
+                && (has_email || scope.is_some_and(|it| it.name == EMAIL))
             {
                 continue;
             }
@@ -84,12 +91,23 @@ impl<'a> ClientClaims<'a> {
         if claims.iter().any(|claim| claim["name"] == "email") {
             self.notes.push("claim email_verified: a mapper replaces email".into());
         }
+        if scopes.iter().any(|scope| scope.name == ORGANIZATION) {
+            for name in ORGANIZATION_CLAIMS {
+                if claims.len() < MAX_CLAIMS && claims.iter().all(|claim| claim["name"] != name) {
+                    claims.push(json!({ "name": name, "value": "null", "in": ClaimTarget::all() }));
+                }
+            }
+        }
         entry["claims"] = claims.into();
-        // Constants come first, so they stay if the expression is too long.
-        self.audiences.sort_by_key(|part| part.expression.contains("user.groups"));
-        let audiences = std::mem::take(&mut self.audiences);
-        if let Some(value) = self.fit("aud", audiences).filter(|value| value != "[]") {
-            entry["additionalAudiences"] = value.into();
+        if !self.audiences.is_empty() {
+            entry["additionalAudiences"] = self.audiences.join(" + ").into();
+        }
+        if !self.role_claims.is_empty() {
+            entry["roleClaims"]["claims"] = self.role_claims.into();
+            if self.has_service {
+                entry["roleClaims"]["serviceRoles"] =
+                    self.mappers.service_roles().iter().map(Role::group).collect();
+            }
         }
     }
 
@@ -99,14 +117,19 @@ impl<'a> ClientClaims<'a> {
         of: Option<&ClientScope<'a>>,
         entry: &mut Value,
     ) -> Result<(), &'static str> {
-        let (config, scope) = (&mapper["config"], of.filter(|it| !it.is_default).map(|it| it.name));
+        let (config, scope) = (&mapper["config"], of.and_then(ClientScope::condition));
         let targets = targets(config);
+        if let Some(mut claim) = role_claim(mapper, &targets) {
+            if let Some(scope) = scope {
+                claim["scope"] = scope.into();
+            }
+            if claim["in"] != json!([]) && !self.role_claims.contains(&claim) {
+                self.role_claims.push(claim);
+            }
+            return Ok(());
+        }
         let attribute = config["user.attribute"].as_str().unwrap_or_default();
         match (mapper["protocolMapper"].as_str().unwrap_or_default(), of.map(|it| it.name)) {
-            ("oidc-audience-resolve-mapper", _) if config["access.token.claim"] != "false" => {
-                self.add_audiences(self.mappers.resolved_audiences(), scope);
-                return Ok(());
-            }
             ("oidc-audience-mapper", _) => return self.add_audience(config, scope, entry),
             ("oidc-allowed-origins-mapper" | "oidc-sub-mapper" | "oidc-acr-mapper", _) => {
                 return Ok(());
@@ -174,23 +197,21 @@ impl<'a> ClientClaims<'a> {
             if is_own && scope.is_none() {
                 entry["audienceIncludesClient"] = json!(true);
             } else {
-                let of_service = json!([name]);
-                let expression = literal(&of_service);
-                self.add_audiences(Part { expression, of_service, ..Part::default() }, scope);
+                let list = literal(&json!([name]));
+                self.audiences.push(match scope {
+                    Some(scope) => format!("({} in scopes ? {list} : [])", quote(scope)),
+                    None => list,
+                });
+                if Expression::compile(&self.audiences.join(" + "), false).is_err() {
+                    self.audiences.pop();
+                    return Err("the expression of the audiences has no room for it");
+                }
             }
         }
         if is_true(&config["id.token.claim"]) && !is_own {
             return Err("the aud of ID tokens names only the client");
         }
         Ok(())
-    }
-
-    fn add_audiences(&mut self, mut part: Part, scope: Option<&str>) {
-        if let Some(scope) = scope {
-            let expression = format!("({} in scopes ? {} : [])", quote(scope), part.expression);
-            part = Part { expression, of_service: json!([]), ..Part::default() };
-        }
-        self.audiences.push(Part { path: vec!["aud".into()], ..part });
     }
 
     /// Joins the parts of a claim to one expression that compiles.
@@ -202,7 +223,7 @@ impl<'a> ClientClaims<'a> {
             }
             let path = parts.pop()?.path.join(".");
             self.notes
-                .push(format!("claim {name}: the expression has no room for a part of {path}"));
+                .decide(format!("claim {name}: the expression has no room for a part of {path}"));
         }
         None
     }
@@ -219,14 +240,49 @@ impl<'a> ClientClaims<'a> {
             }
         }
         let (of_user, of_service) = (nest(&of_user), nest(&of_service));
-        match self.subjects {
-            Subjects::Service => of_service,
-            Subjects::Both if of_user != of_service => {
-                format!("!has(user.id) ? {of_service} : {of_user}")
-            }
-            Subjects::Users | Subjects::Both => of_user,
+        // An exchange gives even a client without logins the token of a user.
+        if self.has_service && of_user != of_service {
+            format!("!has(user.id) ? {of_service} : {of_user}")
+        } else {
+            of_user
         }
     }
+}
+
+/// The entry of `roleClaims.claims` for a mapper that writes roles to their usual place.
+fn role_claim(mapper: &Value, targets: &[&str]) -> Option<Value> {
+    let config = &mapper["config"];
+    let option = |name: &str| text(&config[format!("usermodel.{name}")]);
+    let name = config["claim.name"].as_str().filter(|_| is_true(&config["multivalued"]));
+    match mapper["protocolMapper"].as_str()? {
+        "oidc-audience-resolve-mapper" => {
+            let targets = (config["access.token.claim"] != "false").then_some("accessToken");
+            Some(json!({ "name": "aud", "in": targets.as_slice() }))
+        }
+        "oidc-usermodel-realm-role-mapper" if option("realmRoleMapping.rolePrefix").is_none() => {
+            (name? == "realm_access.roles")
+                .then(|| json!({ "name": "realm_access", "in": targets }))
+        }
+        "oidc-usermodel-client-role-mapper" if option("clientRoleMapping.rolePrefix").is_none() => {
+            let place = name?.strip_prefix("resource_access.")?.strip_suffix(".roles")?;
+            let mut claim = json!({ "name": "resource_access", "in": targets });
+            if let Some(only) = option("clientRoleMapping.clientId") {
+                claim["clientId"] = only.into();
+            }
+            (place == EACH_CLIENT || claim.get("clientId")? == place).then_some(claim)
+        }
+        _ => None,
+    }
+}
+
+/// True if a client receives the email address without a request for it. It then needs Janua's scope by default.
+pub fn always_has_email(client: &Value, scopes: &[ClientScope<'_>]) -> bool {
+    let mut defaults = scopes.iter().filter(|scope| scope.condition().is_none());
+    let of_scopes = defaults.clone().flat_map(ClientScope::mappers);
+    let mut configs = of_scopes.chain(elements(&client["protocolMappers"])).map(|it| &it["config"]);
+    defaults.any(|scope| scope.name == EMAIL)
+        || configs
+            .any(|it| is_usual_email(it) && it["claim.name"] == EMAIL && !targets(it).is_empty())
 }
 
 /// Writes expressions at their paths. Those with the same path are lists.

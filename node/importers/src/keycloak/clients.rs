@@ -2,18 +2,21 @@
 //!
 //! Invariant: a client with an access rule that Janua cannot translate admits no user.
 
-use std::collections::BTreeSet;
-
 use janua_openid_actors::check_redirect_uri;
 use janua_openid_state::ClientId;
+use janua_openid_state::scopes::{EMAIL, GROUPS, OFFLINE_ACCESS, OPENID, ORGANIZATION};
 use serde_json::{Value, json};
 
-use super::claims::{ClientClaims, Subjects};
-use super::flows;
+use super::FACTOR_ACTIONS;
+use super::claims::{ClientClaims, always_has_email};
+use super::flows::Flow;
 use super::mappers::Mappers;
-use super::realm::{Notes, Realm, is_true, texts};
+use super::realm::{Realm, is_true, names, texts};
+use super::roles::{self, RoleSet};
 use super::scopes::{self, ClientScope};
-use crate::user::{elements, text};
+use super::settings::required_action;
+use crate::export::Notes;
+use crate::user::text;
 
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
 
@@ -37,8 +40,7 @@ const LOST_OPTIONS: [(&str, &str); 12] = [
 ];
 
 /// Options of a client that may deny a user.
-const ACCESS_RULES: [(&str, &str); 4] = [
-    ("its own browser flow", "/authenticationFlowBindingOverrides/browser"),
+const ACCESS_RULES: [(&str, &str); 3] = [
     ("authorization services", "/authorizationServicesEnabled"),
     ("minimum ACR value", "/attributes/minimum.acr.value"),
     ("default ACR values", "/attributes/default.acr.values"),
@@ -61,7 +63,7 @@ pub fn translate(client: &Value, realm: &Realm, notes: &mut Notes) -> Result<Val
         "name": name.as_deref().unwrap_or(id),
         "firstParty": !is_true(&client["consentRequired"]),
         // The import stores Keycloak's id of a user there, so `sub` stays.
-        "subject": "externalId",
+        "subject": "formerId",
         "requireVerifiedEmail": is_true(&realm.fields["verifyEmail"]),
         "accessTokenType": if is_true(&client["attributes"]["access.token.header.type.rfc9068"]) { "at+jwt" } else { "JWT" },
     });
@@ -103,8 +105,8 @@ impl Translation<'_> {
             _ if self.is_public() => self.entry["authMethod"] = json!("none"),
             "client-secret" => match self.client["secret"].as_str().filter(is_usable) {
                 Some(secret) => self.entry["secret"] = json!(secret),
-                None => self.notes.push(
-                    "secret: is hidden or not 32 to 256 characters long; `janua apply` prints a new one".into(),
+                None => self.notes.decide(
+                    "secret: is hidden or not 32 to 256 characters long; `janua apply` prints a new one",
                 ),
             },
             "client-jwt" if self.has("use.jwks.url") => {
@@ -149,12 +151,12 @@ impl Translation<'_> {
                 continue;
             };
             let id = self.client["clientId"].as_str().unwrap_or_default();
-            let advice = if uri.contains('*') && uri.contains("://") {
+            let advice = if uri.ends_with('*') && uri.contains("://") {
                 format!("open the application, then run `janua client get {id}`")
             } else {
                 "add the exact URI to `redirectUris`".into()
             };
-            self.notes.push(format!("redirect URI {uri} stays refused: {rule}; {advice}"));
+            self.notes.decide(format!("redirect URI {uri} stays refused: {rule}; {advice}"));
             patterns.push(if uri.is_empty() || uri.contains("${") { "*".into() } else { uri });
         }
         self.entry["redirectUris"] = json!(uris);
@@ -168,10 +170,6 @@ impl Translation<'_> {
             // `+` means the redirect URIs, and `-` none.
             let list = self.attribute("post.logout.redirect.uris").unwrap_or_else(|| "+".into());
             let own = list.split("##").filter(|uri| !matches!(*uri, "+" | "-"));
-            let known = texts(&self.entry["redirectPatterns"]).map(String::from);
-            let patterns = own.clone().map(|uri| self.resolve(uri));
-            let patterns = patterns.filter(|uri| uri.contains('*') && !uri.contains("${"));
-            self.entry["redirectPatterns"] = json!(BTreeSet::from_iter(known.chain(patterns)));
             let mut uris = Vec::from_iter(own.filter_map(|uri| self.url("post-logout URI", uri)));
             if list.split("##").any(|uri| uri == "+") {
                 uris.extend(texts(&self.entry["redirectUris"]).map(String::from));
@@ -237,52 +235,106 @@ impl Translation<'_> {
         }
     }
 
+    fn has_grant(&self, name: &str) -> bool {
+        texts(&self.entry["grantTypes"]).any(|grant| grant == name)
+    }
+
     fn add_claims(&mut self, realm: &Realm) {
         let client = self.client;
         let client_id = client["clientId"].as_str().unwrap_or_default();
-        let grants = Vec::from_iter(texts(&self.entry["grantTypes"]));
-        let subjects = match grants[..] {
-            ["client_credentials"] => Subjects::Service,
-            [.., "client_credentials"] => Subjects::Both,
-            _ => Subjects::Users,
+        let (service, has_service) =
+            (realm.service_account(client_id), self.has_grant("client_credentials"));
+        let mut scopes = ClientScope::of(client, realm, self.notes);
+        if has_service {
+            self.limit_service(&service, &realm.roles_of(&service), &mut scopes);
+        }
+        let visible = self.visible_roles(realm, &scopes);
+        let role_scope = visible.clone().map(|roles| realm.hierarchy.effective(roles, []));
+        let mappers = Mappers { realm, client_id, role_scope, service: &service };
+        ClientClaims::new(mappers, has_service, self.notes).write(client, &scopes, &mut self.entry);
+        if let Some((option, roles)) = self.entry.get_mut("roleClaims").zip(visible) {
+            option["visibleRoles"] = json!(realm.groups_of(&roles));
+        }
+        self.add_scopes(realm, &scopes);
+    }
+
+    /// Applies the state and the roles of the service account. Janua limits a scope only for users.
+    fn limit_service(
+        &mut self,
+        service: &Value,
+        held: &RoleSet,
+        scopes: &mut Vec<ClientScope<'_>>,
+    ) {
+        if service["enabled"] == false {
+            self.entry["enabled"] = json!(false);
+            self.notes.decide("its service account is disabled, and so is the client");
+        }
+        let lacks_role = |scope: &ClientScope<'_>| {
+            scope.is_of_resource() && scope.roles.as_ref().is_some_and(|it| it.is_disjoint(held))
         };
-        let scopes = ClientScope::of(client, self.realm, self.notes);
-        let names = |keep: fn(&ClientScope<'_>) -> bool| {
+        if self.entry["grantTypes"] == json!(["client_credentials"]) {
+            scopes.retain(|scope| !lacks_role(scope));
+        }
+        let gained = scopes.iter().filter(|it| lacks_role(it)).map(|scope| scope.name);
+        let description =
+            "its service account receives scopes without their roles; give it a client of its own";
+        self.notes.decisions.extend(names(description, gained));
+    }
+
+    /// The roles in the scope mappings of the client and of its default scopes; `None` if it sees all.
+    fn visible_roles(&mut self, realm: &Realm, scopes: &[ClientScope<'_>]) -> Option<RoleSet> {
+        let mut visible = realm.hierarchy.scope_of(self.client, self.realm)?;
+        for scope in scopes.iter().filter(|scope| scope.roles.is_some()) {
+            if scope.is_default {
+                visible.extend(roles::mapped(self.realm, "clientScope", scope.name));
+            } else if scope.name != OFFLINE_ACCESS {
+                self.notes.push(format!("optional scope {}: adds no role to a token", scope.name));
+            }
+        }
+        Some(visible)
+    }
+
+    fn add_scopes(&mut self, realm: &Realm, scopes: &[ClientScope<'_>]) {
+        let select = |keep: fn(&ClientScope<'_>) -> bool| {
             Vec::from_iter(scopes.iter().filter(|it| keep(it)).map(|scope| scope.name))
         };
-        let mut defaults = names(|scope| scope.is_default && scope.is_granted());
+        let mut denied = scopes::denied(self.client, realm, &self.entry["claims"]);
+        let mut lost = select(|scope| [GROUPS, ORGANIZATION].contains(&scope.name));
+        lost.retain(|name| denied.contains(name));
+        self.notes.extend(names("scope, unless mappers replace its claims in every token", lost));
+        let mut defaults = select(|scope| scope.is_default && scope.is_granted());
+        defaults.retain(|name| !denied.contains(name));
+        if always_has_email(self.client, scopes) && !defaults.contains(&EMAIL) {
+            denied.retain(|name| *name != EMAIL);
+            defaults.insert(0, EMAIL);
+        }
         let lost = defaults.split_off(MAX_DEFAULT_SCOPES.min(defaults.len()));
-        self.notes.extend(super::realm::names("default scopes, which are now optional", lost));
-        let own = names(|scope| scope.is_of_resource());
+        self.notes.extend(names("default scopes, which are now optional", lost));
+        let own = select(|scope| scope.is_of_resource());
         if !own.is_empty() {
             let name = self.realm["realm"].as_str().unwrap_or_default();
-            let identifier = format!(
-                "urn:keycloak:{}",
-                name.replace(|it: char| !it.is_ascii_alphanumeric(), "-")
-            );
-            self.entry["resources"] = json!([{ "identifier": identifier, "scopes": own }]);
+            let name = name.replace(|it: char| !it.is_ascii_alphanumeric(), "-");
+            self.entry["resources"] =
+                json!([{ "identifier": format!("urn:keycloak:{name}"), "scopes": own }]);
+            // Without a default scope, a request without `scope` would receive all.
+            if defaults.is_empty() && self.has_grant("client_credentials") {
+                defaults.push(OPENID);
+            }
         }
-        if subjects != Subjects::Users {
-            let optional = names(|scope| scope.is_of_resource() && !scope.is_default);
-            let description =
-                "optional scopes, which a service account without `scope` now receives";
-            self.notes.extend(super::realm::names(description, optional));
+        if !denied.contains(&OFFLINE_ACCESS) {
+            let other = scopes::required_roles(realm, OFFLINE_ACCESS)
+                .filter(|it| !it.contains(&roles::offline()));
+            if other.is_some() {
+                self.notes.push(
+                    "offline tokens need a role of their scope, but no longer offline_access"
+                        .into(),
+                );
+            }
+            self.entry["offlineGroups"] =
+                json!(realm.groups_of(&other.unwrap_or_else(|| [roles::offline()].into())));
         }
-        let role_scope = realm.hierarchy.scope_of(client, self.realm);
-        let service = realm.service_account(client_id);
-        let mappers = Mappers { realm, client_id, role_scope, service: &service };
-        ClientClaims::new(mappers, subjects, self.notes).write(client, &scopes, &mut self.entry);
-        let denied = scopes::denied(client, self.realm, &self.entry["claims"]);
-        let lost =
-            names(|scope| scope.name == "groups").into_iter().filter(|it| denied.contains(it));
-        self.notes.extend(super::realm::names("scope, unless its claim is in every token", lost));
-        defaults.retain(|name| !denied.contains(name));
         self.entry["defaultScopes"] = json!(defaults);
         self.entry["deniedScopes"] = json!(denied);
-        if service["enabled"] == false && subjects != Subjects::Users {
-            self.entry["enabled"] = json!(false);
-            self.notes.push("its service account is disabled, and so is the client".into());
-        }
     }
 
     fn add_access(&mut self) {
@@ -290,23 +342,23 @@ impl Translation<'_> {
         if self.client["enabled"] == false || realm["enabled"] == false {
             self.entry["enabled"] = json!(false);
         }
-        let mut rules = used(self.client, &ACCESS_RULES);
-        if realm["browserFlow"].as_str().is_some_and(|flow| flow != "browser") {
-            rules.push("the custom browser flow of the realm");
-        } else if flows::is_changed(realm) {
-            rules.push("the changed browser flow of the realm");
-        }
-        for rule in rules {
+        let flow = Flow::of_login(realm, self.client);
+        let has_own = text(&self.client["authenticationFlowBindingOverrides"]["browser"]).is_some();
+        let description =
+            if has_own { "its own browser flow" } else { "the browser flow of the realm" };
+        let rules = used(self.client, &ACCESS_RULES).into_iter().map(String::from);
+        for rule in rules.chain(names(description, flow.unknown.iter().copied())) {
             self.entry["access"]["allow"] = json!({ "groups": [] });
-            self.notes.push(format!("{rule}; it admits nobody until you set `access`"));
+            self.notes.decide(format!("{rule}; it admits nobody until you set `access.allow`"));
         }
-        let demands_totp = |action: &Value| {
-            action["alias"] == "CONFIGURE_TOTP" && is_true(&action["defaultAction"])
-        };
-        if flows::has_second_factor(realm)
-            || elements(&realm["requiredActions"]).iter().any(demands_totp)
-        {
+        let is_default = |action: &&str| is_true(&required_action(realm, action)["defaultAction"]);
+        if flow.needs_passkey {
+            self.entry["access"]["mfa"] = json!("passkey");
+        } else if flow.needs_factor || FACTOR_ACTIONS.iter().any(is_default) {
             self.entry["access"]["mfa"] = json!("required");
+        } else if has_own && flow.has_factor_rule() {
+            self.entry["access"]["mfa"] = json!("required");
+            self.notes.push("a second factor for some roles; all its users now need one".into());
         }
     }
 }

@@ -4,8 +4,9 @@ use janua_ldap_actors::PERMANENT_IDS;
 use janua_ldap_state::Preset;
 use serde_json::{Value, json};
 
-use super::realm::{Notes, Realm, names};
+use super::realm::{Realm, names};
 use super::roles::group_name;
+use crate::export::Notes;
 use crate::user::{elements, text};
 
 const MAPPERS: &str = "org.keycloak.storage.ldap.mappers.LDAPStorageMapper";
@@ -56,12 +57,21 @@ pub fn translate(
     // Janua searches the whole subtree, which may have more users.
     let is_wider = !is("searchScope", "2");
     if is_wider {
-        notes.push(
-            "search of one level; the connection is disabled until you have checked the subtree, and set `enabled: true` in the file"
-                .into(),
+        notes.decide(
+            "search of one level; the connection is disabled until you have checked the subtree, and set `enabled: true` in the file",
         );
     }
-    if is_wider || is("enabled", "false") || realm.fields["enabled"] == false {
+    let protected = &realm.users.protected_federations;
+    // A realm that was written by hand may have no id for the provider.
+    let loses_protection = protected.iter().any(|(id, has_ids)| {
+        provider["id"].as_str().is_none_or(|own| own == id)
+            && !(*has_ids && has_permanent_ids(provider))
+    });
+    if loses_protection {
+        notes.decide("second factors or the disabled state of its users; the connection is disabled until its filter \
+             excludes disabled users, `login.mfa` protects the others, and you set `enabled: true` in the file");
+    }
+    if is_wider || loses_protection || is("enabled", "false") || realm.fields["enabled"] == false {
         entry["enabled"] = json!(false);
     }
     if urls.contains("ldap://") && !is("startTls", "true") {
@@ -93,7 +103,7 @@ pub fn has_permanent_ids(provider: &Value) -> bool {
 /// The keys of `appMetadata` that a provider writes, each with true for a list.
 pub fn attributes(provider: &Value) -> Vec<(String, bool)> {
     let mut entry = Value::Null;
-    add_mappers(&mut entry, elements(&provider["subComponents"][MAPPERS]), &mut Notes::new());
+    add_mappers(&mut entry, elements(&provider["subComponents"][MAPPERS]), &mut Notes::default());
     let mapping = entry["attributes"]["appMetadata"].as_object().into_iter().flatten();
     let is_list =
         |name: &Value| preset(provider).is_multi_valued(name.as_str().unwrap_or_default());
@@ -125,7 +135,7 @@ fn bind_password(provider: &Value, notes: &mut Notes) -> Value {
     let name = provider["name"].as_str().unwrap_or_default().to_ascii_uppercase();
     let name = name.replace(|letter: char| !letter.is_ascii_alphanumeric(), "_");
     let variable = format!("LDAP_PASSWORD_{name}");
-    notes.push(format!("bind credential: is hidden; set {variable} for `janua apply`"));
+    notes.decide(format!("bind credential: is hidden; set {variable} for `janua apply`"));
     json!({ "env": variable })
 }
 
@@ -156,7 +166,7 @@ fn add_mappers(entry: &mut Value, mappers: &[Value], notes: &mut Notes) {
                 }
                 "enabled" => {
                     entry["enabled"] = json!(false);
-                    notes.push(format!("account state in {attribute}; the connection is disabled until its filter checks it"));
+                    notes.decide(format!("account state in {attribute}; the connection is disabled until its filter checks it"));
                 }
                 _ => entry["attributes"]["appMetadata"][&field] = json!(attribute),
             },
@@ -166,12 +176,16 @@ fn add_mappers(entry: &mut Value, mappers: &[Value], notes: &mut Notes) {
                 entry["groups"] = json!(groups);
                 notes.push("options of the group mapper; nested groups count, and a name has no path".into());
             }
-            ("role-ldap-mapper", _) => notes.push(format!(
+            ("role-ldap-mapper", _) => notes.decide(format!(
                 "role mapper {}: users keep their present roles, and the directory no longer adds or removes one",
                 mapper["name"].as_str().unwrap_or_default()
             )),
             // The preset reads the state of an account.
             ("msad-user-account-control-mapper", _) if entry["preset"] == "activeDirectory" => {}
+            ("msad-user-account-control-mapper" | "msad-lds-user-account-control-mapper", _) => {
+                entry["enabled"] = json!(false);
+                notes.decide("account state; the connection is disabled until its filter checks it");
+            }
             _ => lost.extend(mapper["name"].as_str()),
         }
     }

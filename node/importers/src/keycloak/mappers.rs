@@ -1,6 +1,6 @@
 //! The protocol mappers of Keycloak, as expressions.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use janua_state::identity::groups::ROLE_PREFIX;
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use super::roles::{self, Role, RoleSet};
 use crate::user::{elements, text};
 
 /// The part of a claim's name that Keycloak replaces by each client.
-const EACH_CLIENT: &str = "${client_id}";
+pub const EACH_CLIENT: &str = "${client_id}";
 
 /// The value of one claim, or of one field in it.
 #[derive(Clone, Default)]
@@ -76,6 +76,19 @@ impl Mappers<'_> {
                 self.attribute(config)?
             }
             "oidc-group-membership-mapper" => self.groups(config),
+            "oidc-usersessionmodel-note-mapper" => match config["user.session.note"].as_str() {
+                Some("clientId" | "client_id") if config["claim.name"] != "client_id" => Part {
+                    expression: "null".into(),
+                    of_service: self.client_id.into(),
+                    ..Part::default()
+                },
+                // One note covers these for all clients.
+                Some("clientId" | "client_id" | "clientHost" | "clientAddress") => {
+                    return Ok(Vec::new());
+                }
+                _ => return Err("Janua has no notes of sessions"),
+            },
+            "oidc-organization-membership-mapper" => return Ok(vec![organization(config)]),
             "oidc-hardcoded-claim-mapper" => {
                 let value = convert(config["claim.value"].as_str().unwrap_or_default(), config);
                 let of_service = value.ok_or("the value does not have its type")?;
@@ -104,7 +117,7 @@ impl Mappers<'_> {
             "username" | "email" | "emailVerified" | "firstName" | "lastName" => {
                 format!("user.{name}")
             }
-            "id" => "has(user.externalId) ? user.externalId : user.id".into(),
+            "id" => "has(user.formerId) ? user.formerId : user.id".into(),
             "createdTimestamp" | "enabled" => return Err("expressions cannot read this property"),
             _ => return self.stored_attribute(name, config),
         };
@@ -150,7 +163,7 @@ impl Mappers<'_> {
         let Realm { hierarchy, has_directory, .. } = self.realm;
         let (has_path, subgroups) = (is_true(&config["full.path"]), &hierarchy.subgroups);
         let is_own = format!("!g.startsWith({})", quote(ROLE_PREFIX));
-        let own = format!("user.groups.filter(g, {is_own})");
+        let own = format!("user.directGroups.filter(g, {is_own})");
         let of_service = super::groups_of(self.service).map(|name| {
             if has_path { format!("/{name}") } else { hierarchy.own_name(name).into() }
         });
@@ -163,24 +176,13 @@ impl Mappers<'_> {
         let paths = literal(&subgroups.keys().map(String::as_str).collect());
         let names = literal(&subgroups.iter().map(|pair| json!(pair)).collect());
         let expression = format!(
-            "user.groups.filter(g, {is_own} && !(g in {paths})) + \
-             {names}.filter(s, s[0] in user.groups).map(s, s[1])"
+            "user.directGroups.filter(g, {is_own} && !(g in {paths})) + \
+             {names}.filter(s, s[0] in user.directGroups).map(s, s[1])"
         );
         // The group `guests/root` must not pass for `root`.
         let has_slash = hierarchy.groups.keys().any(|name| hierarchy.own_name(name).contains('/'));
         let open = format!("{own}.map(g, g.split('/')[g.split('/').size() - 1])");
         Part { expression, open_expression: (!has_slash && !has_directory).then_some(open), ..part }
-    }
-
-    /// True if tokens have every role, also one that an administrator creates later.
-    fn has_open_roles(&self) -> bool {
-        self.role_scope.is_none() && self.realm.directory_groups.values().all(RoleSet::is_empty)
-    }
-
-    /// The conditions under which a user has a role by a group of the directory.
-    fn by_directory(&self, role: &Role) -> Vec<String> {
-        let groups = self.realm.directory_groups_with(role);
-        groups.map(|name| format!("{} in user.groups", quote(name))).collect()
     }
 
     /// The roles that tokens may have, by their client.
@@ -194,12 +196,14 @@ impl Mappers<'_> {
         all
     }
 
-    fn service_roles(&self) -> RoleSet {
-        self.realm
-            .hierarchy
-            .effective(roles::assigned(self.service), super::groups_of(self.service))
+    /// The roles of the service account that tokens may have.
+    pub fn service_roles(&self) -> RoleSet {
+        let mut roles = self.realm.roles_of(self.service);
+        roles.retain(|role| self.role_scope.as_ref().is_none_or(|scope| scope.contains(role)));
+        roles
     }
 
+    /// Translates a mapper of roles whose claim `roleClaims` does not build.
     fn roles(&self, config: &Value, of_clients: bool) -> Result<Vec<Part>, &'static str> {
         if !is_true(&config["multivalued"]) {
             return Err("it writes the roles as one text");
@@ -214,7 +218,11 @@ impl Mappers<'_> {
         });
         // The last parts are the first to be left out of a long expression.
         lists.sort_by_key(|(client, roles)| {
-            (*client != Some(self.client_id), roles[0].is_built_in(), usize::MAX - roles.len())
+            (
+                *client != Some(self.client_id),
+                roles::is_built_in(roles[0]),
+                usize::MAX - roles.len(),
+            )
         });
         let parts = lists.into_iter().map(|(client, roles)| {
             let replace = |text: &str| text.replace(EACH_CLIENT, client.unwrap_or_default());
@@ -226,93 +234,47 @@ impl Mappers<'_> {
 
     /// Lists the roles of one client that a user has, each after the text `start`.
     fn role_list(&self, client: Option<&str>, roles: &[&Role], start: &str) -> Part {
-        let prefix = roles::prefix(client);
-        let names = |keep: &dyn Fn(&Role) -> bool| -> Value {
-            roles
-                .iter()
-                .filter(|role| keep(role))
-                .map(|role| format!("{start}{}", role.name))
-                .collect()
-        };
-        let before = if start.is_empty() { String::new() } else { format!("{} + ", quote(start)) };
-        let (plain, of_directory): (Vec<_>, Vec<_>) =
-            roles.iter().copied().partition(|role| self.by_directory(role).is_empty());
-        let mut closed = format!("{}.filter(r, {})", role_names(&plain), has_role(&prefix));
-        if !start.is_empty() {
-            closed += &format!(".map(r, {before}r)");
-        }
-        for role in of_directory {
-            let (group, name) = (quote(&role.group()), literal(&names(&|other| other == role)));
-            let others = self.by_directory(role).join(" || ");
-            closed += &format!(" + ({group} in user.groups || {others} ? {name} : [])");
-        }
+        let prefix = Role::new(client, "").group();
         let (length, prefix) = (prefix.chars().count(), quote(&prefix));
+        let before = if start.is_empty() { String::new() } else { format!("{} + ", quote(start)) };
+        let names = literal(&roles.iter().map(|role| role.name.as_str()).collect());
+        let mut expression = format!("{names}.filter(r, {prefix} + r in user.groups)");
+        if !start.is_empty() {
+            expression += &format!(".map(r, {before}r)");
+        }
         let open = format!(
             "user.groups.filter(g, g.startsWith({prefix})).map(g, {before}g.substring({length}))"
         );
-        let of_new = of_new_user(&names(&|role| self.realm.hierarchy.defaults.contains(role)));
-        let of_service = self.service_roles();
+        let of_service =
+            self.service_roles().into_iter().filter(|role| role.client.as_deref() == client);
         Part {
-            expression: closed + of_new.as_str(),
-            open_expression: self.has_open_roles().then(|| open + of_new.as_str()),
-            of_service: names(&|role| of_service.contains(role)),
-            is_list: true,
-            ..Part::default()
-        }
-    }
-
-    /// Lists the other clients of which a user has a role. Keycloak adds them to `aud`.
-    pub fn resolved_audiences(&self) -> Part {
-        let mut lists = self.visible_roles();
-        lists.retain(|client, _| client.is_some_and(|id| id != self.client_id));
-        let clients_of = |held: &RoleSet| -> Value {
-            let lists =
-                lists.iter().filter(|(_, roles)| roles.iter().any(|role| held.contains(*role)));
-            lists.filter_map(|(client, _)| *client).collect()
-        };
-        let terms = lists.iter().map(|(client, roles)| {
-            let (names, has_role) = (role_names(roles), has_role(&roles::prefix(*client)));
-            let others = BTreeSet::from_iter(roles.iter().flat_map(|role| self.by_directory(role)));
-            let others: String = others.iter().flat_map(|condition| [" || ", condition]).collect();
-            format!("({names}.exists(r, {has_role}){others} ? {} : [])", literal(&json!([client])))
-        });
-        let expression = Vec::from_iter(terms).join(" + ");
-        let of_new = of_new_user(&clients_of(&self.realm.hierarchy.defaults));
-        let (any, own) = (quote(roles::CLIENT_PREFIX), quote(&roles::prefix(Some(self.client_id))));
-        let open = format!(
-            "user.groups.filter(g, g.startsWith({any}) && !g.startsWith({own})).map(g, g.split(':')[2])"
-        );
-        let has_plain_ids = lists.keys().flatten().all(|id| !id.contains([':', '%']));
-        Part {
-            expression: if expression.is_empty() {
-                "[]".into()
-            } else {
-                expression + of_new.as_str()
-            },
-            open_expression: (self.has_open_roles() && has_plain_ids)
-                .then(|| open + of_new.as_str()),
-            of_service: clients_of(&self.service_roles()),
+            expression,
+            open_expression: self.role_scope.is_none().then_some(open),
+            of_service: of_service.map(|role| format!("{start}{}", role.name)).collect(),
             is_list: true,
             ..Part::default()
         }
     }
 }
 
-/// The end of a list that adds some values for a new user, to whom Keycloak would have assigned the default roles.
-fn of_new_user(values: &Value) -> String {
-    if elements(values).is_empty() {
-        return String::new();
+/// Translates the mapper of organizations.
+///
+/// Invariant: any user can create an organization with a familiar slug, but only the backend sets an `externalId`.
+fn organization(config: &Value) -> Part {
+    let value = if config["multivalued"] == "false" {
+        "organization.slug"
+    } else if is_true(&config["addOrganizationId"]) {
+        "{organization.slug: {'id': organization.externalId}}"
+    } else if config["jsonType.label"] == "JSON" || is_true(&config["addOrganizationAttributes"]) {
+        "{organization.slug: {}}"
+    } else {
+        "[organization.slug]"
+    };
+    Part {
+        path: path_of(config["claim.name"].as_str().unwrap_or("organization")),
+        expression: format!("has(organization.externalId) ? {value} : null"),
+        ..Part::default()
     }
-    format!(" + (has(user.externalId) ? [] : {})", literal(values))
-}
-
-fn role_names(roles: &[&Role]) -> String {
-    literal(&roles.iter().map(|role| role.name.as_str()).collect())
-}
-
-/// The condition that a user has the role `r` of the realm or of a client.
-fn has_role(prefix: &str) -> String {
-    format!("{} + r in user.groups", quote(prefix))
 }
 
 /// Converts a text to the type of a mapper.

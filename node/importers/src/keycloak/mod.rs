@@ -5,20 +5,22 @@ mod clients;
 mod flows;
 mod ldap;
 mod mappers;
+mod nesting;
+mod profile;
 mod realm;
 mod roles;
 mod scopes;
 mod settings;
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use janua_base::email::EmailAddress;
 use janua_base::username::Username;
-use janua_identity::mfa::Seed;
+use janua_identity::mfa::{InvalidSeed, Seed};
 use serde_json::{Value, json};
 
-use self::realm::{Realm, is_role_group, omissions, texts};
-use crate::export::{Configuration, ExportedOrganization, Sink, Source};
+use self::realm::{Realm, is_role_group, is_true, omissions, texts};
+use crate::export::{Configuration, ExportedOrganization, Notes, Sink, Source};
 use crate::input::{FileError, Input, Item, read_json};
 use crate::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag,
@@ -27,6 +29,10 @@ use crate::user::{
 
 /// The fields of a user that become `appMetadata`. Those that the user has written come last, and displace no others.
 const APP_METADATA: [&str; 5] = ["groups", "realmRoles", "clientRoles", "username", "attributes"];
+
+/// The required actions that set up a second factor.
+const FACTOR_ACTIONS: [&str; 3] =
+    ["CONFIGURE_TOTP", "webauthn-register", "webauthn-register-passwordless"];
 
 const NO_USERS: &str = "no file has `users`; add the files …-users-N.json of `kc.sh export`";
 
@@ -37,7 +43,7 @@ pub struct Keycloak {
     organizations: Vec<ExportedOrganization>,
     /// Ids of organizations, by their members.
     memberships: HashMap<Member, Vec<String>>,
-    omissions: Vec<String>,
+    notes: Notes,
     /// The email addresses of all users, and their usernames without `@` as they are written.
     login_names: HashSet<String>,
 }
@@ -62,8 +68,10 @@ impl Source for Keycloak {
     }
 
     fn finish(&mut self) -> Result<(), &'static str> {
-        self.realm.resolve();
-        self.omissions.extend(self.realm.lost_groups.iter().cloned());
+        self.realm.resolve(&mut self.notes);
+        if self.needs_users {
+            self.notes.extend(omissions(&self.realm.fields));
+        }
         if self.realm.users.has_records || !self.needs_users { Ok(()) } else { Err(NO_USERS) }
     }
 
@@ -83,6 +91,13 @@ impl Source for Keycloak {
         user.organizations =
             keys.filter_map(|key| self.memberships.get(&key)).next().cloned().unwrap_or_default();
         self.assign_username(user);
+        let own = roles::assigned(&user.assignments);
+        let all =
+            self.realm.hierarchy.effective(own.clone(), user.groups.iter().map(String::as_str));
+        if roles::may_exceed_token(&all) {
+            let message = "roles: may exceed a token; a client that sees all of them then receives invalid_scope";
+            user.add_problem(Code::FieldLost, message);
+        }
         let copies =
             user.groups.extract_if(.., |name| self.realm.directory_groups.contains_key(name));
         let copies = Vec::from_iter(copies);
@@ -91,16 +106,16 @@ impl Source for Keycloak {
                 format!("groups: the directory decides the members of {}", copies.join(", "));
             user.add_problem(Code::FieldLost, message);
         }
-        let own = roles::assigned(&user.assignments);
-        let roles = self.realm.hierarchy.effective(own, user.groups.iter().map(String::as_str));
         user.groups.retain(|name| !is_role_group(name));
-        user.groups.extend(roles.iter().map(roles::Role::group));
+        user.groups.extend(BTreeSet::from_iter(
+            own.iter().map(|role| self.realm.nesting.head(&role.group()).to_owned()),
+        ));
         user.remove_unusable_values();
         let provider = user.assignments["federationLink"].as_str().unwrap_or_default();
         if user.line.ldap_id.is_some() && !self.realm.can_link_entries(provider) {
             user.add_problem(
                 Code::DirectoryUser,
-                "The directory creates the account, with a new sub",
+                "The directory creates the account, with a new sub, and without a second factor or suspension",
             );
         }
     }
@@ -109,20 +124,24 @@ impl Source for Keycloak {
         &self.organizations
     }
 
-    fn groups(&self) -> BTreeSet<&str> {
-        self.realm.groups.iter().map(String::as_str).collect()
+    fn groups(&self) -> BTreeMap<&str, BTreeSet<String>> {
+        let Realm { groups, invalid_groups, nesting, .. } = &self.realm;
+        let given = |name: &str| nesting.member_of.get(name).cloned().unwrap_or_default();
+        groups.union(invalid_groups).map(|name| (name.as_str(), given(name))).collect()
     }
 
-    fn omissions(&self) -> &[String] {
-        &self.omissions
+    fn omissions(&self) -> Notes {
+        self.notes.clone()
     }
 
-    fn translate_configuration(&mut self) -> Option<Configuration> {
-        self.omissions.clone_from(&self.realm.lost_groups);
+    fn translate_configuration(
+        &mut self,
+        providers: &BTreeMap<String, String>,
+    ) -> Option<Configuration> {
         if !self.realm.users.has_records {
-            self.omissions.push(NO_USERS.into());
+            self.notes.decide(NO_USERS);
         }
-        Some(realm::translate(&self.realm, &mut self.omissions))
+        Some(realm::translate(&self.realm, providers, &mut self.notes))
     }
 }
 
@@ -139,6 +158,10 @@ impl Keycloak {
         facts.groups.extend(user.groups.iter().cloned());
         if user.line.ldap_id.is_some() {
             facts.groups_of_ldap_users.extend(user.groups.iter().cloned());
+        }
+        if let Some(provider) = federation_of(&record).filter(|_| is_protected(&user, &record)) {
+            *facts.protected_federations.entry(provider.into()).or_insert(true) &=
+                user.line.ldap_id.is_some();
         }
         let attributes = record["attributes"].as_object().into_iter().flatten();
         facts.attributes.extend(attributes.map(|(name, _)| name.clone()));
@@ -183,6 +206,9 @@ impl Keycloak {
             }
             // Keycloak verifies only the field `email`.
             (user.line.email, user.line.email_verified) = (Some(email), false.into());
+            user.line.needs_review = true;
+            let message = "email: the username serves as the address; the user is suspended until you have checked that mailbox";
+            user.add_problem(Code::FieldLost, message);
         }
     }
 
@@ -199,7 +225,6 @@ impl Keycloak {
             self.realm.fields[name] = value.clone();
         }
         self.realm.users.has_records |= realm["users"].is_array();
-        self.omissions.extend(omissions(realm));
         for organization in elements(&realm["organizations"]) {
             let name = text(&organization["name"]).unwrap_or_default();
             let slug = text(&organization["alias"]).unwrap_or_else(|| name.clone()).to_lowercase();
@@ -214,6 +239,23 @@ impl Keycloak {
         }
         Ok(())
     }
+}
+
+/// The id of a user's federation. A user of whom Keycloak has no copy has the id `f:FEDERATION:NAME`.
+fn federation_of(record: &Value) -> Option<&str> {
+    let by_id = || record["id"].as_str()?.strip_prefix("f:")?.split(':').next();
+    record["federationLink"].as_str().or_else(by_id)
+}
+
+/// True if the password of a directory alone must not admit a user.
+fn is_protected(user: &ExportedUser, record: &Value) -> bool {
+    let line = &user.line;
+    line.suspended == true
+        || (line.needs_review && user.username.is_some())
+        || flag(&record["attributes"]["ENABLED"][0]) == false
+        || line.totp_secret.is_some()
+        || line.required_actions.contains("enroll_mfa")
+        || user.has_lost_all_factors()
 }
 
 /// Reads a username with its outer spaces, which distinguish two users.
@@ -269,14 +311,15 @@ fn user(record: &Value) -> ExportedUser {
     if text(&record["serviceAccountClientId"]).is_some() {
         user.add_problem(Code::ServiceAccount, "The user is the service account of a client");
     }
-    let (to_password, others): (Vec<_>, Vec<_>) =
-        texts(&record["requiredActions"]).partition(|action| *action == "UPDATE_PASSWORD");
-    let must_change = !to_password.is_empty();
-    if let Some(note) = realm::names("requiredActions: Janua does not ask for", others) {
-        user.add_problem(Code::FieldLost, note);
+    if user.line.suspended.is_null() {
+        user.line.needs_review = true;
+        user.add_problem(Code::FieldLost, "enabled: is missing, so the user is suspended");
     }
     for credential in elements(&record["credentials"]) {
-        add_credential(&mut user, &Credential::of(credential), must_change);
+        add_credential(&mut user, &Credential::of(credential));
+    }
+    if is_true(&record["totp"]) && user.line.totp_secret.is_none() && !user.has_lost_all_factors() {
+        user.lose_factor("The export lacks the authenticator app");
     }
     if text(&record["federationLink"]).is_some() {
         user.line.ldap_id = text(&record["attributes"]["LDAP_ID"][0]);
@@ -286,6 +329,7 @@ fn user(record: &Value) -> ExportedUser {
             user.add_problem(Code::PasswordLost, "The password is in a user federation");
         }
     }
+    add_required_actions(&mut user, record);
     for account in elements(&record["federatedIdentities"]) {
         let provider = text(&account["identityProvider"]).unwrap_or_default();
         user.identities.push(ExportedIdentity::new(&provider, text(&account["userId"])));
@@ -323,34 +367,40 @@ fn add_app_metadata(user: &mut ExportedUser, record: &Value) {
     }
 }
 
-fn add_credential(user: &mut ExportedUser, credential: &Credential<'_>, must_change: bool) {
-    match credential.kind {
-        "password" if must_change => {
-            user.add_problem(Code::PasswordLost, "The password is temporary (UPDATE_PASSWORD)");
+fn add_required_actions(user: &mut ExportedUser, record: &Value) {
+    let is_temporary = elements(&record["credentials"]).iter().any(|it| is_true(&it["temporary"]));
+    let mut lost = Vec::new();
+    for action in texts(&record["requiredActions"]).chain(is_temporary.then_some("UPDATE_PASSWORD"))
+    {
+        if action == "UPDATE_PASSWORD" && user.line.ldap_id.is_none() {
+            user.line.required_actions.insert("set_password".into());
+        } else if FACTOR_ACTIONS.contains(&action) {
+            user.line.required_actions.insert("enroll_mfa".into());
+        } else {
+            lost.push(action);
         }
+    }
+    if let Some(note) = realm::names("requiredActions: Janua does not ask for", lost) {
+        user.add_problem(Code::FieldLost, note);
+    }
+}
+
+fn add_credential(user: &mut ExportedUser, credential: &Credential<'_>) {
+    match credential.kind {
         "password" => match credential.password_hash() {
             Some(hash) => user.line.password_hash = Some(hash),
             None => {
                 user.add_problem(Code::PasswordLost, "The password is not Argon2, PBKDF2 or bcrypt")
             }
         },
-        "otp" | "totp" | "hotp" if !credential.is_usual_totp() => {
-            user.lose_factor(
-                "The authenticator app is not TOTP with SHA-1, 6 digits and 30 seconds",
-            );
+        "otp" | "totp" if credential.parameters["subType"] != "hotp" => {
+            user.add_totp(credential.seed())
         }
-        "otp" | "totp" => {
-            let secret = credential.value.as_str().unwrap_or_default();
-            let is_base32 = credential.parameters["secretEncoding"] == "BASE32";
-            user.add_totp(if is_base32 {
-                secret.parse()
-            } else {
-                Seed::try_from(secret.as_bytes())
-            });
-        }
+        "otp" | "totp" | "hotp" => user.lose_factor("The authenticator app uses HOTP"),
         "webauthn" | "webauthn-passwordless" => user.lose_factor("Passkeys cannot be imported"),
         "recovery-authn-codes" => user.lose_factor("Recovery codes cannot be imported"),
-        _ => {}
+        "" | "password-history" | "kerberos" => {}
+        other => user.lose_factor(format!("A credential of the type {other} cannot be imported")),
     }
 }
 
@@ -375,13 +425,19 @@ impl<'a> Credential<'a> {
         Self { kind, value: secret["value"].clone(), salt: secret["salt"].clone(), parameters }
     }
 
-    fn is_usual_totp(&self) -> bool {
-        let usual =
-            [("subType", "totp"), ("algorithm", "HmacSHA1"), ("digits", "6"), ("period", "30")];
-        let is_usual = |(name, usual): &(&str, &str)| {
-            text(&self.parameters[name]).is_none_or(|value| value == *usual)
+    fn seed(&self) -> Result<Seed, InvalidSeed> {
+        let (secret, parameters) = (self.value.as_str().unwrap_or_default(), &self.parameters);
+        let seed: Seed = if parameters["secretEncoding"] == "BASE32" {
+            secret.parse()?
+        } else {
+            Seed::try_from(secret.as_bytes())?
         };
-        self.kind != "hotp" && usual.iter().all(is_usual)
+        let number = |name: &str, usual: u64| {
+            text(&parameters[name]).map_or(usual, |it| it.parse().unwrap_or_default())
+        };
+        let algorithm =
+            parameters["algorithm"].as_str().unwrap_or("SHA1").trim_start_matches("Hmac");
+        seed.with_parameters(algorithm, number("digits", 6), number("period", 30))
     }
 
     /// The hash in the PHC string format, or in that of bcrypt.

@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use janua_state::identity::groups::ROLE_PREFIX;
 use serde_json::{Map, Value, json};
 
-use super::roles::{Hierarchy, Role, RoleSet};
-use super::{clients, ldap, settings};
-use crate::export::{Configuration, is_valid_group_name};
+use super::flows::Flow;
+use super::nesting::Nesting;
+use super::roles::{self, Hierarchy, Role, RoleSet};
+use super::{clients, ldap, scopes, settings};
+use crate::export::{Configuration, Notes, is_valid_group_name};
 use crate::user::{elements, flag, text};
 
 /// The clients and roles that every realm has.
@@ -28,10 +30,10 @@ type List = (&'static str, &'static str, &'static str);
 const CLIENTS: List = ("clients", "/clients", "clientId");
 const FEDERATIONS: List =
     ("user federations", "/components/org.keycloak.storage.UserStorageProvider", "name");
-const OTHER_LISTS: [List; 3] = [
+const FLOWS: List = ("authentication flows", "/authenticationFlows", "alias");
+const OTHER_LISTS: [List; 2] = [
     ("identity providers", "/identityProviders", "alias"),
     ("client policies", "/clientPolicies/policies", "name"),
-    ("authentication flows", "/authenticationFlows", "alias"),
 ];
 
 /// The settings of a realm: their description and their JSON pointer.
@@ -41,17 +43,14 @@ const SETTINGS: [(&str, &str); 3] = [
     ("login theme", "/loginTheme"),
 ];
 
-/// Descriptions of the parts of a realm or a resource that are not imported.
-pub type Notes = Vec<String>;
-
 /// The differences that the tokens of all clients have.
 const TOKEN_NOTES: [&str; 3] = [
     "all tokens: iss, jti, sid, acr and scope have other values; azp, typ, session_state and allowed-origins are \
      missing; Janua adds client_id, amr, auth_time, nickname and updated_at, and a first value of aud; \
      without an email address, there is no email_verified",
-    "tokens of service accounts: sub is the client id; email_verified, clientHost and clientAddress are missing",
-    "built-in scopes: the claims of address, phone, organization and the optional microprofile-jwt are not \
-     translated",
+    "tokens of service accounts: sub is the client id; email_verified, clientHost and clientAddress are missing; \
+     the roles of a service account are constants in roleClaims.serviceRoles, and follow no group",
+    "built-in scopes: the claims of address, phone and the optional microprofile-jwt are not translated",
 ];
 
 /// A realm, with the facts about its users that the translation needs.
@@ -65,14 +64,15 @@ pub struct Realm {
     pub roles: RoleSet,
     /// The names of the groups to create, also those of roles.
     pub groups: BTreeSet<String>,
+    /// The names that no group can have: invalid ones, and those that differ from another only in case.
+    pub invalid_groups: BTreeSet<String>,
+    pub nesting: Nesting,
     /// True if the realm has a user federation. Its directory chooses the names of its groups.
     pub has_directory: bool,
-    /// The groups that a directory supplies, each with its roles.
-    pub directory_groups: BTreeMap<String, RoleSet>,
+    /// The groups that a directory supplies, each with the name of its provider if it keeps its roles.
+    pub directory_groups: BTreeMap<String, Option<String>>,
     /// The attributes of users that a directory supplies, each with true for a list.
     pub ldap_attributes: BTreeMap<String, bool>,
-    /// Descriptions of the groups that are left out.
-    pub lost_groups: Notes,
 }
 
 /// The summary of the users of a realm.
@@ -84,6 +84,9 @@ pub struct UserFacts {
     pub roles: RoleSet,
     pub groups: BTreeSet<String>,
     pub groups_of_ldap_users: BTreeSet<String>,
+    /// The ids of the user federations with a user who is disabled or needs a second factor; each with true if
+    /// all those users have an `LDAP_ID`.
+    pub protected_federations: BTreeMap<String, bool>,
     /// The names of all attributes.
     pub attributes: BTreeSet<String>,
     /// The users of service accounts, by their clients.
@@ -96,54 +99,54 @@ pub struct UserFacts {
 
 impl Realm {
     /// Derives the roles and groups, after all files are read.
-    pub fn resolve(&mut self) {
+    pub fn resolve(&mut self, notes: &mut Notes) {
         let (hierarchy, users) = (Hierarchy::of(&self.fields), &self.users);
-        self.roles =
-            hierarchy.effective(users.roles.clone(), users.groups.iter().map(String::as_str));
-        self.roles.extend(hierarchy.defaults.iter().filter(|_| users.has_records).cloned());
-        self.roles.extend(hierarchy.defined().filter(|role| !role.is_built_in()).cloned());
-        self.groups = self.roles.iter().map(Role::group).collect();
-        let providers = Vec::from_iter(entries(&self.fields, FEDERATIONS).map(|(_, entry)| entry));
-        self.ldap_attributes = providers.iter().flat_map(|it| ldap::attributes(it)).collect();
+        let mut used = &users.roles | &hierarchy.defaults;
+        used.extend(hierarchy.defined().filter(|role| !roles::is_built_in(role)).cloned());
+        used.extend(Flow::of_login(&self.fields, &Value::Null).factor_roles);
+        used.insert(roles::offline());
+        self.roles = hierarchy.effective(used, hierarchy.groups.keys().map(String::as_str));
+        let mut groups = BTreeSet::from_iter(self.roles.iter().map(Role::group));
+        let providers = Vec::from_iter(entries(&self.fields, FEDERATIONS));
+        self.ldap_attributes = providers.iter().flat_map(|(_, it)| ldap::attributes(it)).collect();
         self.has_directory = !providers.is_empty();
         for name in BTreeSet::from_iter(hierarchy.groups.keys().chain(&users.groups)) {
             // An export does not mark the copies of a directory's groups.
             let may_be_copy =
                 users.groups_of_ldap_users.contains(name) || !users.groups.contains(name);
-            let place = providers.iter().find_map(|provider| ldap::place_of_group(provider, name));
+            let place = providers
+                .iter()
+                .find_map(|(key, it)| Some((*key, ldap::place_of_group(it, name)?)));
             match place.filter(|_| may_be_copy) {
                 _ if is_role_group(name) => {
-                    self.lost_groups
-                        .push(format!("groups: {name}: the name begins like that of a role"));
+                    notes.decide(format!("groups: {name}: the name begins like that of a role"));
                 }
-                Some(place) => {
-                    let mut roles = hierarchy.effective(RoleSet::new(), [&**name]);
+                Some((provider, place)) => {
                     // The directory's group with the name of a subgroup may be another one.
                     let is_same = place == hierarchy.own_name(name) && !place.contains('/');
-                    let fate = if is_same {
-                        "go to the directory's group with this name"
-                    } else {
-                        "are lost"
-                    };
-                    let description = format!("groups: {name}: its roles {fate}");
-                    self.lost_groups
-                        .extend(names(&description, roles.iter().map(|role| &*role.name)));
-                    roles.retain(|_| is_same);
-                    self.directory_groups.insert(name.clone(), roles);
+                    self.directory_groups.insert(name.clone(), is_same.then(|| provider.into()));
                 }
-                None => drop(self.groups.insert(name.clone())),
+                None => drop(groups.insert(name.clone())),
             }
         }
         let copies = self.directory_groups.keys().map(String::as_str);
-        self.lost_groups.extend(names("groups that are left to the directory", copies));
+        notes.extend(names("groups that are left to the directory", copies));
+        let mut taken = BTreeSet::new();
+        (self.groups, self.invalid_groups) = groups
+            .into_iter()
+            .partition(|name| is_valid_group_name(name) && taken.insert(name.to_lowercase()));
         self.hierarchy = hierarchy;
+        self.nesting = Nesting::of(self, notes);
     }
 
-    /// The names in Janua of the directory's groups that have a role.
-    pub fn directory_groups_with(&self, role: &Role) -> impl Iterator<Item = &str> {
-        let paths = self.directory_groups.iter().filter(move |(_, roles)| roles.contains(role));
-        // A local group with the name would take its place.
-        paths.map(|(path, _)| self.hierarchy.own_name(path)).filter(|it| !self.groups.contains(*it))
+    /// All roles of a user of the export.
+    pub fn roles_of(&self, user: &Value) -> RoleSet {
+        self.hierarchy.effective(roles::assigned(user), super::groups_of(user))
+    }
+
+    /// The groups that the import creates for some roles.
+    pub fn groups_of(&self, roles: &RoleSet) -> Vec<String> {
+        roles.iter().map(Role::group).filter(|name| self.groups.contains(name)).collect()
     }
 
     /// The user of a client's service account. Keycloak creates a missing one with the default roles.
@@ -191,47 +194,85 @@ pub fn is_role_group(name: &str) -> bool {
 type Translate = fn(&Value, &Realm, &mut Notes) -> Result<Value, &'static str>;
 
 /// Describes each part of a realm that an import without `--configuration` leaves out.
-pub fn omissions(realm: &Value) -> Notes {
-    let lists = [CLIENTS, FEDERATIONS].into_iter().filter_map(|list| describe(realm, list));
-    lists.chain(untranslated(realm)).collect()
+pub fn omissions(realm: &Value) -> impl Iterator<Item = String> {
+    let lists = [CLIENTS, FEDERATIONS, FLOWS].into_iter().filter_map(|list| describe(realm, list));
+    lists.chain(untranslated(realm))
 }
 
 /// Translates a realm, and describes each part that the result lacks.
-pub fn translate(realm: &Realm, notes: &mut Notes) -> Configuration {
+pub fn translate(
+    realm: &Realm,
+    providers: &BTreeMap<String, String>,
+    notes: &mut Notes,
+) -> Configuration {
+    let settings = settings::translate(realm, providers, notes);
+    let ldap_connections = section(realm, FEDERATIONS, ldap::translate, notes);
     let clients = section(realm, CLIENTS, clients::translate, notes);
-    let mut configuration = Configuration {
+    let configuration = Configuration {
         source: "keycloak",
-        settings: settings::translate(realm, notes),
-        groups: Map::new(),
-        resource_servers: resource_servers(&clients),
+        settings,
+        groups: groups(realm, &ldap_connections, notes),
+        resource_servers: resource_servers(realm, &clients),
         clients,
-        ldap_connections: section(realm, FEDERATIONS, ldap::translate, notes),
+        ldap_connections,
     };
-    let mut taken = BTreeSet::new();
-    for name in &realm.groups {
-        if is_valid_group_name(name) && taken.insert(name.to_lowercase()) {
-            configuration.groups.insert(name.clone(), json!({}));
-        } else {
-            notes.push(format!("groups: {name}: the name is invalid, or differs only in case"));
-        }
-    }
     if realm.keeps_former_usernames() {
         notes.push("usernames with @: tokens keep them, so a new user without a username has the user id as preferred_username".into());
     }
     if !configuration.clients.is_empty() {
         notes.extend(TOKEN_NOTES.map(String::from));
     }
-    notes.extend(names("default groups of new users", texts(&realm.fields["defaultGroups"])));
     notes.extend(untranslated(&realm.fields));
     configuration
 }
 
+/// Lists the groups that the import creates, and those of a directory that give roles.
+fn groups(
+    realm: &Realm,
+    connections: &Map<String, Value>,
+    notes: &mut Notes,
+) -> Map<String, Value> {
+    let entry =
+        |name: &str| realm.nesting.member_of.get(name).map(|given| json!({ "memberOf": given }));
+    let mut groups = Map::from_iter(
+        realm.groups.iter().map(|name| (name.clone(), entry(name).unwrap_or(json!({})))),
+    );
+    for name in &realm.invalid_groups {
+        notes.decide(format!("groups: {name}: the name is invalid, or differs only in case"));
+    }
+    let mut taken = BTreeSet::from_iter(realm.groups.iter().map(|name| name.to_lowercase()));
+    for (path, provider) in &realm.directory_groups {
+        let (name, roles) =
+            (realm.hierarchy.own_name(path), realm.hierarchy.effective(RoleSet::new(), [&**path]));
+        let describe = |fate: &str| {
+            names(&format!("groups: {path}: its roles {fate}"), roles.iter().map(|it| &*it.name))
+        };
+        if let Some(provider) = provider.as_ref().filter(|key| connections.contains_key(*key))
+            && let Some(mut entry) = entry(path)
+            && is_valid_group_name(name)
+            && !is_role_group(name)
+            && taken.insert(name.to_lowercase())
+        {
+            entry["ldapConnection"] = json!(provider);
+            groups.insert(name.into(), entry);
+            notes.extend(describe("go to the directory's group with this name"));
+        } else {
+            notes.decisions.extend(describe("are lost"));
+        }
+    }
+    groups
+}
+
 /// Creates the resource server with the scopes of all clients, if one has any.
-fn resource_servers(clients: &Map<String, Value>) -> Map<String, Value> {
+fn resource_servers(realm: &Realm, clients: &Map<String, Value>) -> Map<String, Value> {
     let resources = Vec::from_iter(clients.values().flat_map(|it| elements(&it["resources"])));
     let Some(first) = resources.first() else { return Map::new() };
     let names = BTreeSet::from_iter(resources.iter().flat_map(|it| texts(&it["scopes"])));
-    let scopes = Vec::from_iter(names.into_iter().map(|name| json!({ "name": name })));
+    let scopes =
+        Vec::from_iter(names.into_iter().map(|name| match scopes::required_roles(realm, name) {
+            Some(roles) => json!({ "name": name, "groups": realm.groups_of(&roles) }),
+            None => json!({ "name": name }),
+        }));
     let server =
         json!({ "name": "Keycloak scopes", "identifier": first["identifier"], "scopes": scopes });
     Map::from_iter([("keycloak".into(), server)])
@@ -246,15 +287,18 @@ fn section(
     let (description, ..) = list;
     let mut section = Map::new();
     for (name, entry) in entries(&realm.fields, list) {
-        let mut own = Notes::new();
+        let mut own = Notes::default();
         match translate(entry, realm, &mut own) {
-            Ok(_) if section.contains_key(name) => own = vec!["left out: the name is taken".into()],
+            Ok(_) if section.contains_key(name) => own.decide("left out: the name is taken"),
             Ok(entry) => {
                 section.insert(name.to_owned(), entry);
             }
-            Err(reason) => own.push(format!("left out: {reason}")),
+            Err(reason) if is_true(&entry["bearerOnly"]) => own.push(format!("left out: {reason}")),
+            Err(reason) => own.decide(format!("left out: {reason}")),
         }
-        notes.extend(own.iter().map(|note| format!("{description}: {name}: {note}")));
+        let place = |note: &String| format!("{description}: {name}: {note}");
+        notes.decisions.extend(own.decisions.iter().map(place));
+        notes.extend(own.differences.iter().map(place));
     }
     section
 }

@@ -1,47 +1,34 @@
 //! The roles of a realm, as groups of the tenant: `role:realm:NAME` and `role:client:CLIENT:NAME`.
-//!
-//! Janua has no hierarchy of groups. A user therefore joins the group of every role that Keycloak would put into a token.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
 
+pub use janua_openid_state::GroupRole as Role;
 use serde_json::{Value, json};
 
-use super::realm::{BUILT_IN, is_true, texts};
+use super::realm::{BUILT_IN, is_role_group, is_true, texts};
 use crate::user::elements;
-
-/// The start of the groups of client roles.
-pub const CLIENT_PREFIX: &str = "role:client:";
-
-/// A role of the realm, or of a client.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Role {
-    pub client: Option<String>,
-    pub name: String,
-}
 
 pub type RoleSet = BTreeSet<Role>;
 
-/// The start of the groups for the roles of a client, or of the realm.
-pub fn prefix(client: Option<&str>) -> String {
-    let escape = |id: &str| id.replace('%', "%25").replace(':', "%3A");
-    client.map_or("role:realm:".into(), |id| format!("{CLIENT_PREFIX}{}:", escape(id)))
+/// True if every realm has the role.
+pub fn is_built_in(role: &Role) -> bool {
+    let name = role.client.as_deref().unwrap_or(&role.name);
+    BUILT_IN.contains(&name) || name.starts_with("default-roles-")
 }
 
-impl Role {
-    fn new(client: Option<&str>, name: &str) -> Self {
-        Self { client: client.map(String::from), name: name.into() }
-    }
+/// The role without which a user receives no offline token.
+pub fn offline() -> Role {
+    Role::new(None, "offline_access")
+}
 
-    /// The name of its group.
-    pub fn group(&self) -> String {
-        prefix(self.client.as_deref()) + self.name.as_str()
-    }
-
-    /// True if every realm has the role.
-    pub fn is_built_in(&self) -> bool {
-        let name = self.client.as_deref().unwrap_or(&self.name);
-        BUILT_IN.contains(&name) || name.starts_with("default-roles-")
-    }
+/// True if some roles may leave no room for the other claims of a token.
+pub fn may_exceed_token(roles: &RoleSet) -> bool {
+    const MAX_BYTES: usize = 7680;
+    let clients = BTreeSet::from_iter(roles.iter().filter_map(|role| role.client.as_ref()));
+    let of_clients = clients.iter().map(|id| 2 * id.len() + r#""":{"roles":[]},"","#.len());
+    roles.iter().map(|role| role.name.len() + r#""","#.len()).chain(of_clients).sum::<usize>()
+        > MAX_BYTES
 }
 
 /// Reads a list of realm roles, and the lists of client roles in an object.
@@ -76,13 +63,15 @@ pub fn mapped(realm: &Value, kind: &str, name: &str) -> RoleSet {
 pub struct Hierarchy {
     /// Each defined role, with the roles that it contains.
     composites: BTreeMap<Role, RoleSet>,
-    /// Each group by its name in Janua, with its own roles and those of its parents.
+    /// Each group by its name in Janua, with its own roles.
     pub groups: BTreeMap<String, RoleSet>,
     /// The own name of each subgroup, by its name in Janua.
     pub subgroups: BTreeMap<String, String>,
     /// The names of the attributes of groups.
     pub group_attributes: BTreeSet<String>,
-    /// The roles that a new user receives.
+    /// The groups that a new user joins, with that of the default role.
+    pub default_groups: Vec<String>,
+    /// All roles that those give.
     pub defaults: RoleSet,
 }
 
@@ -90,7 +79,7 @@ impl Hierarchy {
     /// Reads a realm. Keycloak adds the default role to one that was written by hand.
     pub fn of(realm: &Value) -> Self {
         let mut all = Self::default();
-        all.add_groups(&realm["groups"], "", &RoleSet::new());
+        all.add_groups(&realm["groups"], "");
         let of_clients = realm["roles"]["client"].as_object().into_iter().flatten();
         let lists = of_clients.map(|(client, list)| (Some(client.as_str()), list));
         for (client, list) in lists.chain([(None, &realm["roles"]["realm"])]) {
@@ -102,13 +91,25 @@ impl Hierarchy {
         let contained = all.composites.entry(default.clone()).or_default();
         contained.extend(listed(&composites["realm"], &composites["client"]));
         contained.extend(listed(&realm["defaultRoles"], &Value::Null));
+        for client in elements(&realm["clients"]) {
+            contained.extend(
+                texts(&client["defaultRoles"])
+                    .map(|name| Role::new(client["clientId"].as_str(), name)),
+            );
+        }
         if !realm["roles"]["client"]["account"].is_array() {
             let account = json!({ "account": ["manage-account", "view-profile"] });
             contained.extend(listed(&json!(["offline_access", "uma_authorization"]), &account));
             let links = Role::new(Some("account"), "manage-account-links");
             all.composites.insert(Role::new(Some("account"), "manage-account"), [links].into());
         }
-        let groups = texts(&realm["defaultGroups"]).map(group_name);
+        let groups = Vec::from_iter(texts(&realm["defaultGroups"]).map(group_name));
+        all.default_groups = groups
+            .iter()
+            .filter(|name| !is_role_group(name))
+            .map(|&name| name.to_owned())
+            .chain([default.group()])
+            .collect();
         all.defaults = all.effective([default].into(), groups);
         all
     }
@@ -120,15 +121,14 @@ impl Hierarchy {
         }
     }
 
-    fn add_groups(&mut self, groups: &Value, parent: &str, inherited: &RoleSet) {
+    fn add_groups(&mut self, groups: &Value, parent: &str) {
         for group in elements(groups) {
             let by_name = || Some(format!("{parent}/{}", group["name"].as_str()?));
             let Some(path) = group["path"].as_str().map(String::from).or_else(by_name) else {
                 continue;
             };
-            let roles = inherited | &assigned(group);
-            self.add_groups(&group["subGroups"], &path, &roles);
-            self.groups.insert(group_name(&path).into(), roles);
+            self.add_groups(&group["subGroups"], &path);
+            self.groups.insert(group_name(&path).into(), assigned(group));
             if let Some(own) =
                 path.strip_prefix(&format!("{parent}/")).filter(|_| !parent.is_empty())
             {
@@ -144,18 +144,32 @@ impl Hierarchy {
         self.subgroups.get(name).map_or(name, String::as_str)
     }
 
+    fn parent<'a>(&self, name: &'a str) -> Option<&'a str> {
+        name.strip_suffix(self.subgroups.get(name)?.as_str())?.strip_suffix('/')
+    }
+
+    /// The groups that a group gives directly: those of its roles, and its parent.
+    pub fn given_by(&self, name: &str) -> Vec<String> {
+        let roles =
+            Role::of_group(name).map_or(self.groups.get(name), |it| self.composites.get(&it));
+        let parent = self.parent(name);
+        roles.into_iter().flatten().map(Role::group).chain(parent.map(String::from)).collect()
+    }
+
     /// The roles that the realm defines.
     pub fn defined(&self) -> impl Iterator<Item = &Role> {
         self.composites.keys()
     }
 
-    /// Adds the roles of some groups, and all that composite roles contain.
+    /// Adds the roles of some groups and their parents, and all that composite roles contain.
     pub fn effective<'a>(
         &self,
         own: RoleSet,
         groups: impl IntoIterator<Item = &'a str>,
     ) -> RoleSet {
-        let of_groups = groups.into_iter().filter_map(|name| self.groups.get(name)).flatten();
+        let groups =
+            groups.into_iter().flat_map(|name| successors(Some(name), |&it| self.parent(it)));
+        let of_groups = groups.filter_map(|name| self.groups.get(name)).flatten();
         let (mut open, mut all) = (Vec::from_iter(of_groups.chain(&own)), RoleSet::new());
         while let Some(role) = open.pop() {
             if all.insert(role.clone()) {
@@ -165,7 +179,7 @@ impl Hierarchy {
         all
     }
 
-    /// The roles that the tokens of a client may have; `None` for all.
+    /// The roles that the tokens of a client may have, without those that they contain; `None` for all.
     pub fn scope_of(&self, client: &Value, realm: &Value) -> Option<RoleSet> {
         let is_full = match &client["fullScopeAllowed"] {
             Value::Null => !is_true(&client["consentRequired"]),
@@ -174,7 +188,7 @@ impl Hierarchy {
         let id = client["clientId"].as_str().filter(|_| !is_full)?;
         let mut roles = mapped(realm, "client", id);
         roles.extend(self.defined().filter(|role| role.client.as_deref() == Some(id)).cloned());
-        Some(self.effective(roles, []))
+        Some(roles)
     }
 }
 

@@ -1,28 +1,30 @@
 //! Groups of an export. They become groups of the tenant, which their names identify in a later import.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use janua_importers::export::is_valid_group_name;
-use janua_importers::user::text;
+use janua_importers::user::{elements, text};
+use janua_state::identity::groups::ROLE_PREFIX;
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::upload::{Target, Upload};
 use crate::failure::Failure;
+use crate::output::print_error;
 
-/// Finds or creates each group in the tenant.
+/// Finds or creates each group in the tenant, and sets its `memberOf`.
 pub async fn import<'a>(
-    names: BTreeSet<&'a str>,
+    groups: &BTreeMap<&'a str, BTreeSet<String>>,
     upload: &Upload,
 ) -> Result<HashMap<&'a str, Target>, Failure> {
     let mut targets = HashMap::new();
-    if names.is_empty() {
+    if groups.is_empty() {
         return Ok(targets);
     }
     let present = upload.node.list("/groups", &[], None).await?.items.into_iter();
     let mut present: HashMap<_, _> =
         present.filter_map(|group| Some((group["name"].as_str()?.to_lowercase(), group))).collect();
-    for name in names {
+    for &name in groups.keys() {
         let impossible = |reason| Target::Impossible(format!("The group {name} {reason}"));
         let body = json!({ "name": name });
         let target = match present.get(&name.to_lowercase()) {
@@ -44,5 +46,47 @@ pub async fn import<'a>(
         present.entry(name.to_lowercase()).or_insert(body);
         targets.insert(name, target);
     }
+    if !upload.is_dry_run {
+        nest(groups, &targets, &present, upload).await?;
+    }
     Ok(targets)
+}
+
+/// Replaces the entries of `memberOf` that name a role or a group of the export.
+async fn nest(
+    groups: &BTreeMap<&str, BTreeSet<String>>,
+    targets: &HashMap<&str, Target>,
+    present: &HashMap<String, Value>,
+    upload: &Upload,
+) -> Result<(), Failure> {
+    let id_of = |name: &str| match targets.get(name) {
+        Some(Target::Existing(id)) => Some(id.clone()),
+        _ => None,
+    };
+    let roles = present.iter().filter(|(name, _)| name.starts_with(ROLE_PREFIX));
+    let mut replaced = BTreeSet::from_iter(roles.filter_map(|(_, group)| text(&group["id"])));
+    replaced.extend(groups.keys().filter_map(|name| id_of(name)));
+    let (mut removals, mut additions) = (Vec::new(), Vec::new());
+    for (name, given) in groups {
+        let Some((id, group)) = id_of(name).zip(present.get(&name.to_lowercase())) else {
+            continue;
+        };
+        let before = BTreeSet::from_iter(elements(&group["memberOf"]).iter().filter_map(text));
+        let mut after = &before - &replaced;
+        after.extend(given.iter().filter_map(|name| id_of(name)));
+        if group["managedBy"].is_null() {
+            removals.extend((!before.is_subset(&after)).then(|| (id.clone(), &before & &after)));
+            additions.extend((!after.is_subset(&before)).then_some((id, after)));
+        } else if before != after {
+            print_error(&format!(
+                "The roles of {name} change only with `janua apply`, because a document manages it."
+            ));
+        }
+    }
+    // In this order, an entry that has changed its direction forms no cycle.
+    for (id, member_of) in removals.into_iter().chain(additions) {
+        let (path, body) = (format!("/groups/{id}"), json!({ "memberOf": member_of }));
+        upload.send(Method::PATCH, &path, |request| request.json(&body)).await?;
+    }
+    Ok(())
 }

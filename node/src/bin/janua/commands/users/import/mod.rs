@@ -96,7 +96,8 @@ pub fn run(command: &Import) -> Result<(), Failure> {
     block_on(async {
         let tenant = upload.read_tenant().await?;
         if let Some(path) = &command.configuration
-            && let Some(configuration) = export.source.translate_configuration()
+            && let Some(configuration) =
+                export.source.translate_configuration(&upload.enabled_providers(&tenant))
         {
             configuration::write(&configuration, &tenant["slug"], path)?;
         }

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::Path;
 
+use janua_importers::export::Notes;
 use janua_importers::user::{Code, ExportedUser, Problem};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -48,6 +49,9 @@ pub struct Summary {
     problems: Vec<UserProblem>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     not_imported: Vec<String>,
+    /// Number of its first entries that need a decision.
+    #[serde(skip)]
+    decisions: usize,
     #[serde(skip)]
     report: Option<BufWriter<File>>,
 }
@@ -111,8 +115,10 @@ impl Summary {
     }
 
     /// Adds the parts of the export that are not imported.
-    pub fn add_omissions(&mut self, omissions: &[String]) {
-        self.not_imported.extend(omissions.iter().map(|omission| printable(omission)));
+    pub fn add_omissions(&mut self, notes: &Notes) {
+        self.decisions = notes.decisions.len();
+        self.not_imported =
+            notes.decisions.iter().chain(&notes.differences).map(|note| printable(note)).collect();
     }
 
     /// Completes the report and prints the result. It is a failure if a user has failed.
@@ -128,6 +134,10 @@ impl Summary {
 
     fn text(&self) -> String {
         let mut text = String::new();
+        let (decisions, differences) = self.not_imported.split_at(self.decisions);
+        if !decisions.is_empty() {
+            text += &format!("Needs your decision:\n  {}\n\n", decisions.join("\n  "));
+        }
         for UserProblem { external_id, email, code, message } in &self.problems {
             let (code, email) = (json!(code), email.as_deref().unwrap_or("no address"));
             let code = code.as_str().unwrap_or_default();
@@ -151,8 +161,8 @@ impl Summary {
         if self.suspended > 0 {
             text += RELEASE_ADVICE;
         }
-        if !self.not_imported.is_empty() {
-            text += &format!("\nNot imported:\n  {}\n", self.not_imported.join("\n  "));
+        if !differences.is_empty() {
+            text += &format!("\nNot imported:\n  {}\n", differences.join("\n  "));
         }
         text
     }

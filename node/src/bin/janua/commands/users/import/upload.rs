@@ -70,8 +70,8 @@ impl Upload {
             self.allow_missing_email().await?;
         }
         let needs_placeholder = self.is_dry_run && !was_email_optional;
-        summary.add_omissions(export.source.omissions());
-        let groups = groups::import(export.source.groups(), self).await?;
+        summary.add_omissions(&export.source.omissions());
+        let groups = groups::import(&export.source.groups(), self).await?;
         let mut organizations = HashMap::new();
         for organization in export.source.organizations() {
             let target = organizations::import(organization, self).await?;
@@ -134,14 +134,19 @@ impl Upload {
     pub async fn read_tenant(&self) -> Result<Value, Failure> {
         let tenant = self.send(Method::GET, "/tenant", |request| request).await;
         let tenant = tenant.map_err(|failure| explain(failure, "Check --url and --tenant"))?;
-        let is_known =
-            |name: &&String| tenant["settings"]["oauth"][name.as_str()]["enabled"] == true;
-        match self.providers.values().find(|name| !is_known(name)) {
+        match self.providers.values().find(|name| !has_provider(&tenant, name)) {
             Some(name) => {
                 Err(Failure::Usage(format!("the tenant has no provider {name} (--provider)")))
             }
             None => Ok(tenant),
         }
+    }
+
+    /// The enabled providers of the tenant, by their names in the source.
+    pub fn enabled_providers(&self, tenant: &Value) -> BTreeMap<String, String> {
+        let usual =
+            ["google", "github", "facebook"].into_iter().filter(|it| has_provider(tenant, it));
+        usual.map(|name| (name.to_owned(), name.to_owned())).chain(self.providers.clone()).collect()
     }
 
     fn link_identities(&self, user: &mut ExportedUser, claims: &mut Claims) {
@@ -212,6 +217,11 @@ impl Upload {
         }
         Ok(())
     }
+}
+
+/// True if a provider is enabled, by the tenant or for all tenants.
+fn has_provider(tenant: &Value, name: &str) -> bool {
+    elements(&tenant["providers"]).iter().any(|it| it["id"] == name && it["enabled"] == true)
 }
 
 /// Encodes a line. A dry run changes no setting, so it may need a placeholder for a missing email address.
