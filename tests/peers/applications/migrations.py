@@ -76,7 +76,8 @@ def keycloak(site):
         return dict(username=username, enabled=True, firstName="Kim", lastName="Lee", credentials=credentials) | fields
 
     options = f"--https-port {port} --https-certificate-file {site.certificate} --https-certificate-key-file $PWD/key.pem"
-    with running("keycloak", f"exec {program} start-dev --http-port {free_port()} {options}", responds(f"{url}/realms/master")):
+    start = f"exec {program} start-dev --http-port {free_port()} {options}"
+    with running("keycloak", start, responds(f"{url}/realms/master")):
         expected = realms.example_claims(administer, url)
         administer("/works/users", person("shift-7"))
         administer("/works/users", person("max@works.example"))
@@ -90,10 +91,15 @@ def keycloak(site):
     assert "https://app.example/*" in report and realms.SECRET not in report, report
     shell(apply)
     assert [login_status(site, username=name) for name in ("kim", "shift-7", "former")] == [200, 200, 403]
+    assert login_status(site, email="max@works.example") == 403
+    shell("janua users reactivate max@works.example")
     assert login_status(site, email="max@works.example") == 200
     realms.allow(site, "shop", realms.CALLBACK)
     realms.allow(site, "page", "http://localhost:1/")
     realms.compare(site, expected, report)
+    token.cache_clear()
+    with running("keycloak", start, responds(f"{url}/realms/master")):
+        realms.second_day(site, administer)
     realms.check_applications(site)
 
 

@@ -4,6 +4,7 @@ import base64
 import json
 import re
 import shutil
+from itertools import product
 from pathlib import Path
 from urllib.parse import urlencode
 
@@ -112,6 +113,67 @@ def compare(site, expected, report):
                 omitted.append(f"{client} {username} {scope} {kind} {name}: {theirs.get(name)} became {ours.get(name)}")
     assert not omitted, "\n".join([report, *omitted])
     print(f"{len(expected)} tokens: {equal} equal claims; the report lists {', '.join(sorted(reported))}", flush=True)
+
+
+def roles(token):
+    return unordered({name: token.get(name) for name in ("realm_access", "resource_access", "roles", "groups")})
+
+
+def second_day(site, administer):
+    """Makes the same changes in both servers, and compares the roles of all users after each."""
+    clients = {client["clientId"]: client["id"] for client in administer("/works/clients").json()}
+    names, history = ["admin", "kim"], []
+
+    def user(name):
+        return administer(f"/works/users?exact=true&username={name}").json()[0]["id"]
+
+    def expect_equal(change):
+        found = []
+        for name, client in product(names, ("shop", "limited")):
+            example = f"/works/clients/{clients[client]}/evaluate-scopes/generate-example-access-token"
+            theirs = roles(administer(f"{example}?scope=openid&userId={user(name)}").json())
+            ours = roles(payload(tokens(site, client, name, "openid")["access_token"]))
+            assert ours == theirs, (change, name, client, ours, theirs)
+            found.append(ours)
+        assert found not in history, f"{change} has no effect"
+        history.append(found)
+        print(f"equal roles after {change}", flush=True)
+
+    def edit_file(old, new):
+        file = Path("realm.yaml")
+        file.write_text(file.read_text().replace(old, new))
+        shell("janua apply -f realm.yaml")
+
+    expect_equal("the move")
+    support = administer("/works/group-by-path/staff/support").json()["id"]
+    administer(f"/works/users/{user('admin')}/groups/{support}", method="DELETE")
+    shell("janua group remove staff/support admin")
+    expect_equal("a removed member")
+
+    administer(f"/works/users/{user('kim')}/groups/{support}", method="PUT")
+    shell("janua group add staff/support kim")
+    expect_equal("an added member")
+
+    api_roles = f"/works/clients/{clients['api']}/roles"
+    administer(f"{api_roles}/read/composites", [administer("/works/roles/staff").json()])
+    edit_file("role:client:api:read: {}", 'role:client:api:read: {memberOf: ["role:realm:staff"]}')
+    expect_equal("a larger composite role")
+
+    administer("/works/roles/admin/composites", [administer(f"{api_roles}/write").json()], method="DELETE")
+    edit_file("      - role:client:api:write\n", "")
+    expect_equal("a smaller composite role")
+
+    own_roles = f"/works/clients/{clients['limited']}/roles"
+    administer(own_roles, {"name": "auditor"})
+    administer(f"/works/users/{user('kim')}/role-mappings/clients/{clients['limited']}", [administer(f"{own_roles}/auditor").json()])
+    shell("janua group create role:client:limited:auditor; janua group add role:client:limited:auditor kim")
+    expect_equal("a new role")
+
+    nia = {"username": "nia", "email": "nia@works.example", "firstName": "Nia", "lastName": "Ray"}
+    administer("/works/users", {**nia, "enabled": True})
+    site.api("POST", "/users", {**nia, "password": PASSWORD})
+    names.append("nia")
+    expect_equal("a new user")
 
 
 def check_api(site, name, start):
