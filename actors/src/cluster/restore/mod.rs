@@ -32,7 +32,7 @@ use janua_state::space::TenantStorage;
 use zeroize::Zeroizing;
 
 pub use self::plan::RestoreRequest;
-use self::plan::{Plan, reservation};
+use self::plan::{Plan, require_undisputed, reservation};
 use crate::bootstrap::api_key_record;
 use crate::cluster::moves::{Moves, STEP_BYTES, STEP_RECORDS, residence};
 use crate::context::Context;
@@ -225,6 +225,7 @@ impl Restore {
         };
         self.propose(shard, &finish).await?;
         let Present::Elsewhere(source) = copy.present else { return Ok(true) };
+        require_undisputed(&node, source)?;
         self.propose(source, &HandOver { copy, to: shard, steps: finish.step, kept }).await?;
         Moves::of(&node).resume();
         Ok(false)

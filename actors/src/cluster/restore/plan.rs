@@ -163,6 +163,9 @@ impl Restore {
             (Some(_), Some(_)) if node.shards.for_tenants().count() == 1 => Present::InTarget,
             (Some(_), Some(_)) => Present::Elsewhere(home),
         };
+        if present.has_records() {
+            require_undisputed(node, home)?;
+        }
         let (copy, shard) = begin_copy(node, number, home, present).await?;
         let former = replaced.as_ref().map(|replaced| &replaced.tenant);
         // Caches find keys by their numbers. The time exceeds those of an erased tenant too.
@@ -252,6 +255,15 @@ pub(super) fn reservation(node: &LocalNode, id: &TenantId, slug: &str) -> Reserv
 async fn home_shard(node: &LocalNode, number: TenantNumber) -> Result<ShardId, RequestError> {
     let location = node.get_anywhere::<Location>(TenantNumber::CLUSTER, number).await?;
     Ok(location.map_or(number.shard(node.shards.iter().len() as u16), |location| location.shard))
+}
+
+/// Refuses to replace a tenant whose replicas differ. Its saved file and its kept keys may be those of the wrong side.
+pub(super) fn require_undisputed(node: &LocalNode, shard: ShardId) -> Result<(), RequestError> {
+    if node.shards.disputed().contains(&shard) {
+        let problem = format!("needs equal replicas: run `janua cluster repair {shard}` first");
+        return Err(RequestError::field("replace", problem));
+    }
+    Ok(())
 }
 
 /// Opens the copy in its shard. Only a tenant that serves meanwhile changes its shard, so that no other route changes.
