@@ -22,9 +22,8 @@ use tokio::sync::Mutex;
 use crate::error::RequestError;
 use crate::gateway::Kind;
 use crate::runtime::LocalNode;
-use crate::settings::Settings;
 use crate::shard::ShardHandle;
-use crate::tenant::{TenantInner, erasure};
+use crate::tenant::erasure;
 use crate::tokens;
 use janua_base::payer::Payer;
 
@@ -91,22 +90,18 @@ impl<'a> Recovery<'a> {
             };
             let tenant =
                 View::new(&shard.follow()?, number).tenant()?.ok_or(Rejection::NotFound)?;
-            let cached = TenantInner::new(tenant.id, number, self.node.clone()).follow()?;
-            let key = self.next_signing_key(&cached.tenant, &cached.settings).await?;
+            let key = self.next_signing_key(&tenant).await?;
             let step = ChangeEpoch { key, max: AT_ONCE };
-            while let some @ 1.. = self.node.propose(number, &step).await? {
+            // Until the copies are settled, the route may lead to another shard.
+            while let some @ 1.. = self.node.propose_in(shard, number, &step).await? {
                 ended += u64::from(some);
             }
         }
     }
 
-    async fn next_signing_key(
-        self,
-        tenant: &Tenant,
-        settings: &Settings,
-    ) -> Result<SigningKey, RequestError> {
+    async fn next_signing_key(self, tenant: &Tenant) -> Result<SigningKey, RequestError> {
         let (node, number, next) = (self.node, tenant.number, tenant.signing_key + 1);
-        let algorithm = settings.tokens.signing_algorithm.into();
+        let algorithm = node.defaults.with(&tenant.settings)?.tokens.signing_algorithm.into();
         let (key, clock) =
             (Tenant::decrypt_key(&node.cluster_key, &tenant.key)?, node.clock.clone());
         let generate = move || Ok(tokens::generate(algorithm, number, next, &key, &*clock)?);
@@ -167,8 +162,7 @@ impl<'a> Recovery<'a> {
             Correction::Reinstate(copy, generation) => {
                 let found = all.former.iter().find(|(former, _)| *former == copy);
                 let (_, tenant) = found.ok_or(Rejection::Stale)?;
-                let settings = node.defaults.with(&tenant.settings)?;
-                let key = self.next_signing_key(tenant, &settings).await?;
+                let key = self.next_signing_key(tenant).await?;
                 let step = Reinstate { from: copy.residence, generation, key, cause };
                 while !node.propose_to_any_shard(copy.shard, &step).await? {}
                 tracing::warn!(tenant = %tenant.id, shard = %copy.shard, "a tenant is back at a former copy");

@@ -282,8 +282,17 @@ impl LocalNode {
         shard: &ShardHandle,
         command: &C,
     ) -> Result<C::Reply, RequestError> {
-        let command = EncodedCommand::new(command)?;
-        let proposal = self.proposal(TenantNumber::CLUSTER, &Context::system(), command);
+        self.propose_in(shard, TenantNumber::CLUSTER, command).await
+    }
+
+    /// Proposes a command for a tenant to a shard that this node leads, whatever the tenant's route is.
+    pub(crate) async fn propose_in<C: Command>(
+        &self,
+        shard: &ShardHandle,
+        tenant: TenantNumber,
+        command: &C,
+    ) -> Result<C::Reply, RequestError> {
+        let proposal = self.proposal(tenant, &Context::system(), EncodedCommand::new(command)?);
         let ticket = self.ticket(&proposal);
         Ok(self.write(shard, proposal, ticket).await?.reply()?)
     }

@@ -7,6 +7,7 @@ use janua_base::ids::ShardId;
 use janua_engine::Members;
 use janua_engine::forced_election::{ReplicaState, Step};
 use janua_state::cluster::Join;
+use janua_state::cluster::copies::TenantCopy;
 use janua_state::frame::command::{EncodedCommand, Outcome};
 use serde::{Deserialize, Serialize};
 
@@ -52,8 +53,8 @@ pub enum ControlRequest {
     Survey,
     /// Ends all connections with these nodes for good.
     Ban(BTreeSet<u64>),
-    /// Performs a step of a forced election.
-    ForceElection(ShardId, Step),
+    /// Performs a step of a forced election. The winner needs the copies of moved tenants on all nodes.
+    ForceElection(ShardId, Step, Vec<TenantCopy>),
     /// Reports the dispute of a shard. With a node to keep, it also performs the next step of the repair. A client
     /// without a node id sends it.
     Repair { shard: ShardId, keep: Option<String> },

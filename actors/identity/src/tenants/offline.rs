@@ -6,6 +6,7 @@ use janua_actors::error::RequestError;
 use janua_actors::tenant::erasure::erase;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::{Purpose, Secret};
+use janua_state::cluster::copies::TenantCopy;
 use janua_state::cluster::recovery::BeginEpochChange;
 use janua_state::cluster::tenant_registry::{
     IncompleteTenant, RemoveIncomplete, TenantRegistryEntry, Unpublish,
@@ -43,9 +44,12 @@ impl Tenants<'_> {
         let (node, mut report) =
             (self.runtime.node(), ForkReport { cluster, ..ForkReport::default() });
         let first = node.shards.of(TenantNumber::CLUSTER);
-        let recovery = Recovery::of(node);
+        let (recovery, mut copies) = (Recovery::of(node), Vec::new());
         for shard in node.shards.iter() {
-            let begin = BeginEpochChange::new(cause, &first.follow()?, shard.id())?;
+            copies.extend(TenantCopy::all(&shard.follow()?, shard.id())?);
+        }
+        for shard in node.shards.iter() {
+            let begin = BeginEpochChange::new(cause, &first.follow()?, &copies, shard.id())?;
             node.propose_to_shard(shard, &begin).await?;
             report.ended += recovery.change_epochs(shard).await?;
         }

@@ -26,6 +26,7 @@ use janua_engine::forced_election::{ReplicaState, Step};
 use janua_engine::link::wire::Hello;
 use janua_engine::link::{Identity, Secrets};
 use janua_engine::{Payload, Unavailable};
+use janua_state::cluster::copies::TenantCopy;
 use janua_state::cluster::recovery::{BeginEpochChange, RecordRecovery};
 use janua_state::cluster::tenant_registry::TenantRegistryEntry;
 use janua_state::frame::command::EncodedCommand;
@@ -132,8 +133,9 @@ impl Inner {
         shard: ShardId,
     ) -> Result<(), Unavailable> {
         let call = |node: u64, step: Step| {
+            let copies = if matches!(step, Step::Win(_)) { cluster.copies() } else { Vec::new() };
             let answered = async move {
-                match self.ask(node, ControlRequest::ForceElection(shard, step)).await? {
+                match self.ask(node, ControlRequest::ForceElection(shard, step, copies)).await? {
                     ControlResponse::Replica(state) => Ok(*state),
                     _ => Err(Unavailable::new("unexpected type of response")),
                 }
@@ -175,8 +177,8 @@ impl Inner {
                 self.shards.iter().for_each(|shard| shard.end_disputes_with(&nodes));
                 respond(self.ban(&nodes).map_err(unavailable), |()| ControlResponse::Done)
             }
-            ControlRequest::ForceElection(shard, step) => {
-                respond(self.perform_step(shard, step).await, |state| {
+            ControlRequest::ForceElection(shard, step, copies) => {
+                respond(self.perform_step(shard, step, &copies).await, |state| {
                     ControlResponse::Replica(Box::new(state))
                 })
             }
@@ -191,14 +193,19 @@ impl Inner {
         }
     }
 
-    async fn perform_step(&self, shard: ShardId, step: Step) -> Result<ReplicaState, Unavailable> {
-        self.shard(shard)?.perform_step(step, || self.first_entry(shard)).await
+    async fn perform_step(
+        &self,
+        shard: ShardId,
+        step: Step,
+        copies: &[TenantCopy],
+    ) -> Result<ReplicaState, Unavailable> {
+        self.shard(shard)?.perform_step(step, || self.first_entry(shard, copies)).await
     }
 
     /// Returns the entry with which a recovered shard continues.
-    fn first_entry(&self, shard: ShardId) -> Result<Payload, Unavailable> {
+    fn first_entry(&self, shard: ShardId, copies: &[TenantCopy]) -> Result<Payload, Unavailable> {
         let command = read_registry(&self.shards, |registry| {
-            EncodedCommand::new(&BeginEpochChange::new(Cause::Recovered, registry, shard)?)
+            EncodedCommand::new(&BeginEpochChange::new(Cause::Recovered, registry, copies, shard)?)
         });
         replication::encode(&self.proposal(command.map_err(unavailable)?))
     }

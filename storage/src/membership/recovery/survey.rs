@@ -114,6 +114,10 @@ impl ClusterSurvey {
         Survey(states.collect())
     }
 
+    pub fn copies(&self) -> Vec<TenantCopy> {
+        self.answers.values().flat_map(|answer| &answer.copies).copied().collect()
+    }
+
     pub fn without_quorum(&self) -> impl Iterator<Item = (ShardId, Survey)> {
         let all = (0..self.shards).map(|id| (ShardId(id), self.of(ShardId(id))));
         all.filter(|(_, survey)| !survey.has_quorum())

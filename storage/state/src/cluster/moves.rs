@@ -299,11 +299,10 @@ fn erase_part(
     Ok(is_empty)
 }
 
-/// Ends the unfinished copies of a shard that may lack its last changes, and retires the tenants that have left it.
-/// `elsewhere` has the generations of tenants in other shards.
+/// Ends the unfinished copies of a shard that may lack its last changes, and retires those below these generations.
 pub(super) fn settle_after_loss(
     context: &mut ApplyContext<'_, '_>,
-    elsewhere: &[(TenantNumber, u32)],
+    generations: &[(TenantNumber, u32)],
 ) -> Result<(), ApplyError> {
     for residence in Residence::all(context.records())? {
         let state = match residence.state {
@@ -313,7 +312,7 @@ pub(super) fn settle_after_loss(
         };
         context.set_residence(Residence { state, ..residence })?;
     }
-    for &(tenant, generation) in elsewhere {
+    for &(tenant, generation) in generations {
         let residence = context.residence(tenant)?;
         if residence.serves()
             && residence.generation < generation

@@ -5,18 +5,22 @@
 //!
 //! Decision: a recovered shard 0 skips numbers of nodes and tenants. Its lost entries may have assigned them.
 
+use std::collections::BTreeSet;
+
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::copies::TenantCopy;
 use super::events::{RECOVERED, event};
-use super::restores::ENDED_AT_ONCE;
+use super::restores::{BeginRestore, ENDED_AT_ONCE, HandOver};
 use super::tenant_registry::{
     IncompleteTenant, LastTenantNumber, Location, SlugOwner, TenantRegistryEntry,
 };
 use super::{Cluster, Node, NodeState, last_node_number, moves, nodes, remove_node};
+use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::Detail;
@@ -26,7 +30,9 @@ use crate::frame::residence::{Residence, ResidenceState};
 use crate::frame::view::View;
 use crate::identity::audit::Epoch;
 use crate::identity::sessions::{self, EndReason};
-use crate::identity::tenants::{Cause, LostTenant, PendingEpochChange, SigningKey, Tenant};
+use crate::identity::tenants::{
+    Cause, ChangeEpoch, LostTenant, PendingEpochChange, SigningKey, Tenant,
+};
 
 /// Numbers of nodes that a recovery of shard 0 skips.
 const SKIPPED_NODES: u64 = 100;
@@ -62,8 +68,8 @@ pub struct BeginEpochChange {
     cause: Cause,
     /// Tenants that the registry lists for the shard. Those that it lacks are lost, until another copy is found.
     registered: Vec<TenantNumber>,
-    /// Tenants that have moved to other shards, with their generations.
-    elsewhere: Vec<(TenantNumber, u32)>,
+    /// Generations that moved tenants have reached. A copy with a lower one must not serve.
+    generations: Vec<(TenantNumber, u32)>,
 }
 
 /// Removes the lost nodes of a recovery, and starts the reindexing of the registry.
@@ -109,18 +115,39 @@ pub fn is_removed(records: &dyn Records, node: u64) -> Result<bool, StorageError
     Ok(state.map_or((1..=skipped).contains(&node), |state| state == NodeState::Removed))
 }
 
+/// True if a command has to wait for the epoch change of the shard. Only that, and the shard's own work, continue.
+///
+/// Invariant: no tenant leaves the shard meanwhile. The epoch change would wait for it for ever.
+pub(crate) fn must_wait_for_epoch_change(
+    context: &ApplyContext<'_, '_>,
+    name: &str,
+) -> Result<bool, StorageError> {
+    let is_own = context.principal == Principal::System && context.tenant == TenantNumber::CLUSTER;
+    let continues = name == ChangeEpoch::NAME
+        || is_own && ![BeginRestore::NAME, HandOver::NAME, Vacate::NAME].contains(&name);
+    Ok(!continues && PendingEpochChange::load(context.records())?.is_some())
+}
+
 impl BeginEpochChange {
-    /// Creates the command for a shard, from the records of shard 0.
-    pub fn new(cause: Cause, registry: &dyn Records, shard: ShardId) -> Result<Self, StorageError> {
+    /// Creates the command for a shard, from the records of shard 0 and the copies in all shards. Each may lack a move.
+    pub fn new(
+        cause: Cause,
+        registry: &dyn Records,
+        copies: &[TenantCopy],
+        shard: ShardId,
+    ) -> Result<Self, StorageError> {
         let registry = View::new(registry, TenantNumber::CLUSTER);
         let mut entries = registry.list::<TenantRegistryEntry>(())?;
         entries.retain(|entry| entry.shard == shard);
-        let elsewhere =
-            registry.list::<Location>(())?.into_iter().filter(|location| location.shard != shard);
+        let located =
+            registry.list::<Location>(())?.into_iter().map(|one| (one.tenant, one.generation));
+        let found = copies.iter().filter_map(|copy| Some((copy.residence.tenant, copy.rank()?.0)));
+        let generations: BTreeSet<_> =
+            located.chain(found).filter(|(_, generation)| *generation > 0).collect();
         Ok(Self {
             cause,
             registered: entries.iter().map(|entry| entry.number).collect(),
-            elsewhere: elsewhere.map(|location| (location.tenant, location.generation)).collect(),
+            generations: generations.into_iter().collect(),
         })
     }
 }
@@ -130,7 +157,7 @@ impl Command for BeginEpochChange {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        moves::settle_after_loss(context, &self.elsewhere)?;
+        moves::settle_after_loss(context, &self.generations)?;
         for number in self.registered {
             let residence = context.residence(number)?;
             let has_left = residence.served_until().is_some();

@@ -13,6 +13,7 @@ use janua_base::transaction::Transaction;
 use janua_base::version::required_by;
 
 use crate::cluster::ShardTime;
+use crate::cluster::recovery::must_wait_for_epoch_change;
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Class, EncodedCommand, Outcome, Proposal, Rejection};
 use crate::frame::context::ApplyContext;
@@ -75,7 +76,7 @@ fn stage(transaction: &mut Transaction<'_>, proposal: Proposal) -> Result<Outcom
     if !context.admit_command(&command.name)? {
         return Ok(Outcome::new(Err(Rejection::NotFound)));
     }
-    if context.must_wait_for_epoch_change(&command.name)? {
+    if must_wait_for_epoch_change(&context, &command.name)? {
         context.discard();
         return Ok(Outcome::new(Err(Rejection::Stale)));
     }

@@ -9,7 +9,6 @@ use janua_base::records::Records;
 use serde::{Deserialize, Serialize};
 
 use super::{Cause, Create, LostTenant, PendingEpochChange, SigningKey, TENANT_ID, Tenant};
-use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{Detail, EventType};
@@ -143,14 +142,6 @@ impl ApplyContext<'_, '_> {
     pub(crate) fn has_tenant(&self, tenant: TenantNumber) -> Result<bool, StorageError> {
         let exists = View::new(self.records(), tenant).contains::<Tenant>(())?;
         Ok(exists && !self.is_tenant_erased(tenant)? && self.residence(tenant)?.serves())
-    }
-
-    /// True if a command has to wait for the epoch change of the shard. Only that, and the shard's own work, continue.
-    pub(crate) fn must_wait_for_epoch_change(&self, name: &str) -> Result<bool, StorageError> {
-        let is_own = self.principal == Principal::System && self.tenant == TenantNumber::CLUSTER;
-        Ok(!is_own
-            && name != ChangeEpoch::NAME
-            && PendingEpochChange::load(self.records())?.is_some())
     }
 
     /// Returns false if the erasure of the tenant forbids a command. `Create` removes the mark of a complete erasure,

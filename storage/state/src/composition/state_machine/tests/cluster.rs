@@ -202,7 +202,7 @@ fn a_recovery_removes_the_lost_nodes_and_skips_numbers() {
     assert_eq!((world.decide(create), world.announce(1, 1)), (Ok(()), Ok(())));
     assert!(world.join(2, 1).is_ok());
     let begin =
-        BeginEpochChange::new(Cause::Recovered, &world.records, ShardId(0)).expect("no fault");
+        BeginEpochChange::new(Cause::Recovered, &world.records, &[], ShardId(0)).expect("no fault");
     assert_eq!(world.decide(begin), Ok(()));
     assert_eq!(world.decide(RecordRecovery { lost: vec![2], shards: vec![ShardId(0)] }), Ok(()));
     assert_eq!(world.cluster_events("cluster."), ["node_joined", "node_removed", "recovered"]);

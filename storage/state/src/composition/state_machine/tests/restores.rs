@@ -4,6 +4,7 @@ use janua_base::ids::ShardId;
 
 use super::*;
 use crate::cluster::moves::{Activate, CopiedRecord, CopyRecords, EraseCopy};
+use crate::cluster::recovery::BeginEpochChange;
 use crate::cluster::restores::{
     self, BeginRestore, CLEARED, ClearCopy, EndAccess, FinishRestore, HandOver, Present,
     RestoredCopy,
@@ -13,7 +14,8 @@ use crate::frame::record::Restoration;
 use crate::frame::residence::{Residence, ResidenceState};
 use crate::identity::sessions::Session;
 use crate::identity::tenants::{
-    Erase, LostTenant, Pause, RecordBackup, RecordExport, Resume, Suspend, Suspension,
+    Cause, ChangeEpoch, Erase, LostTenant, Pause, RecordBackup, RecordExport, Resume, Suspend,
+    Suspension,
 };
 
 const CLUSTER: TenantNumber = TenantNumber::CLUSTER;
@@ -118,6 +120,14 @@ fn a_tenant_is_handed_over_only_to_the_latest_restore_and_only_with_its_present_
     assert_eq!(source.propose_for(CLUSTER, earlier), Err(Rejection::Stale));
     source.must(request(Principal::Operator, &Suspend { purge_after: None }));
     assert_eq!(source.propose_for(CLUSTER, latest), Err(Rejection::Stale));
+
+    let begin =
+        BeginEpochChange::new(Cause::Recovered, &source.records, &[], HOME).expect("no fault");
+    assert_eq!(source.propose_for(CLUSTER, begin), Ok(()));
+    assert_eq!(source.propose_for(CLUSTER, hand_over(&source, 4)), Err(Rejection::Stale));
+    while source.propose(ChangeEpoch { key: remaining_commands::key(2), max: 10 }).expect("a step")
+        > 0
+    {}
 
     assert_eq!(
         [(); 2].map(|()| source.propose_for(CLUSTER, hand_over(&source, 4))),

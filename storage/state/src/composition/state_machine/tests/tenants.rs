@@ -246,7 +246,7 @@ fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
     let step = || ChangeEpoch { key: key(2), max: 2 };
     assert_eq!(world.propose(step()), Err(Rejection::Stale));
     let begin =
-        BeginEpochChange::new(Cause::Restored, &world.records, ShardId(0)).expect("no fault");
+        BeginEpochChange::new(Cause::Restored, &world.records, &[], ShardId(0)).expect("no fault");
     assert_eq!(world.propose_for(CLUSTER, begin), Ok(()));
     for expected in [2, 2, 1, 0] {
         assert_eq!(world.guess_wrong(1), Err(Rejection::Stale), "the shard serves nothing");
@@ -268,7 +268,7 @@ fn a_recovered_registry_marks_lost_tenants_and_indexes_those_of_the_shards() {
         ["lost", "unpublished"].map(|name| world.reserve(name).expect("a number"));
     world.publish("lost", lost).expect("a tenant");
     let begin =
-        BeginEpochChange::new(Cause::Recovered, &world.records, ShardId(0)).expect("no fault");
+        BeginEpochChange::new(Cause::Recovered, &world.records, &[], ShardId(0)).expect("no fault");
     assert_eq!(world.propose_for(CLUSTER, begin), Ok(()));
     assert_eq!(
         world.propose_for(CLUSTER, RecordRecovery { lost: Vec::new(), shards: Vec::new() }),
