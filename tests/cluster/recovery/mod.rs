@@ -3,6 +3,7 @@
 mod bad_copies;
 mod disputes;
 mod former_copies;
+mod pairs;
 mod placement;
 mod quorum;
 mod stopped_shard;

@@ -193,11 +193,18 @@ async fn move_tenant(cluster: &Cluster, number: usize, random: &mut SeededRandom
         // Lets the move reach a random step.
         tokio::time::sleep(Duration::from_millis(random.below(150))).await;
         node.signal(signal);
+        // A move back waits until every voter has confirmed the first move.
+        if signal == "STOP" {
+            pause(random).await;
+            node.signal("CONT");
+        }
         wait::until("the tenant has moved", async || {
             (other.operator(Method::GET, path, None).await.data()["shard"] == shard).then_some(())
         })
         .await;
-        if signal == "KILL" { node.restart().await } else { node.signal("CONT") }
+        if signal == "KILL" {
+            node.restart().await;
+        }
     }
 }
 
