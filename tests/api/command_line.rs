@@ -131,6 +131,11 @@ async fn a_user_is_suspended_reactivated_and_reset_by_address_or_id() {
     assert!(has_row(&suspended, &[&ada.id, &ada.email, "suspended", "off"]), "{suspended}");
     assert!(!suspended.contains("eve@"), "{suspended}");
     text(&node, "users reactivate ada@example.com").await;
+    let required = object(&node, "users require ada@example.com set_password").await;
+    assert_eq!(required["requiredActions"][0], "set_password");
+    text(&node, "users require ada@example.com").await;
+    text(&node, "users welcome ada@example.com").await;
+    assert!(node.mail_to(&ada.email).await.subject.starts_with("Welcome"));
     ada.log_in().await;
 
     text(&node, "users delete ada@example.com").await;

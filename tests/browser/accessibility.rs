@@ -71,6 +71,14 @@ async fn the_pages_have_no_accessibility_violations() {
     browser.press("Remove it and sign in").await;
     browser.expect_heading("Choose a new password").await;
     has_no_barriers(&browser, "/ui/password").await;
+    let new = json!({ "email": "new@example.com", "password": PASSWORD, "requiredActions": ["set_password"] });
+    node.manage(Method::POST, "/users", new).await.expect_ok(201);
+    browser.open("/ui/sign-in").await;
+    browser.fill("email", "new@example.com").await;
+    browser.fill("password", PASSWORD).await;
+    browser.press("Sign in").await;
+    browser.expect_text("Your password is temporary").await;
+    has_no_barriers(&browser, "/ui/new-password").await;
     node.configure(json!({ "terms": { "version": "1" } })).await;
     for button in ["Accept and continue", "Set up an authenticator app"] {
         browser.open("/ui/sign-in").await;

@@ -60,7 +60,7 @@ test('a passkey confirms above a form, which keeps its input and repeats its req
   await visitor.check('passkey', REFUSED);
   await visitor.page.keyboard.press('Escape');
   await visitor.see('Confirm your identity to continue.');
-  assert.equal(await form.getByLabel('Password').inputValue(), PASSWORD);
+  assert.equal(await form.getByLabel('Password').first().inputValue(), PASSWORD);
   await visitor.button('Confirm identity').click();
   await usePasskey();
   await visitor.see('Created ada@example.com.');

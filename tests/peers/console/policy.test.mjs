@@ -42,6 +42,19 @@ async function confirm() {
   await dialog.waitFor({ state: 'detached' });
 }
 
+test('welcome a user, and require steps', async () => {
+  const { logIn } = await start('hiring');
+  await follow('Users');
+  await visitor.button('Create user').first().click();
+  await visitor.fill(dialog, { 'Email address': 'ada@example.com', Password: PASSWORD, 'Replace the password': true });
+  await confirm();
+  await save('Required actions', { 'Set up a second factor': true });
+  assert.deepEqual((await logIn('ada@example.com')).data.requiresAction, ['enroll_mfa', 'set_password']);
+  await visitor.button('Send welcome email').click();
+  await confirm();
+  await page.getByText('Email sent to ada@example.com.').waitFor();
+});
+
 test('require MFA for everyone, and set the rest of the policy', async () => {
   const { api, register } = await start('mfa');
   const group = await api('POST /groups', { name: 'Finance' });

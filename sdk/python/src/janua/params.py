@@ -23,6 +23,11 @@ class AcceptInvitationRequest(TypedDict):
     """Username of a new account. It needs the tenant setting `usernames.assignedBy: users`."""
 
 
+class SetPasswordRequest(TypedDict):
+    temp_token: str
+    password: str
+
+
 class AcceptTermsRequest(TypedDict):
     """Request to accept the terms."""
 

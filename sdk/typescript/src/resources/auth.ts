@@ -81,6 +81,11 @@ export class Auth extends Resource {
     return this.request('POST /auth/login/mfa/enroll', { body: login }, options);
   }
 
+  /** Continues a login with the step `set_password`, which replaces a temporary password. */
+  setPassword(login: Body<'POST /auth/login/password'>, options?: CallOptions) {
+    return this.request('POST /auth/login/password', { body: login }, options);
+  }
+
   /** Continues a login with the step `accept_terms`. */
   acceptTerms(terms: Body<'POST /auth/login/terms'>, options?: CallOptions) {
     return this.request('POST /auth/login/terms', { body: terms }, options);

@@ -126,6 +126,11 @@ export class Users extends Resource {
     return this.request('POST /users/{userId}/mails', { path: { userId }, body: mail }, options);
   }
 
+  /** Sends a welcome mail, whose link sets a password within seven days. */
+  sendWelcome(userId: string, options?: CallOptions) {
+    return this.request('POST /users/{userId}/welcome', { path: { userId } }, options);
+  }
+
   /** Creates a link with which a user sets a password. No mail is sent. */
   createPasswordLink(userId: string, options?: CallOptions) {
     return this.request('POST /users/{userId}/password-link', { path: { userId } }, options);

@@ -96,6 +96,12 @@ export function approveUser(user) {
   });
 }
 
+/** @type {Choice[]} */
+export const REQUIRED_ACTIONS = [
+  { value: 'enroll_mfa', label: t('Set up a second factor') },
+  { value: 'set_password', label: t('Replace the password') },
+];
+
 const createUser = action({
   operation: 'POST /users',
   role: 'admin',
@@ -113,6 +119,13 @@ const createUser = action({
       hint: t('Without a password, the user signs in by email.'),
     },
     { name: 'emailVerified', label: t('Mark the address as verified'), type: 'checkbox' },
+    { name: 'sendWelcome', label: t('Send welcome email'), type: 'checkbox' },
+    {
+      name: 'requiredActions',
+      label: t('At the next login, the user must'),
+      type: 'checks',
+      choices: REQUIRED_ACTIONS,
+    },
   ],
   success: (user) => t('Created {name}.', { name: loginName(user) }),
   next: (user) => link(`users/${user.id}`),

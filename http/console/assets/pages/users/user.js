@@ -40,7 +40,7 @@ import { eventTable } from '../audit/events.js';
 import { roleName } from '../organizations/roles.js';
 import { diagnosis } from './diagnosis.js';
 import { impersonate } from './impersonation.js';
-import { userStatus } from './list.js';
+import { REQUIRED_ACTIONS, userStatus } from './list.js';
 
 /**
  * @typedef {Output<'GET /users/{userId}/overview'>} Account
@@ -78,6 +78,7 @@ function Overview({ id, tenant }) {
   const endSessions = sessions.length > 0 && actionButton(actions.endSessions, 'plain small');
   /** @type {[string, Markup][]} */
   const formerId = user.formerId ? [[t('ID before the import'), html`<${Id} value=${user.formerId} />`]] : [];
+  const welcome = Boolean(user.email) && !user.ldapConnectionId && actionButton(actions.sendWelcome, 'plain small');
   const hasLink = !user.ldapConnectionId || (Boolean(user.email) && !user.emailVerified);
   return html`
     <${Page} title=${name} lead=${lead} picture=${picture} parent=${parent} actions=${hasLink && actionButton(user.email ? actions.sendMail : actions.createPasswordLink)}>
@@ -96,7 +97,8 @@ function Overview({ id, tenant }) {
       <//>
       <${FormCard} action=${actions.edit} />
       <${FormCard} action=${actions.editMetadata} />
-      <${Card} title=${t('Login methods')}><ul class="list">${loginMethods(query.data, actions)}</ul><//>
+      <${Card} title=${t('Login methods')} actions=${welcome}><ul class="list">${loginMethods(query.data, actions)}</ul><//>
+      <${FormCard} action=${actions.editRequiredActions} />
       <${Card} title=${t('Sessions')} actions=${endSessions}>
         ${table({
           query: { data: query.data },
@@ -247,6 +249,32 @@ function userActions(user) {
         },
       ],
       success: t('Metadata saved.'),
+    }),
+    editRequiredActions: action({
+      operation: 'PATCH /users/{userId}',
+      path,
+      role: 'admin',
+      label: t('Save'),
+      title: t('Required actions'),
+      current: user,
+      fields: [
+        {
+          name: 'requiredActions',
+          label: t('At the next login, the user must'),
+          type: 'checks',
+          choices: REQUIRED_ACTIONS.filter(({ value }) => value !== 'set_password' || !user.ldapConnectionId),
+        },
+      ],
+      success: t('Required actions saved.'),
+    }),
+    sendWelcome: action({
+      operation: 'POST /users/{userId}/welcome',
+      path,
+      role: 'admin',
+      label: t('Send welcome email'),
+      description: t('Its link sets a password within seven days, and replaces the previous one.'),
+      obstacle: user.status === 'suspended' ? t('A suspended user receives no emails.') : undefined,
+      success: t('Email sent to {email}.', { email: loginName(user) }),
     }),
     setPassword: action({
       operation: 'PATCH /users/{userId}',

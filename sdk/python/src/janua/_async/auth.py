@@ -42,6 +42,12 @@ class AsyncAuth(AsyncResource):
             models.TotpEnrolment, "POST", "/auth/login/mfa/enroll", encode(params.LoginStepRequest, fields)
         )
 
+    async def set_password(self, **fields: Unpack[params.SetPasswordRequest]) -> models.CompletedLogIn:
+        """Continue a login with the step `set_password`, which replaces a temporary password."""
+        return await self._call(
+            models.CompletedLogIn, "POST", "/auth/login/password", encode(params.SetPasswordRequest, fields)
+        )
+
     async def accept_terms(self, **fields: Unpack[params.AcceptTermsRequest]) -> models.CompletedLogIn:
         """Continue a login with the step `accept_terms`."""
         return await self._call(

@@ -133,6 +133,10 @@ class AsyncUsers(AsyncResource):
         """Send a password reset, a verification or a magic link to a user."""
         await self._run("POST", f"/users/{segment(user_id)}/mails", encode(params.SendMailRequest, fields))
 
+    async def send_welcome(self, user_id: str) -> None:
+        """Send a welcome mail, whose link sets a password within seven days."""
+        await self._run("POST", f"/users/{segment(user_id)}/welcome")
+
     async def create_password_link(self, user_id: str) -> models.PasswordLink:
         """Create a link with which a user sets a password. No mail is sent."""
         return await self._call(models.PasswordLink, "POST", f"/users/{segment(user_id)}/password-link")

@@ -40,6 +40,12 @@ class Auth(Resource):
             models.TotpEnrolment, "POST", "/auth/login/mfa/enroll", encode(params.LoginStepRequest, fields)
         )
 
+    def set_password(self, **fields: Unpack[params.SetPasswordRequest]) -> models.CompletedLogIn:
+        """Continue a login with the step `set_password`, which replaces a temporary password."""
+        return self._call(
+            models.CompletedLogIn, "POST", "/auth/login/password", encode(params.SetPasswordRequest, fields)
+        )
+
     def accept_terms(self, **fields: Unpack[params.AcceptTermsRequest]) -> models.CompletedLogIn:
         """Continue a login with the step `accept_terms`."""
         return self._call(models.CompletedLogIn, "POST", "/auth/login/terms", encode(params.AcceptTermsRequest, fields))

@@ -129,6 +129,10 @@ class Users(Resource):
         """Send a password reset, a verification or a magic link to a user."""
         self._run("POST", f"/users/{segment(user_id)}/mails", encode(params.SendMailRequest, fields))
 
+    def send_welcome(self, user_id: str) -> None:
+        """Send a welcome mail, whose link sets a password within seven days."""
+        self._run("POST", f"/users/{segment(user_id)}/welcome")
+
     def create_password_link(self, user_id: str) -> models.PasswordLink:
         """Create a link with which a user sets a password. No mail is sent."""
         return self._call(models.PasswordLink, "POST", f"/users/{segment(user_id)}/password-link")
