@@ -8,7 +8,7 @@ from pathlib import Path
 from urllib.parse import urlencode
 
 from browser import Browser
-from site_under_test import MEMBER, check_roles, free_port, responds, running, shell, wait_until
+from site_under_test import ADMINISTRATOR, MEMBER, check_roles, free_port, responds, running, shell, wait_until
 
 
 def is_allowed(page, denial=403):
@@ -235,4 +235,42 @@ def dovecot(site):
         site.add_to_staff(MEMBER)
 
 
-PRODUCTS = {product.__name__: product for product in (gitea, vault, minio, kubernetes, workload, apache, dovecot)}
+def flask_appbuilder(site):
+    port, home = free_port(), Path("reports").resolve()
+    url = f"http://127.0.0.1:{port}"
+    register, install, config = site.guide("flask-appbuilder", {"https://reports.example.com": url})
+    home.mkdir()
+    (home / "config.py").write_text(config)
+    (home / "app.py").write_text("""
+from flask import Flask
+from flask_appbuilder import AppBuilder
+from flask_sqlalchemy import SQLAlchemy
+
+app = Flask(__name__)
+app.config.from_object("config")
+app.config.update(SECRET_KEY="only for this test", SQLALCHEMY_DATABASE_URI="sqlite:///app.db")
+with app.app_context():
+    AppBuilder(app, SQLAlchemy(app).session)
+""")
+    activate = f"cd {home}\nsource venv/bin/activate\n"
+    shell(f"{register}python3 -m venv {home}/venv")
+    # These variables trust only the node's certificate.
+    shell(f"{activate}unset SSL_CERT_FILE CURL_CA_BUNDLE\npip install 'flask-appbuilder==5.*'\n{install}")
+
+    def is_administrator(browser):
+        browser.sign_in(f"{url}/login/janua")
+        assert 'href="/logout/"' in browser.request(url).text, "the user is not signed in"
+        return ADMINISTRATOR in browser.request(f"{url}/users/list/").text
+
+    server = f"{activate}REQUESTS_CA_BUNDLE={site.certificate} exec flask run --port {port}"
+    with running("reports", server, responds(url)):
+        check_roles(is_administrator)
+        for command, is_expected in ("add", True), ("remove", False):
+            shell(f"janua group {command} admins {MEMBER}")
+            assert is_administrator(Browser(MEMBER)) == is_expected, f"the role ignores `group {command}`"
+
+
+PRODUCTS = {
+    product.__name__: product
+    for product in (gitea, vault, minio, kubernetes, workload, apache, dovecot, flask_appbuilder)
+}
