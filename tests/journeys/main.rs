@@ -2,4 +2,5 @@
 
 mod api_reference;
 mod b2b_application;
+mod employee;
 mod stolen_disk;
