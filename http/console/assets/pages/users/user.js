@@ -78,7 +78,10 @@ function Overview({ id, tenant }) {
   const endSessions = sessions.length > 0 && actionButton(actions.endSessions, 'plain small');
   /** @type {[string, Markup][]} */
   const formerId = user.formerId ? [[t('ID before the import'), html`<${Id} value=${user.formerId} />`]] : [];
-  const welcome = Boolean(user.email) && !user.ldapConnectionId && actionButton(actions.sendWelcome, 'plain small');
+  const passwordLinks =
+    Boolean(user.email) &&
+    !user.ldapConnectionId &&
+    [actions.sendWelcome, actions.createPasswordLink].map((one) => actionButton(one, 'plain small'));
   const hasLink = !user.ldapConnectionId || (Boolean(user.email) && !user.emailVerified);
   return html`
     <${Page} title=${name} lead=${lead} picture=${picture} parent=${parent} actions=${hasLink && actionButton(user.email ? actions.sendMail : actions.createPasswordLink)}>
@@ -97,7 +100,7 @@ function Overview({ id, tenant }) {
       <//>
       <${FormCard} action=${actions.edit} />
       <${FormCard} action=${actions.editMetadata} />
-      <${Card} title=${t('Login methods')} actions=${welcome}><ul class="list">${loginMethods(query.data, actions)}</ul><//>
+      <${Card} title=${t('Login methods')} actions=${passwordLinks}><ul class="list">${loginMethods(query.data, actions)}</ul><//>
       <${FormCard} action=${actions.editRequiredActions} />
       <${Card} title=${t('Sessions')} actions=${endSessions}>
         ${table({
