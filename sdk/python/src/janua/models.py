@@ -248,6 +248,30 @@ class ClientResource(Model):
     """The scopes of the resource server that the client may obtain."""
 
 
+class ClientRoleClaim(Model):
+    """A claim that lists roles, or their clients."""
+
+    client_id: str | None = Field(None, alias="clientId")
+    """The only client whose roles count; `null` for all."""
+    in_: list[str] = Field(..., alias="in")
+    """Some of `accessToken`, `idToken` and `userinfo`. `aud` allows only the first."""
+    name: str
+    """`realm_access`, `resource_access`, or `aud` for the other clients of the roles."""
+    scope: str | None = None
+    """The scope without which the claim is absent."""
+
+
+class ClientRoleClaims(Model):
+    """Roles in the form of Keycloak, from the groups `role:realm:NAME` and `role:client:CLIENT:NAME`."""
+
+    claims: list[ClientRoleClaim] | None = None
+    """The claims to build; `null` for all three in access tokens."""
+    service_roles: list[str] | None = Field(None, alias="serviceRoles")
+    """The roles in tokens of client credentials. No token of a user receives them."""
+    visible_roles: list[str] | None = Field(None, alias="visibleRoles")
+    """The roles that the client sees besides its own, with all that they give; `null` for all."""
+
+
 class ClientSdk(Model):
     """An application that uses an SDK of Janua. In a change, absent fields stay."""
 
@@ -766,10 +790,14 @@ class Group(Model):
     """Id of the group in another system; `null` if there is none."""
     id: str
     """Unique id of the group. Access rules refer to it."""
+    inherited: bool | None = None
+    """In a list of a user's groups: true if the user has it only through another group. Else absent."""
     managed_by: str | None = Field(None, alias="managedBy")
     """The source of the document that manages it."""
     member_count: int = Field(..., alias="memberCount")
-    """Number of users in the group."""
+    """Number of direct members."""
+    member_of: list[str] = Field(..., alias="memberOf")
+    """Ids of the groups that its members inherit."""
     name: str
     """Name of the group, unique in the tenant. The claim `groups` contains it."""
     source: str
@@ -1090,7 +1118,7 @@ class LoginProgress(Model):
     verified. `POST /users/me/change-password` sets a new one.
     """
     requires_action: list[str] | None = Field(None, alias="requiresAction")
-    """The open steps after the second factor: `enroll_mfa`, `accept_terms`."""
+    """The open steps after the second factor: `enroll_mfa`, `set_password`, `accept_terms`."""
     requires_mfa: bool | None = Field(None, alias="requiresMfa")
     """True if a second factor is required. Continue with `POST /auth/login/mfa`."""
     temp_token: str | None = Field(None, alias="tempToken")
@@ -1438,6 +1466,11 @@ class ResourceScope(Model):
 
     description: str | None = None
     """The text on the consent page."""
+    group_ids: list[str] | None = Field(None, alias="groupIds")
+    """
+    Ids of the groups whose members receive the scope; absent or `null` for every user. Client
+    credentials are exempt.
+    """
     name: str
     """The scope as clients request it. Built-in names such as `profile` are not allowed."""
 
@@ -1741,6 +1774,15 @@ class AccessKeys(Model):
     """Maximum and default lifetime of a new access key, in seconds; 365 days by default."""
 
 
+class Account(Model):
+    """Changes that users make to their own accounts."""
+
+    deletion: bool
+    """True if users can delete their account; true by default."""
+    editable: list[Literal["email", "name", "avatar", "phoneNumber", "metadata"] | str]
+    """Fields that users can change themselves; all by default."""
+
+
 class Branding(Model):
     """Appearance of the hosted pages and of emails."""
 
@@ -1822,6 +1864,8 @@ class Oauth(Model):
     """Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`."""
     issuer: str
     """Issuer URL for OpenID Connect discovery. A built-in provider needs none."""
+    registration: Literal["open", "closed"] | str | None = Field(...)
+    """Rule for new accounts through the provider; `null` for the tenant's."""
     require_nonce: bool = Field(..., alias="requireNonce")
     """True if ID tokens must contain `nonce`; true by default."""
     trust_email: bool = Field(..., alias="trustEmail")
@@ -1863,6 +1907,8 @@ class Passwords(Model):
     """Minimum number of characters; 8 by default."""
     min_score: int = Field(..., alias="minScore")
     """Minimum strength as a zxcvbn score from 0 to 4; 2 by default."""
+    reset: bool
+    """True if users can reset a forgotten password by email; true by default."""
 
 
 class RegistrationDomains(Model):
@@ -1897,6 +1943,8 @@ class Tokens(Model):
     """The claim `aud` of access tokens; empty for the issuer."""
     claims: list[CustomClaim]
     """Custom claims of the access tokens of sessions."""
+    idle_ttl: int | None = Field(..., alias="idleTtl")
+    """Seconds without activity after which a session ends; `null` for no limit."""
     session_ttl: int = Field(..., alias="sessionTtl")
     """Lifetime of a session in seconds. The default is that of the deployment."""
     signing_algorithm: Literal["ES256", "EdDSA", "RS256", "HS256"] | str = Field(..., alias="signingAlgorithm")
@@ -1930,6 +1978,8 @@ class TenantSettings(Model):
 
     access_keys: AccessKeys = Field(..., alias="accessKeys")
     """Access keys, with which your customers call your API."""
+    account: Account
+    """Changes that users make to their own accounts."""
     allowed_origins: list[str] = Field(..., alias="allowedOrigins")
     """Origins of the pages that may call the API from a browser (CORS)."""
     application_url: str = Field(..., alias="applicationUrl")
@@ -1940,6 +1990,8 @@ class TenantSettings(Model):
     """Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute."""
     branding: Branding
     """Appearance of the hosted pages and of emails."""
+    default_group_ids: list[str] = Field(..., alias="defaultGroupIds")
+    """Ids of up to 20 groups that a new account joins, unless an import or an organization brings it."""
     hide_existing_accounts: bool = Field(..., alias="hideExistingAccounts")
     """True if a registration does not reveal whether the email address has an account; false by default."""
     impersonation: Impersonation
@@ -2880,6 +2932,8 @@ class ManagedUser(Profile):
     """Number of known devices on which the user has signed in."""
     external_id: str | None = Field(..., alias="externalId")
     """Id in another system."""
+    former_id: str | None = Field(None, alias="formerId")
+    """Id in the system from which the user was imported. Only imports write it."""
     identity_count: int = Field(..., alias="identityCount")
     """Number of linked accounts at identity providers."""
     ldap_connection_id: str | None = Field(None, alias="ldapConnectionId")
@@ -2892,6 +2946,8 @@ class ManagedUser(Profile):
     """True if the hook `password` verifies the next password."""
     providers: list[str]
     """The providers and connections at which an account is linked."""
+    required_actions: list[str] = Field(..., alias="requiredActions")
+    """The steps that the user has yet to take: `enroll_mfa`, `set_password`."""
     session_count: int = Field(..., alias="sessionCount")
     """Number of the user's active sessions."""
     status: Literal["active", "suspended", "pending"] | str
@@ -3006,6 +3062,8 @@ class OAuthClient(Model):
     """The source of the document that manages it."""
     name: str
     """Name of the application, as the consent page shows it."""
+    offline_group_ids: list[str] | None = Field(..., alias="offlineGroupIds")
+    """Ids of the groups whose members receive `offline_access`; `null` for every user."""
     organization_id: str | None = Field(..., alias="organizationId")
     """Id of the only organization whose members may use the client; `null` for no such limit."""
     post_logout_redirect_uris: list[str] = Field(..., alias="postLogoutRedirectUris")
@@ -3019,7 +3077,7 @@ class OAuthClient(Model):
     """
     refused_redirect_uris: list[str] | None = Field(None, alias="refusedRedirectUris")
     """
-    Up to ten URIs at those origins that Janua has recently refused, the newest first. Any visitor
+    Up to ten URIs of those patterns that Janua has recently refused, the newest first. Any visitor
     can add one. Only the response for one client has them, and a restart or failover clears them.
     """
     require_dpop: bool = Field(..., alias="requireDpop")
@@ -3032,12 +3090,13 @@ class OAuthClient(Model):
     """True if users must verify their email address before the client receives a code."""
     resources: list[ClientResource]
     """Resource servers that the client may use, each with its scopes."""
+    role_claims: ClientRoleClaims | None = Field(..., alias="roleClaims")
     rotates_refresh_tokens: bool = Field(..., alias="rotatesRefreshTokens")
     """True if each refresh returns a new refresh token. A public client always rotates."""
     sdk: ClientSdk | None = Field(...)
     source: Literal["api", "registration"] | str
     """Origin of the client: `api` if you created it, or `registration` if it registered itself."""
-    subject: Literal["id", "externalId"] | str
+    subject: Literal["id", "externalId", "formerId"] | str
     """Source of the claim `sub`. With `externalId`, users without one keep their id."""
     username: Literal["username", "email", "id"] | str
     """Source of the claim `preferred_username`. `username` and `email` fall back to each other."""

@@ -200,6 +200,8 @@ class ManagedUser(Profile):
     """Number of known devices on which the user has signed in."""
     externalId: str | None
     """Id in another system."""
+    formerId: NotRequired[str]
+    """Id in the system from which the user was imported. Only imports write it."""
     identityCount: int
     """Number of linked accounts at identity providers."""
     ldapConnectionId: NotRequired[str]
@@ -212,6 +214,8 @@ class ManagedUser(Profile):
     """True if the hook `password` verifies the next password."""
     providers: list[str]
     """The providers and connections at which an account is linked."""
+    requiredActions: list[str]
+    """The steps that the user has yet to take: `enroll_mfa`, `set_password`."""
     sessionCount: int
     """Number of the user's active sessions."""
     status: Literal["active", "suspended", "pending"] | str

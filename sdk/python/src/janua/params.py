@@ -23,11 +23,6 @@ class AcceptInvitationRequest(TypedDict):
     """Username of a new account. It needs the tenant setting `usernames.assignedBy: users`."""
 
 
-class SetPasswordRequest(TypedDict):
-    temp_token: str
-    password: str
-
-
 class AcceptTermsRequest(TypedDict):
     """Request to accept the terms."""
 
@@ -274,6 +269,30 @@ class ClientResource(TypedDict):
     """The scopes of the resource server that the client may obtain."""
 
 
+class ClientRoleClaim(TypedDict):
+    """A claim that lists roles, or their clients."""
+
+    client_id: NotRequired[str | None]
+    """The only client whose roles count; `null` for all."""
+    in_: list[str]
+    """Some of `accessToken`, `idToken` and `userinfo`. `aud` allows only the first."""
+    name: str
+    """`realm_access`, `resource_access`, or `aud` for the other clients of the roles."""
+    scope: NotRequired[str | None]
+    """The scope without which the claim is absent."""
+
+
+class ClientRoleClaims(TypedDict):
+    """Roles in the form of Keycloak, from the groups `role:realm:NAME` and `role:client:CLIENT:NAME`."""
+
+    claims: NotRequired[list[ClientRoleClaim] | None]
+    """The claims to build; `null` for all three in access tokens."""
+    service_roles: NotRequired[list[str]]
+    """The roles in tokens of client credentials. No token of a user receives them."""
+    visible_roles: NotRequired[list[str] | None]
+    """The roles that the client sees besides its own, with all that they give; `null` for all."""
+
+
 class ClientSdk(TypedDict):
     """An application that uses an SDK of Janua. In a change, absent fields stay."""
 
@@ -461,6 +480,8 @@ class CreateGroupRequest(TypedDict):
     """Note on the purpose of the group."""
     external_id: NotRequired[str | None]
     """Id of the group in another system, such as your directory."""
+    member_of: NotRequired[list[str] | None]
+    """Ids of the groups that its members inherit. A cycle and an LDAP group are not allowed."""
     name: str
     """Name of the group, unique in the tenant regardless of case. It must not begin with `org_`."""
 
@@ -557,6 +578,10 @@ class CreateUserRequest(TypedDict):
     """Phone number in E.164 format."""
     phone_verified: NotRequired[bool | None]
     """True if the phone number is already verified."""
+    required_actions: NotRequired[list[str] | None]
+    """Steps of the next login: `enroll_mfa`, and `set_password` for a temporary password."""
+    send_welcome: NotRequired[bool | None]
+    """True sends a welcome mail, whose link sets a password within seven days."""
     username: NotRequired[str | None]
     """Username with which the user can sign in, unique in the tenant."""
 
@@ -810,6 +835,8 @@ class ExchangeRequest(TypedDict):
 class ExportUsersRequest(TypedDict):
     """Request for a page of users."""
 
+    allow_lost_factors: NotRequired[bool]
+    """True if users stay active although they lose a passkey that a rule demands."""
     cursor: NotRequired[str | None]
     """The `nextCursor` of the previous page."""
 
@@ -1102,6 +1129,11 @@ class ResourceScope(TypedDict):
 
     description: NotRequired[str]
     """The text on the consent page."""
+    group_ids: NotRequired[list[str] | None]
+    """
+    Ids of the groups whose members receive the scope; absent or `null` for every user. Client
+    credentials are exempt.
+    """
     name: str
     """The scope as clients request it. Built-in names such as `profile` are not allowed."""
 
@@ -1178,6 +1210,15 @@ class SetHookRequest(TypedDict):
     URL that Janua calls: `https` with a public IP address, or one in
     `outbound.allowed_networks`.
     """
+
+
+class SetPasswordRequest(TypedDict):
+    """Request to replace a temporary password."""
+
+    password: str
+    """New password. It must meet the tenant's policy, and differ from the temporary one."""
+    temp_token: str
+    """The `tempToken` from the response of the unfinished login."""
 
 
 class SetRecoveryKeyRequest(TypedDict):
@@ -1272,6 +1313,15 @@ class AccessKeys(TypedDict):
     """Maximum and default lifetime of a new access key, in seconds; 365 days by default."""
 
 
+class Account(TypedDict):
+    """Changes that users make to their own accounts."""
+
+    deletion: NotRequired[bool | None]
+    """True if users can delete their account; true by default."""
+    editable: NotRequired[list[Literal["email", "name", "avatar", "phoneNumber", "metadata"] | str] | None]
+    """Fields that users can change themselves; all by default."""
+
+
 class Branding(TypedDict):
     """Appearance of the hosted pages and of emails."""
 
@@ -1359,6 +1409,8 @@ class Oauth(TypedDict):
     """Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`."""
     issuer: NotRequired[str | None]
     """Issuer URL for OpenID Connect discovery. A built-in provider needs none."""
+    registration: NotRequired[Literal["open", "closed"] | str | None]
+    """Rule for new accounts through the provider; `null` for the tenant's."""
     require_nonce: NotRequired[bool | None]
     """True if ID tokens must contain `nonce`; true by default."""
     trust_email: NotRequired[bool | None]
@@ -1400,6 +1452,8 @@ class Passwords(TypedDict):
     """Minimum number of characters; 8 by default."""
     min_score: NotRequired[int | None]
     """Minimum strength as a zxcvbn score from 0 to 4; 2 by default."""
+    reset: NotRequired[bool | None]
+    """True if users can reset a forgotten password by email; true by default."""
 
 
 class RegistrationDomains(TypedDict):
@@ -1436,6 +1490,8 @@ class Tokens(TypedDict):
     """The claim `aud` of access tokens; empty for the issuer."""
     claims: NotRequired[list[CustomClaim] | None]
     """Custom claims of the access tokens of sessions."""
+    idle_ttl: NotRequired[int | None]
+    """Seconds without activity after which a session ends; `null` for no limit."""
     session_ttl: NotRequired[int | None]
     """Lifetime of a session in seconds. The default is that of the deployment."""
     signing_algorithm: NotRequired[Literal["ES256", "EdDSA", "RS256", "HS256"] | str | None]
@@ -1469,6 +1525,8 @@ class TenantSettingsRequest(TypedDict):
 
     access_keys: NotRequired[AccessKeys | None]
     """Access keys, with which your customers call your API."""
+    account: NotRequired[Account | None]
+    """Changes that users make to their own accounts."""
     allowed_origins: NotRequired[list[str] | None]
     """Origins of the pages that may call the API from a browser (CORS)."""
     application_url: NotRequired[str | None]
@@ -1479,6 +1537,8 @@ class TenantSettingsRequest(TypedDict):
     """Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute."""
     branding: NotRequired[Branding | None]
     """Appearance of the hosted pages and of emails."""
+    default_group_ids: NotRequired[list[str] | None]
+    """Ids of up to 20 groups that a new account joins, unless an import or an organization brings it."""
     hide_existing_accounts: NotRequired[bool | None]
     """True if a registration does not reveal whether the email address has an account; false by default."""
     impersonation: NotRequired[Impersonation | None]
@@ -1658,6 +1718,11 @@ class UpdateGroupRequest(TypedDict):
     """Note on the purpose of the group; `null` removes it."""
     external_id: NotRequired[str | None]
     """Id of the group in another system; `null` removes it."""
+    member_of: NotRequired[list[str] | None]
+    """
+    Ids of the groups that its members inherit. They replace the previous ones, also in an LDAP
+    group.
+    """
     name: NotRequired[str | None]
     """New name, unique in the tenant regardless of case. The claim `groups` changes with it."""
 
@@ -1810,6 +1875,8 @@ class UpdateUserRequest(TypedDict):
     """Phone number. A new number is unverified unless `phoneVerified` is true."""
     phone_verified: NotRequired[bool | None]
     """True marks the phone number as verified, and false as unverified."""
+    required_actions: NotRequired[list[str] | None]
+    """Steps of the next login: `enroll_mfa`, and `set_password` for a temporary password. The list is replaced."""
     username: NotRequired[str | None]
     """New username, unique in the tenant; `null` removes it."""
 
@@ -2784,6 +2851,8 @@ class ClientRequest(TypedDict):
     """URL of the application's logo; `null` removes it."""
     name: NotRequired[str | None]
     """The name on the consent page."""
+    offline_group_ids: NotRequired[list[str] | None]
+    """Ids of the groups whose members receive `offline_access`; `null` for every user."""
     organization_id: NotRequired[str | None]
     """The only organization whose members may use the client."""
     post_logout_redirect_uris: NotRequired[list[str] | None]
@@ -2791,7 +2860,7 @@ class ClientRequest(TypedDict):
     redirect_patterns: NotRequired[list[str] | None]
     """
     Redirect URIs with `*` from a former server. They match no request. Janua lists the refused
-    URIs at their origins, so that you can allow them.
+    URIs that they would match, so that you can allow them.
     """
     redirect_uris: NotRequired[list[str] | None]
     """URIs with `https`, with `http` on loopback, or with the private scheme of an application."""
@@ -2814,6 +2883,7 @@ class ClientRequest(TypedDict):
     Resource servers that the client may use, each with its scopes. They replace the previous
     ones.
     """
+    role_claims: NotRequired[ClientRoleClaims | None]
     rotates_refresh_tokens: NotRequired[bool | None]
     """
     True if each refresh returns a new refresh token; true by default. A public client always
@@ -2822,7 +2892,7 @@ class ClientRequest(TypedDict):
     sdk: NotRequired[ClientSdk | None]
     secret: NotRequired[str | None]
     """The secret of a new client; generated by default."""
-    subject: NotRequired[Literal["id", "externalId"] | str | None]
+    subject: NotRequired[Literal["id", "externalId", "formerId"] | str | None]
     """
     Source of the claim `sub`; `id` by default. With `externalId`, users without one keep their
     id.
@@ -2932,13 +3002,15 @@ class ImportLine(TypedDict):
     link removes the imported password.
     """
     external_id: NotRequired[str | int | None]
-    """Id in the former system. It identifies the user in a later import. An `id` of the form `usr_…` remains the id of the user."""
+    """Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import."""
     first_name: NotRequired[str | None]
     """Given name of the user."""
+    former_id: NotRequired[str | int | None]
+    """Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import."""
     group_ids: NotRequired[list[str] | None]
     """Groups that the user joins. A secret key needs `groups:write` for them."""
     id: NotRequired[str | int | None]
-    """Id in the former system. It identifies the user in a later import. An `id` of the form `usr_…` remains the id of the user."""
+    """Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import."""
     identities: NotRequired[list[ImportedIdentity] | None]
     """Accounts at providers with which the user signs in; at most one for each provider."""
     last_name: NotRequired[str | None]
@@ -2965,10 +3037,20 @@ class ImportLine(TypedDict):
     """Phone number in E.164 format."""
     phone_verified: NotRequired[bool | None]
     """True if the former system has verified the phone number."""
+    required_actions: NotRequired[list[str] | None]
+    """Steps of the user's next login: `enroll_mfa` and `set_password`."""
+    suspend_once: NotRequired[bool | None]
+    """
+    True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
+    suspend a user whom you have reactivated.
+    """
     suspended: NotRequired[bool | None]
     """True if the user cannot sign in."""
     totp_secret: NotRequired[str | None]
-    """Secret of an authenticator app (RFC 6238 with SHA-1, 6 digits and 30 seconds): Base32 of at least 80 bits."""
+    """
+    Secret of an authenticator app (RFC 6238): Base32 of at least 80 bits, for SHA-1, 6 digits and 30 seconds.
+    Other parameters need a URI, such as `otpauth://totp/?secret=…&algorithm=SHA256&digits=8&period=60`.
+    """
     username: NotRequired[str | None]
     """Username with which the user can sign in, unique in the tenant."""
 

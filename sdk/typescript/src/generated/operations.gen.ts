@@ -220,6 +220,7 @@ export interface Operations {
   'POST /auth/login/mfa': { input: types.PostAuthLoginMfaData; output: types.PostAuthLoginMfaResponse };
   'POST /auth/login/mfa/disown': { input: types.PostAuthLoginMfaDisownData; output: types.PostAuthLoginMfaDisownResponse };
   'POST /auth/login/mfa/enroll': { input: types.PostAuthLoginMfaEnrollData; output: types.PostAuthLoginMfaEnrollResponse };
+  'POST /auth/login/password': { input: types.PostAuthLoginPasswordData; output: types.PostAuthLoginPasswordResponse };
   'POST /auth/login/terms': { input: types.PostAuthLoginTermsData; output: types.PostAuthLoginTermsResponse };
   'POST /auth/logout': { input: types.PostAuthLogoutData; output: types.PostAuthLogoutResponse };
   'POST /auth/magic-link/send': { input: types.PostAuthMagicLinkSendData; output: types.PostAuthMagicLinkSendResponse };
@@ -302,6 +303,7 @@ export interface Operations {
   'POST /users/{userId}/reset': { input: types.PostUsersUserIdResetData; output: types.PostUsersUserIdResetResponse };
   'POST /users/{userId}/suspend': { input: types.PostUsersUserIdSuspendData; output: types.PostUsersUserIdSuspendResponse };
   'POST /users/{userId}/unlock': { input: types.PostUsersUserIdUnlockData; output: types.PostUsersUserIdUnlockResponse };
+  'POST /users/{userId}/welcome': { input: types.PostUsersUserIdWelcomeData; output: types.PostUsersUserIdWelcomeResponse };
   'POST /webhooks': { input: types.PostWebhooksData; output: types.PostWebhooksResponse };
   'POST /webhooks/verify': { input: types.PostWebhooksVerifyData; output: types.PostWebhooksVerifyResponse };
   'POST /webhooks/{webhookId}/deliveries/{deliveryId}/redeliver': { input: types.PostWebhooksWebhookIdDeliveriesDeliveryIdRedeliverData; output: types.PostWebhooksWebhookIdDeliveriesDeliveryIdRedeliverResponse };
@@ -385,6 +387,7 @@ export type ErrorCode =
   | 'service_unavailable'
   | 'session_expired'
   | 'session_revoked'
+  | 'shard_disputed'
   | 'slug_taken'
   | 'sso_required'
   | 'stale_revision'

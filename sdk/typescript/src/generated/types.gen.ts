@@ -1244,6 +1244,10 @@ export type ClientRequest = {
      */
     name?: string | null;
     /**
+     * Ids of the groups whose members receive `offline_access`; `null` for every user.
+     */
+    offlineGroupIds?: Array<string> | null;
+    /**
      * The only organization whose members may use the client.
      */
     organizationId?: string | null;
@@ -1253,7 +1257,7 @@ export type ClientRequest = {
     postLogoutRedirectUris?: Array<string> | null;
     /**
      * Redirect URIs with `*` from a former server. They match no request. Janua lists the refused
-     * URIs at their origins, so that you can allow them.
+     * URIs that they would match, so that you can allow them.
      */
     redirectPatterns?: Array<string> | null;
     /**
@@ -1284,6 +1288,24 @@ export type ClientRequest = {
      */
     resources?: Array<ClientResource> | null;
     /**
+     * Builds `realm_access`, `resource_access` and their audiences from the user's groups. It replaces
+     * the previous value; `{}` selects the defaults, and `null` turns it off.
+     */
+    roleClaims?: {
+        /**
+         * The claims to build; `null` for all three in access tokens.
+         */
+        claims?: Array<ClientRoleClaim> | null;
+        /**
+         * The roles in tokens of client credentials. No token of a user receives them.
+         */
+        serviceRoles?: Array<string>;
+        /**
+         * The roles that the client sees besides its own, with all that they give; `null` for all.
+         */
+        visibleRoles?: Array<string> | null;
+    } | null;
+    /**
      * True if each refresh returns a new refresh token; true by default. A public client always
      * rotates.
      */
@@ -1311,7 +1333,7 @@ export type ClientRequest = {
      * Source of the claim `sub`; `id` by default. With `externalId`, users without one keep their
      * id.
      */
-    subject?: 'id' | 'externalId' | null;
+    subject?: 'id' | 'externalId' | 'formerId' | null;
     /**
      * Source of the claim `preferred_username`; `username` by default. `username` and `email` fall
      * back to each other.
@@ -1331,6 +1353,46 @@ export type ClientResource = {
      * The scopes of the resource server that the client may obtain.
      */
     scopes?: Array<string>;
+};
+
+/**
+ * A claim that lists roles, or their clients.
+ */
+export type ClientRoleClaim = {
+    /**
+     * The only client whose roles count; `null` for all.
+     */
+    clientId?: string | null;
+    /**
+     * Some of `accessToken`, `idToken` and `userinfo`. `aud` allows only the first.
+     */
+    in: Array<string>;
+    /**
+     * `realm_access`, `resource_access`, or `aud` for the other clients of the roles.
+     */
+    name: string;
+    /**
+     * The scope without which the claim is absent.
+     */
+    scope?: string | null;
+};
+
+/**
+ * Roles in the form of Keycloak, from the groups `role:realm:NAME` and `role:client:CLIENT:NAME`.
+ */
+export type ClientRoleClaims = {
+    /**
+     * The claims to build; `null` for all three in access tokens.
+     */
+    claims?: Array<ClientRoleClaim> | null;
+    /**
+     * The roles in tokens of client credentials. No token of a user receives them.
+     */
+    serviceRoles?: Array<string>;
+    /**
+     * The roles that the client sees besides its own, with all that they give; `null` for all.
+     */
+    visibleRoles?: Array<string> | null;
 };
 
 /**
@@ -1368,9 +1430,9 @@ export type ClientSecret = {
 export type ClientSource = 'api' | 'registration';
 
 /**
- * Source of the claim `sub`. A user without an `externalId` has the id.
+ * Source of the claim `sub`. A user without that value has the id.
  */
-export type ClientSubject = 'id' | 'externalId';
+export type ClientSubject = 'id' | 'externalId' | 'formerId';
 
 /**
  * Source of the claim `preferred_username`. `username` and `email` fall back to each other.
@@ -1860,6 +1922,19 @@ export type ConfigureRequest = {
             maxTtl?: number | null;
         } | null;
         /**
+         * Changes that users make to their own accounts.
+         */
+        account?: {
+            /**
+             * True if users can delete their account; true by default.
+             */
+            deletion?: boolean | null;
+            /**
+             * Fields that users can change themselves; all by default.
+             */
+            editable?: Array<'email' | 'name' | 'avatar' | 'phoneNumber' | 'metadata'> | null;
+        } | null;
+        /**
          * Origins of the pages that may call the API from a browser (CORS).
          */
         allowedOrigins?: Array<string> | null;
@@ -1904,6 +1979,10 @@ export type ConfigureRequest = {
              */
             termsUrl?: string | null;
         } | null;
+        /**
+         * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
+         */
+        defaultGroupIds?: Array<string> | null;
         /**
          * True if a registration does not reveal whether the email address has an account; false by default.
          */
@@ -2019,6 +2098,10 @@ export type ConfigureRequest = {
                  */
                 issuer?: string | null;
                 /**
+                 * Rule for new accounts through the provider; `null` for the tenant's.
+                 */
+                registration?: 'open' | 'closed' | null | null;
+                /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce?: boolean | null;
@@ -2086,6 +2169,10 @@ export type ConfigureRequest = {
              * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
              */
             minScore?: number | null;
+            /**
+             * True if users can reset a forgotten password by email; true by default.
+             */
+            reset?: boolean | null;
         } | null;
         /**
          * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
@@ -2146,6 +2233,10 @@ export type ConfigureRequest = {
              * Custom claims of the access tokens of sessions.
              */
             claims?: Array<CustomClaim> | null;
+            /**
+             * Seconds without activity after which a session ends; `null` for no limit.
+             */
+            idleTtl?: number | null;
             /**
              * Lifetime of a session in seconds. The default is that of the deployment.
              */
@@ -2625,6 +2716,10 @@ export type CreateGroupRequest = {
      */
     externalId?: string | null;
     /**
+     * Ids of the groups that its members inherit. A cycle and an LDAP group are not allowed.
+     */
+    memberOf?: Array<string> | null;
+    /**
      * Name of the group, unique in the tenant regardless of case. It must not begin with `org_`.
      */
     name: string;
@@ -2842,6 +2937,19 @@ export type CreateTenantRequest = {
             maxTtl?: number | null;
         } | null;
         /**
+         * Changes that users make to their own accounts.
+         */
+        account?: {
+            /**
+             * True if users can delete their account; true by default.
+             */
+            deletion?: boolean | null;
+            /**
+             * Fields that users can change themselves; all by default.
+             */
+            editable?: Array<'email' | 'name' | 'avatar' | 'phoneNumber' | 'metadata'> | null;
+        } | null;
+        /**
          * Origins of the pages that may call the API from a browser (CORS).
          */
         allowedOrigins?: Array<string> | null;
@@ -2886,6 +2994,10 @@ export type CreateTenantRequest = {
              */
             termsUrl?: string | null;
         } | null;
+        /**
+         * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
+         */
+        defaultGroupIds?: Array<string> | null;
         /**
          * True if a registration does not reveal whether the email address has an account; false by default.
          */
@@ -3001,6 +3113,10 @@ export type CreateTenantRequest = {
                  */
                 issuer?: string | null;
                 /**
+                 * Rule for new accounts through the provider; `null` for the tenant's.
+                 */
+                registration?: 'open' | 'closed' | null | null;
+                /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce?: boolean | null;
@@ -3068,6 +3184,10 @@ export type CreateTenantRequest = {
              * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
              */
             minScore?: number | null;
+            /**
+             * True if users can reset a forgotten password by email; true by default.
+             */
+            reset?: boolean | null;
         } | null;
         /**
          * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
@@ -3128,6 +3248,10 @@ export type CreateTenantRequest = {
              * Custom claims of the access tokens of sessions.
              */
             claims?: Array<CustomClaim> | null;
+            /**
+             * Seconds without activity after which a session ends; `null` for no limit.
+             */
+            idleTtl?: number | null;
             /**
              * Lifetime of a session in seconds. The default is that of the deployment.
              */
@@ -3269,6 +3393,14 @@ export type CreateUserRequest = {
      * True if the phone number is already verified.
      */
     phoneVerified?: boolean | null;
+    /**
+     * Steps of the next login: `enroll_mfa`, and `set_password` for a temporary password.
+     */
+    requiredActions?: Array<string> | null;
+    /**
+     * True sends a welcome mail, whose link sets a password within seven days.
+     */
+    sendWelcome?: boolean | null;
     /**
      * Username with which the user can sign in, unique in the tenant.
      */
@@ -3442,6 +3574,19 @@ export type CurrentTenant = Tenant & {
             maxTtl: number;
         };
         /**
+         * Changes that users make to their own accounts.
+         */
+        account: {
+            /**
+             * True if users can delete their account; true by default.
+             */
+            deletion: boolean;
+            /**
+             * Fields that users can change themselves; all by default.
+             */
+            editable: Array<'email' | 'name' | 'avatar' | 'phoneNumber' | 'metadata'>;
+        };
+        /**
          * Origins of the pages that may call the API from a browser (CORS).
          */
         allowedOrigins: Array<string>;
@@ -3486,6 +3631,10 @@ export type CurrentTenant = Tenant & {
              */
             termsUrl: string;
         };
+        /**
+         * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
+         */
+        defaultGroupIds: Array<string>;
         /**
          * True if a registration does not reveal whether the email address has an account; false by default.
          */
@@ -3601,6 +3750,10 @@ export type CurrentTenant = Tenant & {
                  */
                 issuer: string;
                 /**
+                 * Rule for new accounts through the provider; `null` for the tenant's.
+                 */
+                registration: 'open' | 'closed' | null | null;
+                /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce: boolean;
@@ -3668,6 +3821,10 @@ export type CurrentTenant = Tenant & {
              * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
              */
             minScore: number;
+            /**
+             * True if users can reset a forgotten password by email; true by default.
+             */
+            reset: boolean;
         };
         /**
          * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
@@ -3728,6 +3885,10 @@ export type CurrentTenant = Tenant & {
              * Custom claims of the access tokens of sessions.
              */
             claims: Array<CustomClaim>;
+            /**
+             * Seconds without activity after which a session ends; `null` for no limit.
+             */
+            idleTtl: number | null;
             /**
              * Lifetime of a session in seconds. The default is that of the deployment.
              */
@@ -4437,6 +4598,10 @@ export type ExchangedLogIn = LogIn & {
  */
 export type ExportUsersRequest = {
     /**
+     * True if users stay active although they lose a passkey that a rule demands.
+     */
+    allowLostFactors?: boolean;
+    /**
      * The `nextCursor` of the previous page.
      */
     cursor?: string | null;
@@ -4733,13 +4898,21 @@ export type Group = {
      */
     id: string;
     /**
+     * In a list of a user's groups: true if the user has it only through another group. Else absent.
+     */
+    inherited?: boolean;
+    /**
      * The source of the document that manages it.
      */
     managedBy?: string;
     /**
-     * Number of users in the group.
+     * Number of direct members.
      */
     memberCount: number;
+    /**
+     * Ids of the groups that its members inherit.
+     */
+    memberOf: Array<string>;
     /**
      * Name of the group, unique in the tenant. The claim `groups` contains it.
      */
@@ -4970,7 +5143,7 @@ export type ImportLine = {
      */
     emailVerified?: boolean | null;
     /**
-     * Id in the former system. It identifies the user in a later import. An `id` of the form `usr_…` remains the id of the user.
+     * Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import.
      */
     externalId?: string | null | number;
     /**
@@ -4978,11 +5151,15 @@ export type ImportLine = {
      */
     firstName?: string | null;
     /**
+     * Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import.
+     */
+    formerId?: string | null | number;
+    /**
      * Groups that the user joins. A secret key needs `groups:write` for them.
      */
     groupIds?: Array<string> | null;
     /**
-     * Id in the former system. It identifies the user in a later import. An `id` of the form `usr_…` remains the id of the user.
+     * Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import.
      */
     id?: string | null | number;
     /**
@@ -5028,11 +5205,21 @@ export type ImportLine = {
      */
     phoneVerified?: boolean | null;
     /**
+     * Steps of the user's next login: `enroll_mfa` and `set_password`.
+     */
+    requiredActions?: Array<string> | null;
+    /**
+     * True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
+     * suspend a user whom you have reactivated.
+     */
+    suspendOnce?: boolean | null;
+    /**
      * True if the user cannot sign in.
      */
     suspended?: boolean | null;
     /**
-     * Secret of an authenticator app (RFC 6238 with SHA-1, 6 digits and 30 seconds): Base32 of at least 80 bits.
+     * Secret of an authenticator app (RFC 6238): Base32 of at least 80 bits, for SHA-1, 6 digits and 30 seconds.
+     * Other parameters need a URI, such as `otpauth://totp/?secret=…&algorithm=SHA256&digits=8&period=60`.
      */
     totpSecret?: string | null;
     /**
@@ -6012,7 +6199,7 @@ export type LoginProgress = {
      */
     passwordRemoved?: boolean;
     /**
-     * The open steps after the second factor: `enroll_mfa`, `accept_terms`.
+     * The open steps after the second factor: `enroll_mfa`, `set_password`, `accept_terms`.
      */
     requiresAction?: Array<string>;
     /**
@@ -6086,6 +6273,10 @@ export type ManagedUser = Profile & {
      */
     externalId: string | null;
     /**
+     * Id in the system from which the user was imported. Only imports write it.
+     */
+    formerId?: string;
+    /**
      * Number of linked accounts at identity providers.
      */
     identityCount: number;
@@ -6109,6 +6300,10 @@ export type ManagedUser = Profile & {
      * The providers and connections at which an account is linked.
      */
     providers: Array<string>;
+    /**
+     * The steps that the user has yet to take: `enroll_mfa`, `set_password`.
+     */
+    requiredActions: Array<string>;
     /**
      * Number of the user's active sessions.
      */
@@ -6459,6 +6654,10 @@ export type OAuthClient = {
      */
     name: string;
     /**
+     * Ids of the groups whose members receive `offline_access`; `null` for every user.
+     */
+    offlineGroupIds: Array<string> | null;
+    /**
      * Id of the only organization whose members may use the client; `null` for no such limit.
      */
     organizationId: string | null;
@@ -6476,7 +6675,7 @@ export type OAuthClient = {
      */
     redirectUris: Array<string>;
     /**
-     * Up to ten URIs at those origins that Janua has recently refused, the newest first. Any visitor
+     * Up to ten URIs of those patterns that Janua has recently refused, the newest first. Any visitor
      * can add one. Only the response for one client has them, and a restart or failover clears them.
      */
     refusedRedirectUris?: Array<string>;
@@ -6500,6 +6699,23 @@ export type OAuthClient = {
      * Resource servers that the client may use, each with its scopes.
      */
     resources: Array<ClientResource>;
+    /**
+     * The claims with the user's roles, in the form of Keycloak; `null` if there are none.
+     */
+    roleClaims: {
+        /**
+         * The claims to build; `null` for all three in access tokens.
+         */
+        claims?: Array<ClientRoleClaim> | null;
+        /**
+         * The roles in tokens of client credentials. No token of a user receives them.
+         */
+        serviceRoles?: Array<string>;
+        /**
+         * The roles that the client sees besides its own, with all that they give; `null` for all.
+         */
+        visibleRoles?: Array<string> | null;
+    } | null;
     /**
      * True if each refresh returns a new refresh token. A public client always rotates.
      */
@@ -7317,6 +7533,11 @@ export type ResourceScope = {
      * The text on the consent page.
      */
     description?: string;
+    /**
+     * Ids of the groups whose members receive the scope; absent or `null` for every user. Client
+     * credentials are exempt.
+     */
+    groupIds?: Array<string> | null;
     /**
      * The scope as clients request it. Built-in names such as `profile` are not allowed.
      */
@@ -8355,6 +8576,20 @@ export type SetHookRequest = {
 };
 
 /**
+ * Request to replace a temporary password.
+ */
+export type SetPasswordRequest = {
+    /**
+     * New password. It must meet the tenant's policy, and differ from the temporary one.
+     */
+    password: string;
+    /**
+     * The `tempToken` from the response of the unfinished login.
+     */
+    tempToken: string;
+};
+
+/**
  * Request to set the recovery key of the cluster.
  */
 export type SetRecoveryKeyRequest = {
@@ -8642,6 +8877,19 @@ export type Tenant = {
             maxTtl: number;
         };
         /**
+         * Changes that users make to their own accounts.
+         */
+        account: {
+            /**
+             * True if users can delete their account; true by default.
+             */
+            deletion: boolean;
+            /**
+             * Fields that users can change themselves; all by default.
+             */
+            editable: Array<'email' | 'name' | 'avatar' | 'phoneNumber' | 'metadata'>;
+        };
+        /**
          * Origins of the pages that may call the API from a browser (CORS).
          */
         allowedOrigins: Array<string>;
@@ -8686,6 +8934,10 @@ export type Tenant = {
              */
             termsUrl: string;
         };
+        /**
+         * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
+         */
+        defaultGroupIds: Array<string>;
         /**
          * True if a registration does not reveal whether the email address has an account; false by default.
          */
@@ -8801,6 +9053,10 @@ export type Tenant = {
                  */
                 issuer: string;
                 /**
+                 * Rule for new accounts through the provider; `null` for the tenant's.
+                 */
+                registration: 'open' | 'closed' | null | null;
+                /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce: boolean;
@@ -8868,6 +9124,10 @@ export type Tenant = {
              * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
              */
             minScore: number;
+            /**
+             * True if users can reset a forgotten password by email; true by default.
+             */
+            reset: boolean;
         };
         /**
          * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
@@ -8928,6 +9188,10 @@ export type Tenant = {
              * Custom claims of the access tokens of sessions.
              */
             claims: Array<CustomClaim>;
+            /**
+             * Seconds without activity after which a session ends; `null` for no limit.
+             */
+            idleTtl: number | null;
             /**
              * Lifetime of a session in seconds. The default is that of the deployment.
              */
@@ -9133,6 +9397,19 @@ export type TenantWithKeys = {
             maxTtl: number;
         };
         /**
+         * Changes that users make to their own accounts.
+         */
+        account: {
+            /**
+             * True if users can delete their account; true by default.
+             */
+            deletion: boolean;
+            /**
+             * Fields that users can change themselves; all by default.
+             */
+            editable: Array<'email' | 'name' | 'avatar' | 'phoneNumber' | 'metadata'>;
+        };
+        /**
          * Origins of the pages that may call the API from a browser (CORS).
          */
         allowedOrigins: Array<string>;
@@ -9177,6 +9454,10 @@ export type TenantWithKeys = {
              */
             termsUrl: string;
         };
+        /**
+         * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
+         */
+        defaultGroupIds: Array<string>;
         /**
          * True if a registration does not reveal whether the email address has an account; false by default.
          */
@@ -9292,6 +9573,10 @@ export type TenantWithKeys = {
                  */
                 issuer: string;
                 /**
+                 * Rule for new accounts through the provider; `null` for the tenant's.
+                 */
+                registration: 'open' | 'closed' | null | null;
+                /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce: boolean;
@@ -9359,6 +9644,10 @@ export type TenantWithKeys = {
              * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
              */
             minScore: number;
+            /**
+             * True if users can reset a forgotten password by email; true by default.
+             */
+            reset: boolean;
         };
         /**
          * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
@@ -9419,6 +9708,10 @@ export type TenantWithKeys = {
              * Custom claims of the access tokens of sessions.
              */
             claims: Array<CustomClaim>;
+            /**
+             * Seconds without activity after which a session ends; `null` for no limit.
+             */
+            idleTtl: number | null;
             /**
              * Lifetime of a session in seconds. The default is that of the deployment.
              */
@@ -9734,6 +10027,11 @@ export type UpdateGroupRequest = {
      */
     externalId?: string | null;
     /**
+     * Ids of the groups that its members inherit. They replace the previous ones, also in an LDAP
+     * group.
+     */
+    memberOf?: Array<string> | null;
+    /**
      * New name, unique in the tenant regardless of case. The claim `groups` changes with it.
      */
     name?: string | null;
@@ -10026,6 +10324,10 @@ export type UpdateUserRequest = {
      * True marks the phone number as verified, and false as unverified.
      */
     phoneVerified?: boolean | null;
+    /**
+     * Steps of the next login: `enroll_mfa`, and `set_password` for a temporary password. The list is replaced.
+     */
+    requiredActions?: Array<string> | null;
     /**
      * New username, unique in the tenant; `null` removes it.
      */
@@ -10497,6 +10799,19 @@ export type ConfigureRequestWritable = {
             maxTtl?: number | null;
         } | null;
         /**
+         * Changes that users make to their own accounts.
+         */
+        account?: {
+            /**
+             * True if users can delete their account; true by default.
+             */
+            deletion?: boolean | null;
+            /**
+             * Fields that users can change themselves; all by default.
+             */
+            editable?: Array<'email' | 'name' | 'avatar' | 'phoneNumber' | 'metadata'> | null;
+        } | null;
+        /**
          * Origins of the pages that may call the API from a browser (CORS).
          */
         allowedOrigins?: Array<string> | null;
@@ -10541,6 +10856,10 @@ export type ConfigureRequestWritable = {
              */
             termsUrl?: string | null;
         } | null;
+        /**
+         * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
+         */
+        defaultGroupIds?: Array<string> | null;
         /**
          * True if a registration does not reveal whether the email address has an account; false by default.
          */
@@ -10668,6 +10987,10 @@ export type ConfigureRequestWritable = {
                  */
                 issuer?: string | null;
                 /**
+                 * Rule for new accounts through the provider; `null` for the tenant's.
+                 */
+                registration?: 'open' | 'closed' | null | null;
+                /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce?: boolean | null;
@@ -10735,6 +11058,10 @@ export type ConfigureRequestWritable = {
              * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
              */
             minScore?: number | null;
+            /**
+             * True if users can reset a forgotten password by email; true by default.
+             */
+            reset?: boolean | null;
         } | null;
         /**
          * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
@@ -10799,6 +11126,10 @@ export type ConfigureRequestWritable = {
              * Custom claims of the access tokens of sessions.
              */
             claims?: Array<CustomClaim> | null;
+            /**
+             * Seconds without activity after which a session ends; `null` for no limit.
+             */
+            idleTtl?: number | null;
             /**
              * Lifetime of a session in seconds. The default is that of the deployment.
              */
@@ -10880,6 +11211,19 @@ export type CreateTenantRequestWritable = {
             maxTtl?: number | null;
         } | null;
         /**
+         * Changes that users make to their own accounts.
+         */
+        account?: {
+            /**
+             * True if users can delete their account; true by default.
+             */
+            deletion?: boolean | null;
+            /**
+             * Fields that users can change themselves; all by default.
+             */
+            editable?: Array<'email' | 'name' | 'avatar' | 'phoneNumber' | 'metadata'> | null;
+        } | null;
+        /**
          * Origins of the pages that may call the API from a browser (CORS).
          */
         allowedOrigins?: Array<string> | null;
@@ -10924,6 +11268,10 @@ export type CreateTenantRequestWritable = {
              */
             termsUrl?: string | null;
         } | null;
+        /**
+         * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
+         */
+        defaultGroupIds?: Array<string> | null;
         /**
          * True if a registration does not reveal whether the email address has an account; false by default.
          */
@@ -11051,6 +11399,10 @@ export type CreateTenantRequestWritable = {
                  */
                 issuer?: string | null;
                 /**
+                 * Rule for new accounts through the provider; `null` for the tenant's.
+                 */
+                registration?: 'open' | 'closed' | null | null;
+                /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce?: boolean | null;
@@ -11118,6 +11470,10 @@ export type CreateTenantRequestWritable = {
              * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
              */
             minScore?: number | null;
+            /**
+             * True if users can reset a forgotten password by email; true by default.
+             */
+            reset?: boolean | null;
         } | null;
         /**
          * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
@@ -11182,6 +11538,10 @@ export type CreateTenantRequestWritable = {
              * Custom claims of the access tokens of sessions.
              */
             claims?: Array<CustomClaim> | null;
+            /**
+             * Seconds without activity after which a session ends; `null` for no limit.
+             */
+            idleTtl?: number | null;
             /**
              * Lifetime of a session in seconds. The default is that of the deployment.
              */
@@ -12898,6 +13258,28 @@ export type PostAuthLoginMfaEnrollResponses = {
 };
 
 export type PostAuthLoginMfaEnrollResponse = PostAuthLoginMfaEnrollResponses[keyof PostAuthLoginMfaEnrollResponses];
+
+export type PostAuthLoginPasswordData = {
+    body: SetPasswordRequest;
+    path?: never;
+    query?: never;
+    url: '/auth/login/password';
+};
+
+export type PostAuthLoginPasswordResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: CompletedLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAuthLoginPasswordResponse = PostAuthLoginPasswordResponses[keyof PostAuthLoginPasswordResponses];
 
 export type PostAuthLoginTermsData = {
     body: AcceptTermsRequest;
@@ -19169,6 +19551,33 @@ export type PostUsersUserIdUnlockResponses = {
 };
 
 export type PostUsersUserIdUnlockResponse = PostUsersUserIdUnlockResponses[keyof PostUsersUserIdUnlockResponses];
+
+export type PostUsersUserIdWelcomeData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/welcome';
+};
+
+export type PostUsersUserIdWelcomeResponses = {
+    /**
+     * Success
+     */
+    200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
+        message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostUsersUserIdWelcomeResponse = PostUsersUserIdWelcomeResponses[keyof PostUsersUserIdWelcomeResponses];
 
 export type GetWebhooksData = {
     body?: never;
