@@ -117,6 +117,7 @@ async fn only_members_receive_a_scope_with_groups() {
         "resources": [{ "identifier": API, "scopes": scopes }],
         "exchanges": [{ "from": API, "to": API, "scopes": scopes }],
         "offlineGroupIds": [role],
+        "defaultScopes": ["all"],
     });
     let client = OAuthClient::create(&node, fields).await;
     let own = client.post("token", &[("grant_type", "client_credentials")]).await;

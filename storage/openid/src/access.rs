@@ -252,9 +252,10 @@ impl Client {
             },
         };
         let requested = match scope {
-            None if self.settings.default_scopes.is_empty() => {
+            None if self.settings.role_claims.is_none() => {
                 return Ok((Some(server), require_size(allowed)?));
             }
+            // A service account of Keycloak must request its optional scopes.
             None => return Ok((Some(server), select(allowed, &self.with_default_scopes("")))),
             Some(_) if resource.is_some() => complete(scope, &server, &allowed),
             Some(scope) => scope.into(),

@@ -102,7 +102,7 @@ impl<'a> ClientClaims<'a> {
         if !self.audiences.is_empty() {
             entry["additionalAudiences"] = self.audiences.join(" + ").into();
         }
-        if !self.role_claims.is_empty() {
+        if self.has_service || !self.role_claims.is_empty() {
             entry["roleClaims"]["claims"] = self.role_claims.into();
             if self.has_service {
                 entry["roleClaims"]["serviceRoles"] =

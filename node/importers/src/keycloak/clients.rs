@@ -4,7 +4,7 @@
 
 use janua_openid_actors::check_redirect_uri;
 use janua_openid_state::ClientId;
-use janua_openid_state::scopes::{EMAIL, GROUPS, OFFLINE_ACCESS, OPENID, ORGANIZATION};
+use janua_openid_state::scopes::{EMAIL, GROUPS, OFFLINE_ACCESS, ORGANIZATION};
 use serde_json::{Value, json};
 
 use super::FACTOR_ACTIONS;
@@ -316,10 +316,6 @@ impl Translation<'_> {
             let name = name.replace(|it: char| !it.is_ascii_alphanumeric(), "-");
             self.entry["resources"] =
                 json!([{ "identifier": format!("urn:keycloak:{name}"), "scopes": own }]);
-            // Without a default scope, a request without `scope` would receive all.
-            if defaults.is_empty() && self.has_grant("client_credentials") {
-                defaults.push(OPENID);
-            }
         }
         if !denied.contains(&OFFLINE_ACCESS) {
             let other = scopes::required_roles(realm, OFFLINE_ACCESS)
