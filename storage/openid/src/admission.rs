@@ -131,7 +131,7 @@ impl Authorization {
         if client.settings.offline_groups.is_some()
             && self.access.has(scopes::OFFLINE_ACCESS)
             && let Some(user) = view.get::<User>(self.user)?
-            && !client.withheld_scopes(view, None, &user)?.is_empty()
+            && !client.withheld_scopes(view, None, &user, None)?.is_empty()
         {
             return Ok(false);
         }

@@ -9,7 +9,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
-use janua_state::identity::organizations::access::SessionRequest;
+use janua_state::identity::organizations::access::{SessionRequest, restriction};
 use janua_state::identity::sessions::{Method, Session};
 use serde::{Deserialize, Serialize};
 
@@ -167,8 +167,10 @@ impl Approval {
         let needs_membership = settings.organization.is_some() || access.has(scopes::ORGANIZATION);
         let member = member.filter(|_| needs_membership);
         let server = access.resource.map_or(Ok(None), |id| context.get::<ResourceServer>(id))?;
+        let restricted_to = restriction(&context.view(), session.user, session.connection)?;
         // The grant keeps these scopes. Each later request would otherwise need a consent.
-        let withheld = client.withheld_scopes(&context.view(), server.as_ref(), &user)?;
+        let withheld =
+            client.withheld_scopes(&context.view(), server.as_ref(), &user, restricted_to)?;
         access.scopes.retain(|name| !withheld.contains(name));
         Ok(Authorization {
             user: session.user,

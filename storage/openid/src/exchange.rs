@@ -139,7 +139,8 @@ impl Exchange {
             let client = view.get::<Client>(exchange.client)?.ok_or(Denial::Ended)?;
             let target = view.get::<ResourceServer>(exchange.target)?.ok_or(Denial::Ended)?;
             let mut scopes = client.kept_exchange_scopes(view, from, &target, exchange.epochs)?;
-            let withheld = client.withheld_scopes(view, Some(&target), &family.user)?;
+            let withheld =
+                client.withheld_scopes(view, Some(&target), &family.user, family.restriction)?;
             scopes.retain(|name| !withheld.contains(name));
             if !family.is_admitted_by(view, &client, now)? {
                 return Err(Denial::Refused.into());

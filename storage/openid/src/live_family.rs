@@ -81,7 +81,7 @@ impl Authorization {
             member.filter(|member| member.joined == joined).ok_or(Denial::Ended)?;
         }
         let live = LiveFamily {
-            withheld: client.withheld_scopes(view, resource.as_ref(), &user)?,
+            withheld: client.withheld_scopes(view, resource.as_ref(), &user, restriction)?,
             authorization: self,
             client,
             grant,

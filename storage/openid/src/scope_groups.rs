@@ -1,6 +1,7 @@
 //! Scopes that only the members of some groups receive.
 
 use janua_base::error::StorageError;
+use janua_base::ids::OrganizationId;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::HeldGroups;
 use janua_state::identity::users::User;
@@ -9,11 +10,14 @@ use crate::{Client, ResourceServer, scopes};
 
 impl Client {
     /// The scopes for which a user lacks a group: those of a resource server, and `offline_access`.
+    ///
+    /// Invariant: an organization's provider can sign in as its guest, so groups open no API to a restricted login.
     pub(crate) fn withheld_scopes(
         &self,
         view: &View<'_>,
         server: Option<&ResourceServer>,
         user: &User,
+        restriction: Option<OrganizationId>,
     ) -> Result<Vec<String>, StorageError> {
         let limited: Vec<_> = (server.into_iter().flat_map(|server| &server.scopes))
             .filter_map(|scope| Some((scope.name.as_str(), scope.groups.as_ref()?)))
@@ -23,7 +27,8 @@ impl Client {
         if !limited.is_empty() {
             let held = HeldGroups::read(view, user.profile.id)?;
             for (name, groups) in limited {
-                if !(user.has_effective_groups() && held.has_any(view, groups)?) {
+                let is_in_reach = restriction.is_none() || name == scopes::OFFLINE_ACCESS;
+                if !(is_in_reach && user.has_effective_groups() && held.has_any(view, groups)?) {
                     withheld.push(name.to_owned());
                 }
             }

@@ -157,3 +157,36 @@ async fn a_restricted_session_opens_only_an_application_that_admits_its_organiza
         tab.enter_shop(&node).await;
     }
 }
+
+#[tokio::test]
+async fn a_restricted_login_receives_no_scope_by_the_groups_of_its_guest() {
+    const API: &str = "https://api.example";
+
+    let Scene { node, acme, guest, mut tab, restricted: (client, _), .. } = Scene::new().await;
+    let group =
+        node.manage(Method::POST, "/groups", json!({ "name": "staff" })).await.text_of("id");
+    let scopes = json!([{ "name": "read" }, { "name": "admin", "groupIds": [group] }]);
+    let server = json!({ "name": "API", "identifier": API, "scopes": scopes });
+    node.manage(Method::POST, "/resource-servers", server).await.expect_ok(201);
+    let resources = json!([{ "identifier": API, "scopes": ["read", "admin"] }]);
+    for (method, path, body) in [
+        (Method::PATCH, format!("/users/{}", guest.id), json!({ "emailVerified": true })),
+        (Method::PUT, format!("/groups/{group}/members/{}", guest.id), Value::Null),
+        (Method::PATCH, format!("/clients/{}", client.id), json!({ "resources": resources })),
+    ] {
+        node.manage(method, &path, body).await.expect_ok(200);
+    }
+    let fields = json!({
+        "grantTypes": [EXCHANGE_GRANT], "organizationId": acme.id,
+        "exchanges": [{ "from": API, "to": API, "scopes": ["read", "admin"] }],
+    });
+    let agent = OAuthClient::create(&node, fields).await;
+    let request = [("resource", API), ("scope", "read admin")];
+    let tokens = client.tokens(&mut tab, &request).await;
+    assert_eq!(tokens.get("scope"), "read");
+    assert_eq!(agent.exchange(tokens.get("access_token"), API).await.member("scope"), "read");
+
+    configure(&node, &acme, json!({ "ssoRequired": false })).await;
+    let mut own = Tab::signed_in(&node, &guest).await;
+    assert!(client.tokens(&mut own, &request).await.get("scope").contains("admin"));
+}
