@@ -264,8 +264,10 @@ async fn an_unknown_rule_closes_registration() {
         json!({ "kc.user.profile.config": [json!({ "attributes": [email] }).to_string()] });
     let profile = json!({ "org.keycloak.userprofile.UserProfileProvider": [{ "config": config }] });
     let flow = json!({ "alias": "invited", "authenticationExecutions": [step("invitation-code")] });
+    let action = |name: &str| json!({ "requiredActions": [{ "alias": name, "enabled": true, "defaultAction": true }] });
     for (rule, status) in [
-        (json!({}), 201),
+        (action("UPDATE_PROFILE"), 201),
+        (action("await-approval"), 403),
         (json!({ "components": profile }), 403),
         (json!({ "registrationFlow": "invited", "authenticationFlows": [flow] }), 403),
     ] {
@@ -346,6 +348,31 @@ async fn a_provider_of_all_tenants_takes_identities_and_stays_open() {
             .iter()
             .any(|it| it["id"] == "corp" && it["enabled"] == true)
     );
+}
+
+#[tokio::test]
+async fn a_provider_with_an_unknown_rule_for_each_login_is_disabled() {
+    let issuer = Issuer::start().await;
+    let node = issuer.known_as("corp", Node::prepare()).start().await;
+    let realm = json!({
+        "identityProviders": [{ "alias": "old", "postBrokerLoginFlowAlias": "after" }],
+        "authenticationFlows": [{ "alias": "after", "authenticationExecutions": [step("deny-access-authenticator")] }],
+    });
+    let moved = MovedRealm::at(node, realm, &["--provider", "old=corp"]).await;
+    moved.expect_note("old: Janua lacks its rules, so it is disabled");
+    assert!(!Visitor::open(&moved.node, "/ui/sign-in").await.page.text.contains("provider=corp"));
+}
+
+#[tokio::test]
+async fn a_client_that_a_text_disables_receives_no_token() {
+    let cases = [("used", "true"), ("former", "false"), ("unknown", "${ENABLED}")];
+    let clients = cases
+        .map(|(id, text)| client(id, json!({ "enabled": text, "serviceAccountsEnabled": true })));
+    let moved = MovedRealm::of(json!({ "clients": clients })).await;
+    for (id, text) in cases {
+        let tokens = moved.client(id).post("token", &[("grant_type", "client_credentials")]).await;
+        assert_eq!(tokens.status == 200, text == "true", "{id}: {}", tokens.text);
+    }
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ use super::FACTOR_ACTIONS;
 use super::claims::{ClientClaims, always_has_email};
 use super::flows::Flow;
 use super::mappers::Mappers;
-use super::realm::{Realm, is_true, names, texts};
+use super::realm::{Realm, is_off, is_true, names, texts};
 use super::roles::{self, RoleSet};
 use super::scopes::{self, ClientScope};
 use super::settings::required_action;
@@ -122,7 +122,8 @@ impl Translation<'_> {
     fn add_grants(&mut self) {
         let client = self.client;
         let mut grants = Vec::new();
-        if client["standardFlowEnabled"] != false && texts(&client["redirectUris"]).next().is_some()
+        if !is_off(&client["standardFlowEnabled"])
+            && texts(&client["redirectUris"]).next().is_some()
         {
             self.add_redirect_uris();
             grants.push("authorization_code");
@@ -265,7 +266,7 @@ impl Translation<'_> {
         held: &RoleSet,
         scopes: &mut Vec<ClientScope<'_>>,
     ) {
-        if service["enabled"] == false {
+        if is_off(&service["enabled"]) {
             self.entry["enabled"] = json!(false);
             self.notes.decide("its service account is disabled, and so is the client");
         }
@@ -335,7 +336,7 @@ impl Translation<'_> {
 
     fn add_access(&mut self) {
         let realm = self.realm;
-        if self.client["enabled"] == false || realm["enabled"] == false {
+        if is_off(&self.client["enabled"]) || is_off(&realm["enabled"]) {
             self.entry["enabled"] = json!(false);
         }
         let flow = Flow::of_login(realm, self.client);
@@ -371,8 +372,8 @@ fn check_uri(uri: &str) -> Result<(), &'static str> {
 /// Returns the descriptions of the options that a client uses.
 fn used(client: &Value, options: &[(&'static str, &str)]) -> Vec<&'static str> {
     let is_on = |value: &Value| {
-        let is_off = |word: String| matches!(word.as_str(), "false" | "0" | "not required");
-        is_true(value) || !text(value).is_none_or(is_off)
+        let is_negative = |word: String| matches!(word.as_str(), "false" | "0" | "not required");
+        is_true(value) || !text(value).is_none_or(is_negative)
     };
     let used = options.iter().filter(|(_, pointer)| client.pointer(pointer).is_some_and(is_on));
     used.map(|(description, _)| *description).collect()

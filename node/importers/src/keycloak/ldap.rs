@@ -4,7 +4,7 @@ use janua_ldap_actors::PERMANENT_IDS;
 use janua_ldap_state::Preset;
 use serde_json::{Value, json};
 
-use super::realm::{Realm, names};
+use super::realm::{Realm, is_off, names};
 use super::roles::group_name;
 use crate::export::Notes;
 use crate::user::{elements, text};
@@ -71,7 +71,7 @@ pub fn translate(
         notes.decide("second factors or the disabled state of its users; the connection is disabled until its filter \
              excludes disabled users, `login.mfa` protects the others, and you set `enabled: true` in the file");
     }
-    if is_wider || loses_protection || is("enabled", "false") || realm.fields["enabled"] == false {
+    if is_wider || loses_protection || is("enabled", "false") || is_off(&realm.fields["enabled"]) {
         entry["enabled"] = json!(false);
     }
     if urls.contains("ldap://") && !is("startTls", "true") {

@@ -338,3 +338,8 @@ pub fn texts(list: &Value) -> impl Iterator<Item = &str> {
 pub fn is_true(value: &Value) -> bool {
     flag(value) == true
 }
+
+/// True if a switch has any other value than `true`, such as `"false"` or a placeholder.
+pub fn is_off(value: &Value) -> bool {
+    !value.is_null() && !is_true(value)
+}

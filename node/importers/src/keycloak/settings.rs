@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
+use super::FACTOR_ACTIONS;
 use super::flows::{CREATE_USER, Flow, PASSKEY};
 use super::profile::Profile;
-use super::realm::{Realm, is_true, names};
+use super::realm::{Realm, is_off, is_true, names};
 use super::roles::Role;
 use crate::export::Notes;
 use crate::user::{elements, text};
@@ -16,6 +17,16 @@ const YEAR: u64 = 365 * DAY;
 
 /// Maximum length of `defaultGroups`.
 const MAX_DEFAULT_GROUPS: usize = 20;
+
+/// The required actions that every user can complete.
+const OPEN_ACTIONS: [&str; 6] = [
+    "CONFIGURE_RECOVERY_AUTHN_CODES",
+    "TERMS_AND_CONDITIONS",
+    "UPDATE_PASSWORD",
+    "UPDATE_PROFILE",
+    "VERIFY_PROFILE",
+    "update_user_locale",
+];
 
 /// Translates the settings, and describes the differences.
 pub fn translate(realm: &Realm, providers: &BTreeMap<String, String>, notes: &mut Notes) -> Value {
@@ -78,7 +89,7 @@ fn add_self_service(
 ) {
     let profile = Profile::of(realm);
     let mut allows = |switch: &str, rules: Vec<&str>, description: &str| {
-        let is_on = is_true(&realm[switch]) && realm["enabled"] != false;
+        let is_on = is_true(&realm[switch]) && !is_off(&realm["enabled"]);
         notes.decisions.extend(names(description, rules.iter().copied()).filter(|_| is_on));
         is_on && rules.is_empty()
     };
@@ -90,10 +101,11 @@ fn add_self_service(
         rules,
         "`passwords.reset` is off, because Janua lacks these steps"
     ));
-    let mut rules = profile.restricted();
+    let common = rules_for_new_users(realm);
+    let mut rules = Vec::from_iter(common.iter().map(String::as_str));
     rules.extend(Flow::bound(realm, &realm["registrationFlow"], "registration").unknown);
     let description = "registration is closed until you replace its rules, for example by `registrationDomains`; \
-        they are in these attributes of the user profile, or steps";
+        they are in these attributes of the user profile, default actions, or steps";
     let is_open = allows("registrationAllowed", rules, description);
     settings["registration"] = json!(if is_open { "open" } else { "closed" });
     notes.push(
@@ -126,30 +138,47 @@ fn add_providers(
             &provider["firstBrokerLoginFlowAlias"],
             realm["firstBrokerLoginFlow"].as_str().unwrap_or("first broker login"),
         );
-        let has_rules = !first.unknown.is_empty()
-            || !Flow::bound(realm, &provider["postBrokerLoginFlowAlias"], "").unknown.is_empty()
-            || !Profile::of(realm).restricted().is_empty()
-            || text(&config["hostedDomain"]).is_some()
-            || is_true(&config["filteredByClaim"]);
-        let is_off = is_true(&provider["linkOnly"])
-            || provider["enabled"] == false
-            || realm["enabled"] == false;
-        let registration = if has_rules || is_off || !first.steps.contains(CREATE_USER) {
-            "closed"
-        } else {
-            "open"
-        };
-        if has_rules {
-            notes.decide(format!(
-                "identity providers: {alias}: Janua lacks its rules, so its registration is closed"
-            ));
+        // Keycloak applies these at each login, also to users who exist.
+        let limits_logins =
+            !Flow::bound(realm, &provider["postBrokerLoginFlowAlias"], "").unknown.is_empty()
+                || text(&config["hostedDomain"]).is_some()
+                || is_true(&config["filteredByClaim"]);
+        let has_rules =
+            limits_logins || !first.unknown.is_empty() || !rules_for_new_users(realm).is_empty();
+        let is_unused = is_true(&provider["linkOnly"])
+            || is_off(&provider["enabled"])
+            || is_off(&realm["enabled"]);
+        let is_open = !has_rules && !is_unused && first.steps.contains(CREATE_USER);
+        let mut decide = |note: &str| notes.decide(format!("identity providers: {alias}: {note}"));
+        if limits_logins {
+            decide("Janua lacks its rules, so it is disabled, and its registration is closed");
+        } else if has_rules {
+            decide("Janua lacks its rules, so its registration is closed");
         }
-        match providers.get(alias) {
-Some(name) => settings["oauth"][name] = json!({ "enabled": !is_off, "registration": registration }),
-None if is_off => {}
-None => notes.decide(format!("identity providers: {alias}: configure it, and import again with --provider {alias}=NEW")),
-}
+        if let Some(name) = providers.get(alias) {
+            let registration = if is_open { "open" } else { "closed" };
+            settings["oauth"][name] =
+                json!({ "enabled": !is_unused && !limits_logins, "registration": registration });
+        } else if !is_unused {
+            decide(&format!("configure it, and import again with --provider {alias}=NEW"));
+        }
     }
+}
+
+/// The attributes of the user profile, and the default actions, that may stop a new user. Janua lacks their rules.
+fn rules_for_new_users(realm: &Value) -> Vec<String> {
+    let is_known = |name: &str| {
+        FACTOR_ACTIONS.iter().chain(&OPEN_ACTIONS).any(|known| known.eq_ignore_ascii_case(name))
+            || (name == "VERIFY_EMAIL" && is_true(&realm["verifyEmail"]))
+    };
+    let profile = Profile::of(realm);
+    let mut rules = profile.restricted();
+    for name in elements(&realm["requiredActions"]).iter().filter_map(|it| it["alias"].as_str()) {
+        if is_true(&required_action(realm, name)["defaultAction"]) && !is_known(name) {
+            rules.push(name);
+        }
+    }
+    rules.into_iter().map(String::from).collect()
 }
 
 /// The settings that follow from single values of the realm.
