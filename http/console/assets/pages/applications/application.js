@@ -309,7 +309,9 @@ const PROTOCOL = [
     label: t('Role claims'),
     type: 'json',
     placeholder: '{"visibleRoles": ["role:realm:staff"]}',
-    hint: t('Builds realm_access and resource_access from the groups named role:…. An empty object includes all roles.'),
+    hint: t(
+      'Builds realm_access and resource_access from the groups named role:…. An empty object includes all roles.',
+    ),
   },
   { name: 'audienceIncludesClient', label: t('Name the client in the audience of access tokens'), type: 'checkbox' },
   { name: 'rotatesRefreshTokens', label: t('Rotate refresh tokens'), type: 'checkbox' },

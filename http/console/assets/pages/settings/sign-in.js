@@ -215,7 +215,9 @@ function providerWarning({ providers, settings }) {
  * @param {Tenant['settings']['tokens']} tokens
  */
 function idleWarning({ idleTtl, accessTtl }) {
-  const text = t('Make the lifetime of access tokens shorter than the idle timeout, or active users may be signed out.');
+  const text = t(
+    'Make the lifetime of access tokens shorter than the idle timeout, or active users may be signed out.',
+  );
   return accessTtl >= (idleTtl ?? Infinity) && html`<${Notice} tone="warn">${text}<//>`;
 }
 
