@@ -6,6 +6,7 @@ use futures::{FutureExt, StreamExt, stream};
 use janua_http::error::Code;
 use janua_tests::breach_service::{BREACHED, BreachService};
 use janua_tests::browser::{location, parameter};
+use janua_tests::cluster::Cluster;
 use janua_tests::customers::{self, Customer};
 use janua_tests::dns_server::DnsServer;
 use janua_tests::endpoints;
@@ -13,7 +14,7 @@ use janua_tests::issuer::Issuer;
 use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
 use janua_tests::visitor::Visitor;
-use janua_tests::{Browser, Node, Response, Session};
+use janua_tests::{Browser, Node, Response, Session, damage};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -45,6 +46,7 @@ async fn every_documented_error_occurs_with_its_status() {
         of_storage().boxed_local(),
     ];
     let mut met: Vec<_> = stream::iter(groups).buffer_unordered(3).collect().await;
+    met.push(of_disputes().await);
     met.push(of_overload().await);
     let met: BTreeSet<(u16, String)> = met.into_iter().flatten().collect();
     let documented: BTreeSet<_> = endpoints::all()
@@ -152,6 +154,18 @@ async fn of_tenant_operations() -> Vec<(u16, String)> {
         answer(node.server(Method::GET, "/events/stream").header("Last-Event-ID", "2-1")).await;
     post("suspend", json!({})).await.expect_ok(200);
     vec![met(moving), met(stream), met(node.api.registration("alice@example.com", PASSWORD).await)]
+}
+
+async fn of_disputes() -> Vec<(u16, String)> {
+    let cluster = Cluster::of(2).await;
+    cluster.node(1).register("alice").await;
+    cluster.wait_until_replicated().await;
+    cluster.node(2).stop().await;
+    damage::change_replicas(cluster.node(2), 2, cluster.shards()).await;
+    cluster.node(2).restart().await;
+    cluster.status_when(1, "the replicas differ", |status| status.warns("differ in shard 1")).await;
+    let (path, body) = ("/admin/tenants/default/move", json!({ "shard": 2 }));
+    vec![met(cluster.node(1).operator(Method::POST, path, Some(body)).await)]
 }
 
 async fn of_sign_up() -> Vec<(u16, String)> {
