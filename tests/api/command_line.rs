@@ -293,6 +293,23 @@ async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
 }
 
 #[tokio::test]
+async fn the_removal_of_a_member_says_if_the_user_still_inherits_the_group() {
+    let node = Node::start().await;
+    text(&node, "users create ada@example.com").await;
+    text(&node, "group create admins").await;
+    text(&node, "group create ops --member-of admins").await;
+    text(&node, "group add ops ada@example.com").await;
+
+    let remove = "group remove admins ada@example.com";
+    let output = text(&node, remove).await;
+    assert!(output.contains("still inherits admins from ops"), "{output}");
+    assert_eq!(object(&node, remove).await["inherited"], true);
+
+    text(&node, "group remove ops ada@example.com").await;
+    assert_eq!(object(&node, remove).await["inherited"], false);
+}
+
+#[tokio::test]
 async fn a_created_user_signs_in_and_is_invited_with_a_tenant_role() {
     let node = Node::start().await;
     let file = node.directory().join("password");

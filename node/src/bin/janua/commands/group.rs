@@ -173,10 +173,28 @@ pub fn run(command: &GroupCommand) -> Result<(), Failure> {
             Ok((result, format!("Added {user} to {group}.{note}\n")))
         }),
         GroupCommand::Remove { group, user, target } => target.run(async |node| {
-            let result = set_member(node, Method::DELETE, group, user).await?;
-            Ok((result, format!("Removed {user} from {group}.\n")))
+            let mut result = set_member(node, Method::DELETE, group, user).await?;
+            let path = format!("/users/{}/groups", text(&result["userId"]));
+            let remaining = node.list(&path, &[], None).await?;
+            let givers = names_of_givers(&remaining.items, &result["groupId"]).join(", ");
+            result["inherited"] = Value::Bool(!givers.is_empty());
+            let message = if givers.is_empty() {
+                format!("Removed {user} from {group}.\n")
+            } else {
+                format!("{user} has no direct membership now, but still inherits {group} from {givers}.\n")
+            };
+            Ok((result, message))
         }),
     }
+}
+
+/// Returns the names of the groups that have `id` in their `memberOf`.
+fn names_of_givers(groups: &[Value], id: &Value) -> Vec<String> {
+    groups
+        .iter()
+        .filter(|group| group["memberOf"].as_array().is_some_and(|ids| ids.contains(id)))
+        .map(|group| text(&group["name"]))
+        .collect()
 }
 
 /// Adds the groups of `--member-of` to a request.
