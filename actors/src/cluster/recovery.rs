@@ -113,6 +113,20 @@ impl<'a> Recovery<'a> {
         Ok(self.node.get_anywhere::<PendingReindex>(TenantNumber::CLUSTER, ()).await?.is_some())
     }
 
+    /// True if a shard reports a lost tenant, or a running recovery may still find one.
+    pub(crate) async fn may_lack_tenants(self) -> Result<bool, RequestError> {
+        if self.is_running().await? {
+            return Ok(true);
+        }
+        for shard in self.node.shards.iter() {
+            let tenants = ShardTenants::read_anywhere(self.node, shard).await?;
+            if tenants.copies.iter().any(|copy| copy.content == Content::Lost) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Lets the best copy of each tenant serve, and no other. Shards that were read at different times, or have lost
     /// entries, may disagree. Returns the tenants of all shards.
     pub async fn settle_copies(self, cause: Cause) -> Result<ShardTenants, RequestError> {

@@ -26,7 +26,10 @@ struct Scene {
 
 impl Scene {
     async fn of(nodes: usize) -> Self {
-        let cluster = Cluster::with_setup(nodes, SHARDS, Box::new(Node::prepare)).await;
+        Self::within(Cluster::with_setup(nodes, SHARDS, Box::new(Node::prepare)).await).await
+    }
+
+    async fn within(cluster: Cluster) -> Self {
         let tenants = Tenant::in_each_shard(&cluster).await;
         let status = cluster.wait_until_replicated().await;
         Self { cluster, tenants, status }
@@ -303,6 +306,41 @@ async fn tenants_without_any_replica_are_lost_and_keep_their_names() {
         .status_when(number, "it is a member", |status| status.nodes("member").len() == 2)
         .await;
     assert!(status.id_of(*lost.last().unwrap()) > Some(4));
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn old_backups_stay_until_the_lost_tenants_are_restored() {
+    let store = tempfile::tempdir().unwrap();
+    let directory = store.path().display().to_string();
+    let setup = move || {
+        Node::prepare()
+            .with("backup.directory", &directory)
+            .with("backup.interval", "1s")
+            .with("backup.keep", 1)
+    };
+    let scene = Scene::within(Cluster::with_setup(4, SHARDS, Box::new(setup)).await).await;
+    let (node, lost) = (scene.cluster.node(4), [1, 2, 3]);
+    let stored = || {
+        let files = fs::read_dir(store.path()).unwrap().map(|entry| entry.unwrap().path());
+        BTreeSet::from_iter(
+            files.filter(|file| file.extension().is_some_and(|end| end == "backup")),
+        )
+    };
+    let key = Backup::of(node, node.directory()).await.key;
+    wait::until("a scheduled backup exists", async || stored().pop_last()).await;
+    scene.kill(&lost);
+    let backup = Backup { file: stored().pop_last().unwrap(), key };
+    scene.cluster.recover(4, &lost).run().await.expect_success();
+    wait::until("later backups accumulate", async || (stored().len() > 3).then_some(())).await;
+
+    for id in listed(node, "lost").await.unwrap() {
+        backup.restore_tenant(node, &id).run().await.expect_success();
+    }
+    for tenant in &scene.tenants {
+        tenant.log_in(node).await.expect_ok(200);
+    }
+    wait::until("the backup is removed", async || (!backup.file.exists()).then_some(())).await;
 }
 
 #[tokio::test]

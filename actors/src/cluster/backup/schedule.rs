@@ -14,6 +14,7 @@ use janua_state::frame::view::View;
 use tokio::sync::Mutex;
 
 use super::{ClusterBackups, reason};
+use crate::cluster::recovery::Recovery;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::outbox::millis;
@@ -98,6 +99,11 @@ impl ClusterBackups<'_> {
         }
         backup.complete().await;
         tracing::info!(location, disputed = ?self.node.shards.disputed(), "a scheduled backup is complete");
+        // A node cannot read backups, so any of them may be the last one with a lost tenant.
+        if Recovery::of(self.node).may_lack_tenants().await.unwrap_or(true) {
+            tracing::warn!("old backups stay, because a tenant may be lost");
+            return Ok(());
+        }
         let times = [time].into_iter().chain(records.history.scheduled);
         let written: Vec<_> = times.map(|time| BackupName::new(records.cluster, time)).collect();
         let disputes: Vec<_> = self

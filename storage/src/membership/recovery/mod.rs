@@ -230,7 +230,7 @@ impl Inner {
                 tenants.iter().take(20).map(|tenant| tenant.slug.as_str()).collect();
             problems.push(format!(
                 "a recovery has found no data of these tenants: {}{}; restore a backup, or delete each with \
-                 `janua tenant delete SLUG`",
+                 `janua tenant delete SLUG`; until then, no old backup is removed",
                 slugs.join(", "),
                 if tenants.len() > slugs.len() { ", and more that `janua tenant list` shows" } else { "" },
             ));
