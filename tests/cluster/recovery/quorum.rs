@@ -274,6 +274,8 @@ async fn tenants_without_any_replica_are_lost_and_keep_their_names() {
     assert!(
         gone[0].log_in(node).await.expect_error(503, "service_unavailable").text.contains("lost")
     );
+    let sign_out = Janua::command(["tenant", "sign-out", id]).against(node);
+    sign_out.run().await.expect_failure(1, "restore or delete it");
     cluster.status_when(number, "the status names the tenant", |status| status.warns(id)).await;
     let backup = Backup::of(node, node.directory()).await;
     let setup = Node::prepare().with("cluster.shards", SHARDS);

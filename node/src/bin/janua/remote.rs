@@ -29,6 +29,9 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// Number of attempts of a request that the node answers with 429 or 503.
 const MAX_ATTEMPTS: u32 = 10;
 
+/// `Retry-After` from which a 503 is final. Its cause needs the operator, like a lost tenant.
+const LASTING_SECONDS: u64 = 60;
+
 /// Maximum number of items that the API returns at once.
 const MAX_PAGE_SIZE: usize = 100;
 
@@ -262,7 +265,7 @@ impl OperatorClient {
         self.data_of(self.send_with_retries(request).await?).await
     }
 
-    /// Returns the first response that is neither 429 nor 503, or else the last one.
+    /// Returns the first response that is neither 429 nor a brief 503, or else the last one.
     pub async fn send_with_retries(
         &self,
         request: impl Fn() -> RequestBuilder,
@@ -275,6 +278,9 @@ impl OperatorClient {
             }
             let wait = response.headers().get("retry-after");
             let seconds = wait.and_then(|wait| wait.to_str().ok()?.parse().ok()).unwrap_or(1);
+            if status == StatusCode::SERVICE_UNAVAILABLE && seconds >= LASTING_SECONDS {
+                return Ok(response);
+            }
             print_error(&format!("The node returned {status}; next attempt in {seconds} s"));
             tokio::time::sleep(Duration::from_secs(seconds)).await;
         }
