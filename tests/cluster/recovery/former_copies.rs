@@ -199,6 +199,7 @@ async fn a_move_back_and_a_restore_wait_until_the_absent_voter_returns() {
         refused.code != Some(0) && refused.stderr.contains("janua cluster status"),
         "{refused:?}"
     );
+    assert!(!refused.stderr.contains("being moved"), "{refused:?}");
     scene.start_move_back().await;
     scene.absent().restart().await;
     scene.wait_until_in(SOURCE).await;

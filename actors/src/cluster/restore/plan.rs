@@ -25,7 +25,7 @@ use crate::cluster::backup::ClusterBackups;
 use crate::cluster::moves::residence;
 use crate::cluster::recovery::Recovery;
 use crate::context::Context;
-use crate::error::{Detail, RequestError};
+use crate::error::RequestError;
 use crate::runtime::LocalNode;
 
 /// Number of searches for a shard without a held copy, and the pause after each. A release normally takes less.
@@ -314,9 +314,8 @@ async fn emptiest_shard(
         }
         tokio::time::sleep(PAUSE).await;
     }
-    let problem =
-        "has a former copy in each other shard; follow the warning of `janua cluster status`";
-    Err(RequestError::Rejected(Rejection::MoveInProgress, vec![Detail::new("target", problem)]))
+    let problem = "needs a shard without a former copy of the tenant: follow the warning of `janua cluster status`";
+    Err(RequestError::field("replace", problem))
 }
 
 #[cfg(test)]
