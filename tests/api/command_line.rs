@@ -263,7 +263,7 @@ async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
         (create, "/clientId", json!("wiki")),
         (&update, "/access/mfa", json!("required")),
         ("client check wiki ada@example.com", "/reason", json!("mfa_required")),
-        ("client preview wiki ada@example.com", "/claims/teams", json!(["ops"])),
+        ("client preview wiki ada@example.com", "/claims/teams", json!(["ops", "all"])),
     ] {
         assert_eq!(object(&node, line).await.pointer(field), Some(&expected), "{line}");
     }

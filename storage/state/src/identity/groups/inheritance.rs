@@ -45,13 +45,6 @@ impl HeldGroups {
         }
         Ok(false)
     }
-
-    /// The direct groups and the inherited ones, each in the order of their creation.
-    pub(super) fn into_ids(self) -> [Vec<GroupId>; 2] {
-        let all = self.graph.marked(&self.marks);
-        let inherited = all.filter(|id| self.direct.binary_search(id).is_err()).collect();
-        [self.direct, inherited]
-    }
 }
 
 impl View<'_> {

@@ -10,8 +10,8 @@ use serde_json::Value;
 use super::index::ids_with;
 use super::{
     Counter, FormerGroups, GROUP_UPDATED, Group, GroupGraph, GroupId, GroupMember, HeldGroups,
-    IndexedAttribute, MAX_GROUPS, Scope, UserGroup, add_member, event, record_members,
-    remove_member,
+    IndexedAttribute, MAX_GROUPS, Scope, TenantGroupIds, UserGroup, add_member, event,
+    record_members, remove_member,
 };
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
@@ -160,10 +160,14 @@ impl User {
 impl View<'_> {
     /// The ids of a user's direct groups and of the inherited ones, even if they give no access yet.
     pub fn group_ids_of(&self, user: UserId) -> Result<[Vec<GroupId>; 2], StorageError> {
-        let ids = HeldGroups::read(self, user)?.into_ids();
-        let is_leaving =
-            !ids[0].is_empty() && self.job::<FormerGroups>((Scope::Tenant, user))?.is_some();
-        Ok(if is_leaving { Default::default() } else { ids })
+        let direct = TenantGroupIds::read(self, user)?;
+        if direct.is_empty() || self.job::<FormerGroups>((Scope::Tenant, user))?.is_some() {
+            return Ok(Default::default());
+        }
+        let graph = GroupGraph::read(self)?;
+        let mut inherited = Vec::from_iter(graph.marked(&graph.mark_given(&direct)));
+        inherited.retain(|id| direct.binary_search(id).is_err());
+        Ok([direct, inherited])
     }
 
     /// The groups of the tenant that count for a user: the direct ones, then the inherited ones. They are read one at a time.
