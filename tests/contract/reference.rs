@@ -106,6 +106,7 @@ const SERVED: &[(&str, &str)] = &[
     ("DELETE", "/admin/cluster/nodes/{id}"),
     ("DELETE", "/admin/cluster/nodes/{id}/removal"),
     ("POST", "/admin/cluster/rebalance"),
+    ("POST", "/admin/cluster/repair"),
     ("POST", "/admin/cluster/time"),
     ("GET", "/admin/cluster/metrics"),
     ("GET", "/admin/backups"),

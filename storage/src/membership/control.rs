@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::operator_token::Replacement;
 use super::recovery::{NodeSurvey, RecoveryReport};
-use super::repair::{Differences, Dispute, Hashes};
+use super::repair::{Dispute, Hashes, RepairStep};
 use super::status::{NodeReport, Sample};
 
 /// Request on the control channel. Append-only.
@@ -57,9 +57,7 @@ pub enum ControlRequest {
     ForceElection(ShardId, Step, Vec<TenantCopy>),
     /// Reports the dispute of a shard. With a node to keep, it also performs the next step of the repair. A client
     /// without a node id sends it.
-    Repair { shard: ShardId, keep: Option<String> },
-    /// Compares the records of a dispute's sides behind a key. A client without a node id sends it.
-    CompareRecords { shard: ShardId, after: Vec<u8> },
+    Repair(RepairStep),
     /// Requests the hashes of the records behind a key, once the replica has reached a position.
     HashRecords { shard: ShardId, after: Vec<u8>, position: u64 },
     /// Performs a step of a repair, if the receiver is elected.
@@ -97,8 +95,6 @@ pub enum ControlResponse {
     Replica(Box<ReplicaState>),
     /// State of a dispute before a step of its repair.
     Dispute(Dispute),
-    /// Records that differ in a range of keys.
-    Differences(Differences),
     /// Hashes of the records in a range of keys.
     Hashes(Hashes),
     /// True if the node is elected, and has performed a step of a repair.

@@ -20,6 +20,7 @@ use tokio::time::{Instant, sleep};
 
 use super::Inner;
 use super::control::{ControlRequest, ControlResponse};
+use super::recovery::RecoveryError;
 use crate::replication;
 
 /// Pause between attempts.
@@ -171,10 +172,11 @@ impl Inner {
             ControlRequest::ReplaceOperatorToken(request) => {
                 self.replace_operator_token(from, request).await
             }
-            ControlRequest::Repair { shard, keep } => self.repair(shard, keep).await,
-            ControlRequest::CompareRecords { shard, after } => {
-                respond(self.compare_records(shard, &after).await, ControlResponse::Differences)
-            }
+            ControlRequest::Repair(step) => match self.repair(step).await {
+                Ok(dispute) => ControlResponse::Dispute(dispute),
+                Err(RecoveryError::Rejected(problem)) => ControlResponse::Rejected(problem),
+                Err(error) => ControlResponse::Unavailable(error.to_string()),
+            },
             _ if from == 0 => ControlResponse::Rejected("it is not a member".into()),
             ControlRequest::Propose(command) => match self.propose_exclusively(command).await {
                 Ok(outcome) => ControlResponse::Outcome(Box::new(outcome)),

@@ -1,6 +1,6 @@
 //! The operator's repair of a disputed shard, and the comparison of its records. Any node coordinates them.
 //!
-//! Decision: as in a recovery, the client uses the cluster port, and repeats its request until no step is left. The
+//! Decision: the client repeats its request until no step is left. Besides the API, it can use the cluster port: the
 //! check of an operator token needs shard 0, which may be the one that waits for the repair.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,30 +14,48 @@ use janua_state::cluster::Node;
 use janua_state::frame::{capability, record};
 use serde::{Deserialize, Serialize};
 
-use super::Inner;
 use super::control::{ControlRequest, ControlResponse};
-use super::propose::respond;
-use super::recovery::unavailable;
+use super::node_identity::hex;
+use super::recovery::{RecoveryError, unavailable};
+use super::{Inner, Membership};
 
 /// Size at which a response with hashes ends.
 const PAGE_BYTES: usize = 256 * 1024;
 
-/// State of a dispute.
-#[derive(Debug, Serialize, Deserialize)]
+/// Request for the differences in a shard, or for the next step of its repair.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct RepairStep {
+    /// The disputed shard.
+    pub shard: ShardId,
+    /// Name or number of the node whose replica wins; `None` only compares records.
+    pub keep: Option<String>,
+    /// [`Dispute::next_cursor`] of the previous comparison.
+    pub cursor: Option<String>,
+}
+
+/// State of a dispute before a step.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Dispute {
     /// Names of the nodes that differ, or that run and have yet to delete their replicas. Empty without a dispute.
     pub sides: Vec<String>,
     /// Names of the sides whose records can be compared.
     pub compared: Vec<String>,
+    /// Records that differ in the compared range of keys.
+    pub differences: Vec<Difference>,
+    /// Last key of that range in hexadecimal, if others follow.
+    pub next_cursor: Option<String>,
 }
 
-/// Records that differ in a range of keys.
+/// Records of one tenant and kind that differ.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Differences {
-    /// Numbers of records, by tenant and kind.
-    pub counts: BTreeMap<(String, String), u64>,
-    /// Last key of the range, if others follow.
-    pub end: Option<Vec<u8>>,
+pub struct Difference {
+    /// Slug of the tenant.
+    pub tenant: String,
+    /// Name of the record type.
+    pub kind: String,
+    /// Number of records.
+    pub records: u64,
 }
 
 /// Hashes of one replica's records in a range of keys.
@@ -56,32 +74,55 @@ pub(super) fn name_of(nodes: &[Node], id: u64) -> String {
     node.map_or_else(|| format!("node {id}"), |node| node.name.clone())
 }
 
+fn parse_cursor(text: &str) -> Option<Vec<u8>> {
+    (0..text.len())
+        .step_by(2)
+        .map(|at| u8::from_str_radix(text.get(at..at + 2)?, 16).ok())
+        .collect()
+}
+
+impl Membership {
+    /// Compares the sides of a dispute, or performs a step of its repair.
+    ///
+    /// # Errors
+    /// `Rejected` for an unknown shard, node or cursor; `Interrupted` if a needed node does not run.
+    pub async fn repair(&self, step: RepairStep) -> Result<Dispute, RecoveryError> {
+        self.inner.repair(step).await
+    }
+}
+
 impl Inner {
-    /// Answers the client of a repair.
-    pub(super) async fn repair(&self, id: ShardId, keep: Option<String>) -> ControlResponse {
+    pub(super) async fn repair(&self, step: RepairStep) -> Result<Dispute, RecoveryError> {
+        let RepairStep { shard: id, keep, cursor } = step;
         let Ok(shard) = self.shard(id) else {
-            return ControlResponse::Rejected(format!("the cluster has no shard {id}"));
+            return Err(RecoveryError::Rejected(format!("the cluster has no shard {id}")));
         };
         let (nodes, findings) = (self.known.borrow().clone().unwrap_or_default(), shard.findings());
         let mut sides = findings.sides();
         sides.extend(findings.losers().into_iter().filter(|node| self.link.is_up(*node)));
         let name = |node: u64| name_of(&nodes, node);
-        let dispute = Dispute {
+        let mut dispute = Dispute {
             sides: sides.into_iter().map(name).collect(),
             compared: self.comparable_sides(id).into_iter().map(name).collect(),
+            ..Dispute::default()
         };
         let Some(keep) = keep.filter(|_| !dispute.sides.is_empty()) else {
-            return ControlResponse::Dispute(dispute);
+            if dispute.compared.len() > 1 {
+                let after = parse_cursor(&cursor.unwrap_or_default())
+                    .ok_or_else(|| RecoveryError::Rejected("the cursor is not valid".into()))?;
+                (dispute.differences, dispute.next_cursor) =
+                    self.compare_records(id, &after).await?;
+            }
+            return Ok(dispute);
         };
         // The last node with a name is the present one.
         let found = nodes.iter().rfind(|node| node.name == keep);
         let Some(node) = found.or_else(|| nodes.iter().find(|node| node.id.to_string() == keep))
         else {
-            return ControlResponse::Rejected(format!("the cluster has no node {keep}"));
+            return Err(RecoveryError::Rejected(format!("the cluster has no node {keep}")));
         };
-        respond(self.keep_replica(id, node.id, &nodes).await, |()| {
-            ControlResponse::Dispute(dispute)
-        })
+        self.keep_replica(id, node.id, &nodes).await?;
+        Ok(dispute)
     }
 
     /// Sends the step to all nodes, because a leader that has committed nothing is not announced.
@@ -119,15 +160,15 @@ impl Inner {
             .collect()
     }
 
-    /// Counts the records that differ in the next range of keys.
+    /// Counts the records that differ in the next range of keys, and returns the cursor behind it.
     ///
     /// Decision: replicas that serve are at different positions. So each is read again at the latest one, and a record
     /// counts only if it has changed on none.
-    pub(super) async fn compare_records(
+    async fn compare_records(
         &self,
         shard: ShardId,
         after: &[u8],
-    ) -> Result<Differences, Unavailable> {
+    ) -> Result<(Vec<Difference>, Option<String>), Unavailable> {
         let sides = self.comparable_sides(shard);
         if sides.len() < 2 {
             return Err(Unavailable::new("a side of the dispute is unreachable or behind"));
@@ -150,7 +191,7 @@ impl Inner {
             }
         }
         let tenants = self.registered_tenants().unwrap_or_default();
-        let mut named = BTreeMap::new();
+        let mut named = Vec::new();
         for ((number, kind), count) in counts {
             let tenant = match tenants.iter().find(|tenant| tenant.number == number) {
                 Some(tenant) => tenant.slug.clone(),
@@ -160,9 +201,9 @@ impl Inner {
             let known = capability::registry().records().find(|known| known.kind == kind);
             let kind =
                 known.and_then(|known| (known.name)().rsplit("::").next()).unwrap_or("(unknown)");
-            *named.entry((tenant, kind.to_owned())).or_insert(0) += count;
+            named.push(Difference { tenant, kind: kind.into(), records: count });
         }
-        Ok(Differences { counts: named, end })
+        Ok((named, end.as_deref().map(hex)))
     }
 
     async fn hashes_of(

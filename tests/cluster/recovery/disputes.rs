@@ -128,7 +128,13 @@ async fn a_returning_node_receives_no_disputed_snapshot_until_the_operator_decid
     assert!(report["differences"].as_array().unwrap().contains(&user), "{report}");
     expect_waiting_move(&cluster).await;
 
-    cluster.repair(3, 1, Some(1)).run().await.expect_success();
+    let remote = || {
+        Janua::command(["cluster", "repair", "1", "--keep", "node-1", "--json"])
+            .against(cluster.node(3))
+    };
+    assert_eq!(remote().run().await.expect_success().json()["sides"], report["sides"]);
+    expect_dispute(&cluster).await;
+    remote().and("--yes").run().await.expect_success();
     expect_repaired(&cluster, &alice).await;
     assert!(has_wrong_name(cluster.node(2), "report"));
     assert!(!cluster.nodes().iter().any(|node| has_wrong_name(node, "snapshot")));

@@ -2,6 +2,7 @@
 
 mod monitoring;
 mod placement;
+mod repair;
 mod status;
 
 use std::fmt::Display;
@@ -59,6 +60,8 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::ResourceNotFound]),
         post("/admin/cluster/rebalance", Access::Operator, Limit::Api, rebalance)
             .describes("Move the leadership of all shards to their preferred nodes now"),
+        post("/admin/cluster/repair", Access::Operator, Limit::Api, repair::step)
+            .describes("Compare the replicas of a disputed shard, or keep one of them"),
         post("/admin/cluster/time", Access::Operator, Limit::Api, set_time)
             .describes("Set the time of all shards to the clocks of the nodes"),
         post("/admin/cluster/resume", Access::Operator, Limit::Api, resume)

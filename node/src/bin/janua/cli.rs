@@ -221,6 +221,11 @@ impl Settings {
         config::load(&self.inputs()).map_err(Failure::Configuration)
     }
 
+    /// True if a flag names the file or the directory of a node.
+    pub fn names_node(&self) -> bool {
+        self.config.is_some() || self.data_dir.is_some()
+    }
+
     /// Returns the given file, or else that of the packaged service.
     pub fn file(&self) -> Option<PathBuf> {
         let installed = || File::open(INSTALLED_CONFIG).is_ok().then(|| INSTALLED_CONFIG.into());

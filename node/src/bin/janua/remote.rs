@@ -117,6 +117,11 @@ impl Remote {
         url.into_iter().chain(authority).collect()
     }
 
+    /// True if the caller has given a URL or an operator token.
+    pub fn is_given(&self) -> bool {
+        self.url != DEFAULT_URL || std::env::var(TOKEN).is_ok_and(|token| !token.is_empty())
+    }
+
     /// Creates a client without sending a request.
     pub fn node(&self) -> Result<OperatorClient, Failure> {
         let token = std::env::var(TOKEN).unwrap_or_default();

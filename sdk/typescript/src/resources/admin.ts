@@ -156,6 +156,11 @@ export class Cluster extends Resource {
     return this.request('DELETE /admin/cluster/nodes/{id}/removal', { path: { id } }, options);
   }
 
+  /** Compares the replicas of a disputed shard. With `keep`, repeat it until `sides` is empty. */
+  repair(step: Body<'POST /admin/cluster/repair'>, options?: CallOptions) {
+    return this.request('POST /admin/cluster/repair', { body: step }, options);
+  }
+
   /** Moves the leadership of all shards to their preferred nodes. */
   rebalance(options?: CallOptions) {
     return this.request('POST /admin/cluster/rebalance', {}, options);

@@ -164,6 +164,11 @@ class AsyncCluster(AsyncResource):
         """Keep a node whose removal has not finished."""
         await self._run("DELETE", f"/admin/cluster/nodes/{segment(node_id)}/removal")
 
+    async def repair(self, **fields: Unpack[params.RepairShardRequest]) -> models.ShardDispute:
+        """Compare the replicas of a disputed shard. With `keep`, repeat it until `sides` is empty."""
+        body = encode(params.RepairShardRequest, fields)
+        return await self._call(models.ShardDispute, "POST", "/admin/cluster/repair", body)
+
     async def rebalance(self) -> None:
         """Move the leadership of all shards to their preferred nodes now."""
         await self._run("POST", "/admin/cluster/rebalance")

@@ -136,7 +136,7 @@ pub enum ClusterCommand {
     },
     /// Continue without nodes that are lost for good, after shards have lost their quorum; run it on a remaining node
     Recover(Recover),
-    /// Show how the replicas of a disputed shard differ, or keep one of them; run it on a running node
+    /// Show how the replicas of a disputed shard differ, or keep one of them
     Repair(Repair),
 }
 

@@ -8,7 +8,8 @@ use janua::serve::wiring;
 use janua_base::ids::ShardId;
 use janua_storage::membership::control::{ControlRequest, ControlResponse};
 use janua_storage::membership::recovery::RecoveryError;
-use janua_storage::membership::repair::Dispute;
+use janua_storage::membership::repair::{Difference, Dispute, RepairStep};
+use reqwest::Method;
 use serde_json::json;
 use tokio::time::sleep;
 
@@ -18,6 +19,7 @@ use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::print_result;
 use crate::ownership::become_owner;
+use crate::remote::{OperatorClient, Remote};
 use crate::table::aligned;
 
 /// Time for which a step may fail before the command gives up. It covers an election.
@@ -25,8 +27,9 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 const EXAMPLES: &str = "\
 Examples:
-  janua cluster repair 2 --config janua.toml
-  janua cluster repair 2 --config janua.toml --keep node-1 --yes";
+  janua cluster repair 2
+  janua cluster repair 2 --keep node-1 --yes
+  janua cluster repair 0 --config janua.toml    on a running node; needs neither a token nor shard 0";
 
 /// `janua cluster repair`
 #[derive(Debug, Args)]
@@ -43,32 +46,68 @@ pub struct Repair {
     /// Sources of the configuration.
     #[command(flatten)]
     settings: Settings,
+    /// The node to contact.
+    #[command(flatten)]
+    remote: Remote,
     /// Print JSON instead of text
     #[arg(long)]
     json: bool,
 }
 
+/// The way to the coordinating node.
+enum Route {
+    Api(OperatorClient),
+    ClusterPort(Coordinator),
+}
+
+impl Route {
+    fn of(command: &Repair) -> Result<Self, Failure> {
+        if command.remote.is_given() && !command.settings.names_node() {
+            return command.remote.node().map(Self::Api);
+        }
+        let config = command.settings.load()?;
+        let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);
+        if !directory.exists() {
+            return Err(Failure::Usage(format!(
+                "the directory {} does not exist: set JANUA_OPERATOR_TOKEN, or give the --config of a running node",
+                directory.display()
+            )));
+        }
+        become_owner(directory)?;
+        Coordinator::new(&config, &wrapping, PATIENCE).map(Self::ClusterPort)
+    }
+
+    async fn send(&self, step: &RepairStep) -> Result<Dispute, Failure> {
+        match self {
+            Self::Api(node) => {
+                let request = || node.request(Method::POST, "/admin/cluster/repair").json(step);
+                serde_json::from_value(node.data_with_retries(request).await?).map_err(failed)
+            }
+            Self::ClusterPort(node) => match node.send(&ControlRequest::Repair(step.clone())).await
+            {
+                Ok(ControlResponse::Dispute(dispute)) => Ok(dispute),
+                Ok(_) => Err(failed(UNEXPECTED)),
+                Err(RecoveryError::Rejected(problem)) => Err(Failure::Usage(problem)),
+                Err(error) => Err(failed(error)),
+            },
+        }
+    }
+}
+
 /// Reports the differences or, with `--yes`, repairs the shard.
 pub fn run(command: &Repair) -> Result<(), Failure> {
-    let (config, shard) = (command.settings.load()?, ShardId(command.shard));
-    let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);
-    if !directory.exists() {
-        return Err(Failure::Usage(format!(
-            "the directory {} does not exist: give this command the --config of a running node",
-            directory.display()
-        )));
-    }
-    become_owner(directory)?;
-    let coordinator = Coordinator::new(&config, &wrapping, PATIENCE)?;
+    let (route, shard) = (Route::of(command)?, ShardId(command.shard));
+    let step =
+        RepairStep { shard, keep: command.keep.clone().filter(|_| command.yes), cursor: None };
     block_on(async {
-        let dispute = step(&coordinator, shard, None).await?;
+        let dispute = route.send(&step).await?;
         if dispute.sides.is_empty() {
             return Err(Failure::Usage(format!("shard {shard} has no dispute")));
         }
-        let Some(keep) = command.keep.as_ref().filter(|_| command.yes) else {
-            return report(&coordinator, shard, &dispute, command.json).await;
+        let Some(keep) = &step.keep else {
+            return report(&route, shard, dispute, command.json).await;
         };
-        while !step(&coordinator, shard, Some(keep.clone())).await?.sides.is_empty() {
+        while !route.send(&step).await?.sides.is_empty() {
             sleep(PAUSE).await;
         }
         let text = format!(
@@ -83,37 +122,21 @@ pub fn run(command: &Repair) -> Result<(), Failure> {
     })
 }
 
-async fn step(
-    coordinator: &Coordinator,
-    shard: ShardId,
-    keep: Option<String>,
-) -> Result<Dispute, Failure> {
-    match coordinator.send(&ControlRequest::Repair { shard, keep }).await {
-        Ok(ControlResponse::Dispute(dispute)) => Ok(dispute),
-        Ok(_) => Err(failed(UNEXPECTED)),
-        Err(RecoveryError::Rejected(problem)) => Err(Failure::Usage(problem)),
-        Err(error) => Err(failed(error)),
-    }
-}
-
 async fn report(
-    coordinator: &Coordinator,
+    route: &Route,
     shard: ShardId,
-    dispute: &Dispute,
+    mut page: Dispute,
     as_json: bool,
 ) -> Result<(), Failure> {
-    let Dispute { sides, compared } = dispute;
-    let (mut counts, mut next) = (BTreeMap::<_, u64>::new(), (compared.len() > 1).then(Vec::new));
-    while let Some(after) = next {
-        let response = coordinator.send(&ControlRequest::CompareRecords { shard, after }).await;
-        let ControlResponse::Differences(page) = response.map_err(failed)? else {
-            return Err(failed(UNEXPECTED));
-        };
-        for (group, count) in page.counts {
-            *counts.entry(group).or_default() += count;
+    let mut counts = BTreeMap::<_, u64>::new();
+    loop {
+        for Difference { tenant, kind, records } in page.differences {
+            *counts.entry((tenant, kind)).or_default() += records;
         }
-        next = page.end;
+        let Some(cursor) = page.next_cursor else { break };
+        page = route.send(&RepairStep { shard, keep: None, cursor: Some(cursor) }).await?;
     }
+    let (sides, compared) = (page.sides, page.compared);
     let (mut rows, mut objects) =
         (vec![["tenant", "kind", "records"].map(String::from).to_vec()], Vec::new());
     for ((tenant, kind), count) in counts {
