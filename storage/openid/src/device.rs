@@ -151,11 +151,13 @@ impl Command for DecideDevice {
         let pending = DeviceAuthorization::pending(&context.view(), &self.user_code, context.now)?;
         let (device_code, mut device) = pending.ok_or(Rejection::InvalidToken)?;
         let DeviceRequest { client, access, .. } = &device.request;
+        // The comparison comes first, because `accept` removes the scopes that the user cannot have.
+        if self.approval.as_ref().is_some_and(|approval| approval.access != *access) {
+            return Err(Rejection::InvalidToken.into());
+        }
         device.decision = match self.approval.map(|one| one.accept(context)).transpose()? {
             None => Decision::Refused,
-            Some(approved) if approved.client == *client && approved.access == *access => {
-                Decision::Approved(Box::new(approved))
-            }
+            Some(approved) if approved.client == *client => Decision::Approved(Box::new(approved)),
             Some(_) => return Err(Rejection::InvalidToken.into()),
         };
         context.delete::<UserCode>(&self.user_code);

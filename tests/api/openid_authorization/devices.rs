@@ -59,6 +59,18 @@ async fn a_user_enters_the_code_signs_in_and_decides() {
 }
 
 #[tokio::test]
+async fn a_device_connects_without_the_scopes_for_which_its_user_lacks_a_group() {
+    let fields = json!({ "grantTypes": [GRANT, "refresh_token"], "offlineGroupIds": [] });
+    let (_node, tv, _, mut tab) = scene(fields).await;
+    let request = [("scope", "openid offline_access")];
+    let device = Device(tv.post("device_authorization", &request).await.body);
+    tab.open(device.get("verification_uri_complete")).await;
+    tab.decide("allow").await;
+    tab.0.expect_heading("Device connected");
+    assert_eq!(Tokens::of(device.poll(&tv).await).get("scope"), "openid");
+}
+
+#[tokio::test]
 async fn every_entered_code_counts_as_a_login_attempt() {
     let node = Node::with("limits.authentication", "2/min").start().await;
     let (mut tab, form) = (Tab::new(&node).await, format!("{OAUTH}/device"));
