@@ -12,7 +12,8 @@ use janua_state::frame::view::View;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Access, Approval, Authorization, ClientId, Denial, Failure, Issuance, NewFamily, Verdict,
+    Access, Approval, Authorization, Client, ClientId, Denial, Failure, Issuance, NewFamily,
+    Verdict, scopes,
 };
 
 /// Lifetime of a device code and its user code.
@@ -183,7 +184,14 @@ impl Command for RedeemDevice {
         let Self { device_code, client, family } = self;
         let approved =
             DeviceAuthorization::approved(&context.view(), device_code, client, context.now);
-        let issued = approved.and_then(|authorization| family.start(context, authorization, true));
+        // A client that limits offline access to groups must not give it to every device.
+        let needs_scope = context
+            .get::<Client>(client)?
+            .is_some_and(|client| client.settings.offline_groups.is_some());
+        let issued = approved.and_then(|authorization| {
+            let is_offline = !needs_scope || authorization.access.has(scopes::OFFLINE_ACCESS);
+            family.start(context, authorization, is_offline)
+        });
         if let Ok(_) | Err(Failure::Denied(Denial::Ended)) = issued {
             context.delete::<DeviceAuthorization>(device_code);
         }

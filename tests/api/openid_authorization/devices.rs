@@ -1,6 +1,7 @@
 //! The page for the code of a device.
 
 use janua_tests::{Node, Response};
+use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{Application, OAUTH, Tab, Tokens, scene};
@@ -68,6 +69,33 @@ async fn a_device_connects_without_the_scopes_for_which_its_user_lacks_a_group()
     tab.decide("allow").await;
     tab.0.expect_heading("Device connected");
     assert_eq!(Tokens::of(device.poll(&tv).await).get("scope"), "openid");
+}
+
+#[tokio::test]
+async fn a_client_with_offline_groups_gives_a_device_its_own_session_only_with_the_scope() {
+    let (node, _, alice, mut tab) = scene(json!({})).await;
+    let group =
+        node.manage(Method::POST, "/groups", json!({ "name": "staff" })).await.text_of("id");
+    let proof = json!({ "emailVerified": true });
+    node.manage(Method::PATCH, &format!("/users/{}", alice.id), proof).await.expect_ok(200);
+    let membership = format!("/groups/{group}/members/{}", alice.id);
+    node.manage(Method::PUT, &membership, Value::Null).await.expect_ok(200);
+    for (groups, scope, is_offline) in [
+        (Value::Null, "openid", true),
+        (json!([]), "openid", false),
+        (json!([]), "openid offline_access", false),
+        (json!([group]), "openid offline_access", true),
+    ] {
+        let fields = json!({ "grantTypes": [GRANT, "refresh_token"], "offlineGroupIds": groups });
+        let tv = Application::create(&node, fields).await;
+        let device = Device(tv.post("device_authorization", &[("scope", scope)]).await.body);
+        tab.open(device.get("verification_uri_complete")).await;
+        tab.decide("allow").await;
+        assert!(tv.is_active(&Tokens::of(device.poll(&tv).await)).await);
+        let listed = alice.session.get("/sessions").await.expect_ok(200);
+        let mut sessions = listed.data()["sessions"].as_array().into_iter().flatten();
+        assert_eq!(sessions.any(|it| it["clientId"] == tv.id), is_offline, "{groups}: {scope}");
+    }
 }
 
 #[tokio::test]
