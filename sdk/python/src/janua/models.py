@@ -502,6 +502,17 @@ class Descriptor(Model):
     """Type of the credential; always `public-key`."""
 
 
+class DifferingRecords(Model):
+    """Records of one tenant and kind that differ."""
+
+    kind: str
+    """Name of the record type."""
+    records: int
+    """Number of records."""
+    tenant: str
+    """Slug of the tenant."""
+
+
 class Discovered(Model):
     """Identity provider for an address. It depends only on the domain of the address."""
 
@@ -1688,6 +1699,19 @@ class SetupLink(Model):
     """Time at which the link expires, seven days after its creation."""
     url: str
     """URL of the page. Its token grants access to the domains and connections of the organization."""
+
+
+class ShardDispute(Model):
+    """State of a dispute before the step."""
+
+    compared: list[str]
+    """The sides that run and are up to date. A comparison needs two."""
+    differences: list[DifferingRecords]
+    """Records that differ in this part of the shard."""
+    next_cursor: str | None = Field(..., alias="nextCursor")
+    """Cursor of the next part; `null` after the last one."""
+    sides: list[str]
+    """Nodes that differ, or that have yet to delete a losing replica. Empty without a dispute."""
 
 
 class ShownInvitation(Model):

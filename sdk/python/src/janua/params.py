@@ -1106,6 +1106,20 @@ class RenameRequest(TypedDict):
     """New display name of the passkey."""
 
 
+class RepairShardRequest(TypedDict):
+    """Request for the differences in a shard, or for the next step of its repair."""
+
+    cursor: NotRequired[str | None]
+    """`nextCursor` of the previous comparison."""
+    keep: NotRequired[str | None]
+    """
+    Name or number of the node whose replica replaces the others. Repeat the request until `sides` is empty.
+    Without it, the request only compares records.
+    """
+    shard: int
+    """Number of the shard."""
+
+
 class ReplayRequest(TypedDict):
     """Request to send the events of a time span again."""
 

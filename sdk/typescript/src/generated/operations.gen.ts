@@ -194,6 +194,7 @@ export interface Operations {
   'POST /admin/administrators/{administratorId}/link': { input: types.PostAdminAdministratorsAdministratorIdLinkData; output: types.PostAdminAdministratorsAdministratorIdLinkResponse };
   'POST /admin/audit/events': { input: types.PostAdminAuditEventsData; output: types.PostAdminAuditEventsResponse };
   'POST /admin/cluster/rebalance': { input: types.PostAdminClusterRebalanceData; output: types.PostAdminClusterRebalanceResponse };
+  'POST /admin/cluster/repair': { input: types.PostAdminClusterRepairData; output: types.PostAdminClusterRepairResponse };
   'POST /admin/cluster/resume': { input: types.PostAdminClusterResumeData; output: types.PostAdminClusterResumeResponse };
   'POST /admin/cluster/time': { input: types.PostAdminClusterTimeData; output: types.PostAdminClusterTimeResponse };
   'POST /admin/mail/test': { input: types.PostAdminMailTestData; output: types.PostAdminMailTestResponse };

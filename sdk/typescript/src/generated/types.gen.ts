@@ -4341,6 +4341,24 @@ export type DeviceSession = SessionTokens & {
 };
 
 /**
+ * Records of one tenant and kind that differ.
+ */
+export type DifferingRecords = {
+    /**
+     * Name of the record type.
+     */
+    kind: string;
+    /**
+     * Number of records.
+     */
+    records: number;
+    /**
+     * Slug of the tenant.
+     */
+    tenant: string;
+};
+
+/**
  * Request to find the identity provider for an address.
  */
 export type DiscoverRequest = {
@@ -7453,6 +7471,25 @@ export type RenameRequest = {
 };
 
 /**
+ * Request for the differences in a shard, or for the next step of its repair.
+ */
+export type RepairShardRequest = {
+    /**
+     * `nextCursor` of the previous comparison.
+     */
+    cursor?: string | null;
+    /**
+     * Name or number of the node whose replica replaces the others. Repeat the request until `sides` is empty.
+     * Without it, the request only compares records.
+     */
+    keep?: string | null;
+    /**
+     * Number of the shard.
+     */
+    shard: number;
+};
+
+/**
  * Request to send the events of a time span again.
  */
 export type ReplayRequest = {
@@ -8674,6 +8711,28 @@ export type SetupLinkRequest = {
      * Address that receives the link. Without one, pass the link on yourself.
      */
     email?: string | null;
+};
+
+/**
+ * State of a dispute before the step.
+ */
+export type ShardDispute = {
+    /**
+     * The sides that run and are up to date. A comparison needs two.
+     */
+    compared: Array<string>;
+    /**
+     * Records that differ in this part of the shard.
+     */
+    differences: Array<DifferingRecords>;
+    /**
+     * Cursor of the next part; `null` after the last one.
+     */
+    nextCursor: string | null;
+    /**
+     * Nodes that differ, or that have yet to delete a losing replica. Empty without a dispute.
+     */
+    sides: Array<string>;
 };
 
 /**
@@ -12103,6 +12162,28 @@ export type PostAdminClusterRebalanceResponses = {
 };
 
 export type PostAdminClusterRebalanceResponse = PostAdminClusterRebalanceResponses[keyof PostAdminClusterRebalanceResponses];
+
+export type PostAdminClusterRepairData = {
+    body: RepairShardRequest;
+    path?: never;
+    query?: never;
+    url: '/admin/cluster/repair';
+};
+
+export type PostAdminClusterRepairResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ShardDispute;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAdminClusterRepairResponse = PostAdminClusterRepairResponses[keyof PostAdminClusterRepairResponses];
 
 export type PostAdminClusterResumeData = {
     body?: never;

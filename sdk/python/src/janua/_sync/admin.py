@@ -112,10 +112,13 @@ class Tenants(Resource):
         """Start to move a tenant to another shard. Its present shard cancels a move."""
         return self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/move", {"shard": shard})
 
-    def export_users(self, tenant_id: str, *, cursor: str | None = None) -> models.ExportedUsers:
+    def export_users(
+        self, tenant_id: str, *, cursor: str | None = None, allow_lost_factors: bool = False
+    ) -> models.ExportedUsers:
         """Get a page of users with their credentials, in the format of an import."""
         path = f"/admin/tenants/{segment(tenant_id)}/users/export"
-        return self._call(models.ExportedUsers, "POST", path, {"cursor": cursor})
+        body = {"cursor": cursor, "allowLostFactors": allow_lost_factors}
+        return self._call(models.ExportedUsers, "POST", path, body)
 
     def rotate_signing_key(self, tenant_id: str) -> models.SigningKey:
         """Rotate the signing key; the old key stays published until its tokens expire."""
@@ -156,6 +159,11 @@ class Cluster(Resource):
     def cancel_removal(self, node_id: int) -> None:
         """Keep a node whose removal has not finished."""
         self._run("DELETE", f"/admin/cluster/nodes/{segment(node_id)}/removal")
+
+    def repair(self, **fields: Unpack[params.RepairShardRequest]) -> models.ShardDispute:
+        """Compare the replicas of a disputed shard. With `keep`, repeat it until `sides` is empty."""
+        body = encode(params.RepairShardRequest, fields)
+        return self._call(models.ShardDispute, "POST", "/admin/cluster/repair", body)
 
     def rebalance(self) -> None:
         """Move the leadership of all shards to their preferred nodes now."""
