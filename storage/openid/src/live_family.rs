@@ -133,19 +133,26 @@ impl LiveFamily {
 
     /// The scopes that the client has been allowed since the authorization, and that the user's groups allow now.
     pub(crate) fn kept_scopes(&self) -> Vec<String> {
+        self.kept_scopes_among(|_| true)
+    }
+
+    fn kept_scopes_among(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
         let since = self.authorization.epochs;
-        let mut kept: Vec<_> = self.client.kept_standard_scopes(since).map(String::from).collect();
+        let mut kept: Vec<_> = self
+            .client
+            .kept_standard_scopes(since)
+            .filter(|name| is_wanted(name))
+            .map(String::from)
+            .collect();
         if let Some(server) = &self.resource {
             kept.extend(self.client.kept_scopes(server, since).unwrap_or_default());
         }
-        kept.retain(|name| !self.withheld.contains(name));
+        kept.retain(|name| is_wanted(name) && !self.withheld.contains(name));
         kept
     }
 
     /// The scopes of the family that the client may still use.
     pub fn scopes(&self) -> Vec<String> {
-        let mut allowed = self.kept_scopes();
-        allowed.retain(|name| self.authorization.access.has(name));
-        allowed
+        self.kept_scopes_among(|name| self.authorization.access.has(name))
     }
 }
