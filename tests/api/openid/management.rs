@@ -23,6 +23,7 @@ async fn a_client_has_defaults_and_its_secret_is_shown_once() {
         "accessTokenAlgorithm": "RS256", "clientId": id, "homeUrl": null, "subject": "id",
         "access": { "allow": null, "mfa": "optional", "allowedIpRanges": [], "impersonation": false },
         "additionalAudiences": null, "accessTokenType": "at+jwt", "audienceIncludesClient": false, "roleClaims": null,
+        "offlineGroupIds": null,
         "rotatesRefreshTokens": true, "accessTtl": null, "enabled": true,
         "createdAt": created.data()["createdAt"],
     });

@@ -264,8 +264,8 @@ async fn a_dispute_refuses_moves_and_marks_backups_and_spares_the_last_earlier_o
     start_move(first, "default", 2).await.expect_error(409, "shard_disputed");
     start_move(first, "acme", 1).await.expect_error(409, "shard_disputed");
     start_move(first, "acme", 3).await.expect_ok(202);
-    let replace =
-        Backup::of_tenant(first, "default").await.restore_tenant(first, "default").and("--replace");
+    let backup = Backup::of_tenant(first, "default").await;
+    let replace = backup.restore_tenant(first, "default").and("--replace");
     replace.run().await.expect_failure(1, "janua cluster repair 1");
     let file = first.directory().join("disputed");
     let of_tenant = backup.restore(first.directory()).and("--check");
