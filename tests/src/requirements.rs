@@ -29,6 +29,8 @@ pub enum Requirement {
     SeaweedFs,
     /// The program `oauth2-proxy`.
     OAuth2Proxy,
+    /// The ACME authority Pebble, and its DNS server.
+    Pebble,
     /// The archive of Keycloak, and Java for it.
     Keycloak,
     /// The server of PostgreSQL.
