@@ -50,6 +50,9 @@ pub fn check(config: &Config, layers: &mut Layers) {
     if let Some(file) = &config.backup.web_identity_token_file {
         require("backup.web_identity_token_file", read(file).map(drop));
     }
+    if let Some(file) = &config.acme.ca_file {
+        require("acme.ca_file", authority(file).map(drop));
+    }
     if let Some(file) = &config.backup.ca_file {
         require("backup.ca_file", authority(file).map(drop));
     }

@@ -77,6 +77,7 @@ sections! {
     http: Http {
         listen: SocketAddr,
         public_url: WebUrl,
+        redirect_listen: Option<SocketAddr>,
         admin_listen: Option<SocketAddr>,
         admin_url: Option<WebUrl>,
         trusted_proxies: Vec<IpNet>,
@@ -96,6 +97,15 @@ sections! {
         idle_timeout: Span,
         shutdown_delay: SpanOrZero,
         shutdown_timeout: SpanOrZero,
+    }
+    /// Automatic certificates.
+    acme: Acme {
+        enabled: bool,
+        email: Option<String>,
+        directory: WebUrl,
+        ca_file: Option<PathBuf>,
+        eab_key_id: Option<String>,
+        eab_key: Option<Secret>,
     }
     /// Communication with the other nodes.
     cluster: Cluster {
@@ -267,6 +277,11 @@ impl Config {
         WebUrl::parse(&format!("http://localhost:{port}")).filter(|_| is_alone && port != 0)
     }
 
+    /// True if `http.listen` uses TLS.
+    pub fn has_tls(&self) -> bool {
+        self.acme.enabled || self.http.tls_key.is_some()
+    }
+
     /// Returns the domain of the public URL; `localhost` if its host is an IP address.
     pub fn public_domain(&self) -> String {
         self.http.public_url.domain()
@@ -276,7 +291,7 @@ impl Config {
     pub fn admin_url(&self) -> Option<WebUrl> {
         let http = &self.http;
         let of_listener = |address: SocketAddr| {
-            let scheme = if http.tls_key.is_some() { "https" } else { "http" };
+            let scheme = if self.has_tls() { "https" } else { "http" };
             let host = match address.ip() {
                 ip if ip.is_unspecified() => http.public_url.host(),
                 ip if ip == Ipv4Addr::LOCALHOST => "localhost".into(),

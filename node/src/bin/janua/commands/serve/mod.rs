@@ -95,7 +95,7 @@ async fn serve(
     output.print_addresses(
         node.http_address(),
         node.admin_address(),
-        config.http.tls_key.is_some(),
+        config.has_tls(),
         public_url.as_str(),
         console_url.as_ref().unwrap_or(public_url).as_str(),
     );
