@@ -13,6 +13,7 @@ use futures::stream::FuturesUnordered;
 use openraft::raft::AppendError;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
+use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, sleep};
 
 use super::wire::{self, Incoming, Outgoing, Read, Reader, Request, Response};
@@ -68,8 +69,9 @@ async fn read_all(
                     answers.send(Incoming::Pong { time, condition }).await.map_err(gone)?;
                 }
                 Read::Understood(Outgoing::Request { id, shard, request }) => {
-                    // Futures are first polled in the order in which they are added here.
-                    under_way.push(answer(link, link.shard(shard), id, request));
+                    // Invariant: requests reach Raft in the order of their arrival, at their first poll. With tokio's
+                    // budget, a request could yield before that, and a later one would report a false conflict.
+                    under_way.push(unconstrained(answer(link, link.shard(shard), id, request)));
                 }
             },
         }

@@ -1,7 +1,7 @@
 //! Several nodes in one process, linked over loopback.
 
+mod appends;
 mod comparison;
-mod heartbeats;
 mod idle;
 mod readiness;
 mod replica_removal;

@@ -1,12 +1,13 @@
-//! Answers of an empty replica to heartbeats.
+//! Answers of an empty replica to append requests.
 
 use std::pin::pin;
 
-use openraft::BasicNode;
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{AppendEntriesRequest, AppendError};
+use openraft::{BasicNode, EntryPayload};
 
 use super::*;
+use crate::raft::Entry;
 use crate::raft::network::{Network, PeerClient};
 
 /// Sends a request that follows an entry which the replica lacks.
@@ -40,4 +41,27 @@ async fn a_heartbeat_that_replication_has_overtaken_reports_no_conflict() {
     }
     // In an idle shard, only a heartbeat detects the empty replica.
     assert!(reports_conflict(&mut heartbeats).await);
+}
+
+#[tokio::test]
+async fn a_burst_of_append_requests_reaches_raft_in_its_order() {
+    let first = linked(1, &[]).await;
+    let _second = linked(2, &[&first]).await;
+    let peer = first.shards.link().expect("links").peer(2);
+    assert!(peer.up_within(WAIT_LIMIT).await);
+    let log_id = |index| LogId::new(1.into(), index);
+    let send = |index: u64| {
+        let request = AppendEntriesRequest::<Types> {
+            vote: Vote::new_committed(1, 1),
+            prev_log_id: index.checked_sub(1).map(log_id),
+            entries: vec![Entry { log_id: log_id(index), payload: EntryPayload::Blank }],
+            leader_commit: None,
+        };
+        let request = Request::Append { request, promise_ms: 200 };
+        peer.send(Lane::Entries, shard(&first.shards).id(), request).expect("a queued request")
+    };
+    let answers = futures::future::join_all((0..1_000).map(send)).await;
+    let rejected =
+        answers.iter().position(|answer| !matches!(answer, Ok(Ok(Response::Append(Ok(_))))));
+    assert_eq!(rejected, None);
 }
