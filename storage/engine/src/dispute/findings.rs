@@ -53,6 +53,15 @@ impl Findings {
         &self.losers - &self.emptied
     }
 
+    /// Returns the sides that may lose if a node keeps its replica: those of its own differences, and of each
+    /// difference that their loss would not end. A node that lags, and differs only from a loser, is no suspect.
+    pub(super) fn suspects(&self, kept: u64) -> BTreeSet<u64> {
+        let pairs = || self.differences().map(|(pair, _)| pair);
+        let own: BTreeSet<u64> = pairs().filter(|pair| pair.contains(&kept)).flatten().collect();
+        let others = pairs().filter(|pair| !pair.iter().any(|node| own.contains(node)));
+        others.flatten().chain(own.iter().copied()).collect()
+    }
+
     pub(super) fn merge(&mut self, other: &Self) {
         if other.round > self.round {
             self.clone_from(other);
@@ -112,6 +121,15 @@ mod tests {
         let mut findings = earlier.clone();
         findings.record([2, 1], Verdict { position, differs }, Timestamp::MIN);
         findings
+    }
+
+    #[test]
+    fn a_node_that_differs_only_from_a_loser_is_no_suspect() {
+        let mut findings = after(&Findings::default(), 7, true);
+        for pair in [[2, 3], [4, 5]] {
+            findings.record(pair, Verdict { position: 5, differs: true }, Timestamp::MIN);
+        }
+        assert_eq!(findings.suspects(1), [1, 2, 4, 5].into());
     }
 
     #[test]

@@ -177,17 +177,12 @@ impl Shard {
         self.transfer_leadership(node).await.map(|()| true)
     }
 
-    /// Decides against the replicas that differ from this one. Where that leaves a difference, its sides must agree
-    /// with this replica. A node that lags, and differs only from a loser, therefore keeps its replica.
+    /// Decides against the suspects that do not agree with this replica.
     fn decide_alone(&self, findings: &mut Findings) {
         let Ok(tree) = self.core.tree() else { return };
         let position = findings.differences().map(|(_, at)| at).max().unwrap_or_default();
-        let pairs = || findings.differences().map(|(pair, _)| pair);
-        let own: BTreeSet<u64> =
-            pairs().filter(|pair| pair.contains(&self.core.node)).flatten().collect();
-        let others: BTreeSet<u64> =
-            pairs().filter(|pair| !pair.iter().any(|node| own.contains(node))).flatten().collect();
-        let mut losers = &(&own | &others) - &tree.comparison.lock().agreeing(position);
+        let mut losers =
+            &findings.suspects(self.core.node) - &tree.comparison.lock().agreeing(position);
         losers.remove(&self.core.node);
         tracing::warn!(shard = self.id().0, ?losers, "the operator keeps the replica of this node");
         findings.decide(self.core.node, &losers);
