@@ -142,16 +142,12 @@ async fn a_certificate_that_cannot_be_used_is_named() {
 #[ignore = "needs `tests/run all`"]
 async fn start_up_warns_about_insecure_settings() {
     let open = Node::with("http.public_url", "https://id.example.com").start().await;
-    for warning in ["requests without a key are accepted", "the cluster key is stored unencrypted"]
-    {
-        open.log.wait_for(warning).await;
-    }
+    open.log.wait_for("the cluster key is stored unencrypted").await;
     let closed = Node::with("http.public_url", "https://id.example.com")
-        .with("tenancy.default_tenant", "")
         .with("storage.key_secret", "a-secret-of-the-operator-0123456789")
         .start()
         .await;
-    assert!(!closed.log.text().contains("requests without a key"), "{}", closed.log.text());
+    assert!(!closed.log.text().contains("default_tenant"), "{}", closed.log.text());
     assert!(
         !closed.log.text().contains("the cluster key is stored unencrypted"),
         "{}",

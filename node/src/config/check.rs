@@ -283,12 +283,6 @@ fn misspelled_variables(variables: &[(String, String)]) -> Vec<String> {
 /// Returns warnings about settings that are valid but risky.
 pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
     let mut warnings = Vec::new();
-    if let Some(tenant) = &config.tenancy.default_tenant
-        && !config.http.public_url.is_loopback()
-    {
-        let url = config.http.public_url.as_str();
-        warnings.push(format!("requests without a key are accepted for the tenant {tenant}, although {url} is not a loopback address: clear tenancy.default_tenant to reject them"));
-    }
     let port = config.http.listen.port();
     if config.http.public_url.as_str() == "http://localhost:3000" && ![0, 3000].contains(&port) {
         warnings.push(if config.cluster.join.is_empty() {

@@ -352,7 +352,7 @@ fn a_file_that_cannot_be_read_is_named() {
 }
 
 #[test]
-fn start_up_warns_about_an_open_tenant_and_an_unencrypted_key() {
+fn start_up_warns_about_a_wrong_url_and_an_unencrypted_key() {
     let warnings = warnings(&defaults(), &[]);
     assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(warnings[0].contains("the cluster key is stored unencrypted"));
@@ -365,9 +365,7 @@ fn start_up_warns_about_an_open_tenant_and_an_unencrypted_key() {
     assert!(super::warnings(&moved, &[])[0].ends_with("--public-url http://localhost:4000"));
     let joining = "[http]\nlisten = \"127.0.0.1:4000\"\n[cluster]\njoin = [\"a:7000\"]";
     assert!(super::warnings(&load_text(joining, &[], &[]).unwrap(), &[])[0].contains("first node"));
-    let open = load_text("[http]\npublic_url = \"https://id.example.com\"", &[], &[]).unwrap();
-    assert!(super::warnings(&open, &[])[0].contains("requests without a key are accepted"));
-    let closed = "[http]\npublic_url = \"https://id.example.com\"\n[tenancy]\ndefault_tenant = \"\"\n\
+    let closed = "[http]\npublic_url = \"https://id.example.com\"\n\
                   [storage]\nkey_file = \"/etc/janua.key\"\n\
                   [mail]\nsmtp_url = \"smtps://mail.example.com\"\n";
     assert!(super::warnings(&load_text(closed, &[], &[]).unwrap(), &[]).is_empty());
