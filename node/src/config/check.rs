@@ -325,6 +325,20 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
     warnings
 }
 
+/// Returns advice on the settings that a production node lacks.
+pub fn advice(config: &Config) -> Vec<String> {
+    let lacks_key = config.storage.key_file.is_none() && config.storage.key_secret.is_none();
+    let all = [
+        (config.mail.smtp_url.is_none(), "the cluster has no mail server: set mail.smtp_url"),
+        (
+            config.backup.interval.is_none(),
+            "no backups are scheduled: set backup.interval, and backup.bucket or backup.directory",
+        ),
+        (lacks_key, "no key file encrypts the secrets of this node: set storage.key_file"),
+    ];
+    all.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.into()).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

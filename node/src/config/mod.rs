@@ -23,7 +23,7 @@ use janua_state::frame::feature_set::Feature;
 use janua_state::space::MAX_QUOTA;
 use serde::Serialize;
 
-pub use self::check::warnings;
+pub use self::check::{advice, warnings};
 use self::layers::Layers;
 use self::memory::CacheBytes;
 pub use self::oauth::{MailOauth, OauthProvider};

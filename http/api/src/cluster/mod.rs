@@ -71,7 +71,8 @@ fn endpoints() -> Vec<Endpoint> {
 
 async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
     let status = call.app.membership()?.status().await.map_err(unavailable)?;
-    Ok(Data(Cluster::of(&status, signer(&call)?, call.app.runtime()?.deliveries_paused_since())))
+    let paused = call.app.runtime()?.deliveries_paused_since();
+    Ok(Data(Cluster::of(&status, signer(&call)?, paused, call.app.settings.advice.clone())))
 }
 
 async fn change(
@@ -89,7 +90,8 @@ async fn change(
     let mut status = call.app.membership()?.status().await.map_err(unavailable)?;
     // While the leader changes, this node's replica may not have the change yet.
     status.placement = change.merge(status.placement);
-    Ok(Data(Cluster::of(&status, signer(&call)?, call.app.runtime()?.deliveries_paused_since())))
+    let paused = call.app.runtime()?.deliveries_paused_since();
+    Ok(Data(Cluster::of(&status, signer(&call)?, paused, call.app.settings.advice.clone())))
 }
 
 /// Options of the removal of a node.

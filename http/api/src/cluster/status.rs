@@ -54,6 +54,9 @@ pub struct Cluster {
     /// Problems that the operator has to correct.
     #[schema(example = json!(["node-3 is unreachable"]))]
     warnings: Vec<String>,
+    /// Steps that remain before production, by the settings of the answering node. They do not affect `health`.
+    #[schema(example = json!(["the cluster has no mail server: set mail.smtp_url"]))]
+    advice: Vec<String>,
     /// Time of the restore since which webhooks, mail and other deliveries are paused.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
@@ -286,7 +289,15 @@ impl Cluster {
         status: &Status,
         signer: String,
         deliveries_paused_at: Option<Timestamp>,
+        mut advice: Vec<String>,
     ) -> Self {
+        if status.nodes.len() < 3 {
+            advice.push("a cluster of fewer than three nodes tolerates no failure: add nodes with `janua cluster invite`".into());
+        } else if status.placement.replicas == Some(1) {
+            advice.push(
+                "a single replica tolerates no failure: run `janua cluster replicas 3`".into(),
+            );
+        }
         let node = |(connection, facts): &(Reachability, NodeFacts)| {
             let node = &connection.node;
             let [major, minor, patch] = node.version.program;
@@ -343,6 +354,7 @@ impl Cluster {
             tolerated_failures: status.tolerated_failures,
             tolerated_zone_failures: status.tolerated_zone_failures,
             warnings: status.warnings.clone(),
+            advice,
             deliveries_paused_at,
             elections: status.elections.iter().map(ClusterElection::from).collect(),
             nodes: status.nodes.iter().map(node).collect(),

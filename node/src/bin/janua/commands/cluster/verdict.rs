@@ -7,7 +7,7 @@ const RECOVERY: &str = "Start the unreachable nodes again; the cluster then reco
     If they are lost for good, run `janua cluster recover` on a remaining node, with its configuration.\n\
     It reports what would be lost. See \"Recovery from a lost quorum\" in docs/operations/recovery.md.\n";
 
-/// Describes a response of `GET /admin/cluster` in one line, followed by its warnings.
+/// Describes a response of `GET /admin/cluster` in one line, followed by its warnings and advice.
 pub fn verdict(status: &Value, now: Timestamp) -> String {
     let health = status["health"].as_str().unwrap_or("unknown");
     let tolerated = status["toleratedFailures"].as_u64().unwrap_or_default();
@@ -22,6 +22,8 @@ pub fn verdict(status: &Value, now: Timestamp) -> String {
     text.extend(
         list(&status["nodes"]).iter().filter_map(|node| next_step(node, &status["repairAfter"])),
     );
+    let advice = list(&status["advice"]).iter().filter_map(Value::as_str);
+    text.extend(advice.map(|advice| format!("advice: {advice}\n")));
     text
 }
 
