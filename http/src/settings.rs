@@ -80,7 +80,7 @@ impl Settings {
 
     /// True if browsers reach the console through TLS.
     pub fn is_console_https(&self) -> bool {
-        self.tls.is_some() || self.console_url().starts_with("https://")
+        self.admin_url.as_ref().map_or_else(|| self.is_https(), |url| !url.starts_with("http://"))
     }
 }
 

@@ -179,6 +179,11 @@ impl Server {
         }
     }
 
+    fn allows_tls(&self, kind: Listener) -> bool {
+        kind == Listener::Public
+            || (kind == Listener::Admin && self.app.settings.is_console_https())
+    }
+
     fn serve_connection(
         self: &Arc<Self>,
         stream: TcpStream,
@@ -192,7 +197,7 @@ impl Server {
             let _present = InFlightGuard::in_gauge(&metrics::gauge!("janua_http_connections"));
             // Without `TCP_NODELAY` the connection is slower, but works.
             stream.set_nodelay(true).ok();
-            match &server.tls {
+            match server.tls.as_ref().filter(|_| server.allows_tls(kind)) {
                 None => connection::run(&server, stream, peer, kind).await,
                 Some(tls) => {
                     let handshake = tls.accept(stream);

@@ -127,6 +127,7 @@ impl Output {
         let scheme = if tls { "https" } else { "http" };
         let shown = write(&match self.format {
             Format::Text => {
+                let scheme = if console_url.starts_with("http:") { "http" } else { scheme };
                 let admin = admin.map(|admin| format!("admin and metrics at {scheme}://{admin}\n"));
                 let admin = admin.unwrap_or_default();
                 format!(
