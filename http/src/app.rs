@@ -61,6 +61,8 @@ pub enum Listener {
     /// Calls of a starting node that applies its configuration document. They act as the operator, without a token.
     /// No socket leads to it.
     Bootstrap,
+    /// The loopback listener for commands on this machine. It has no TLS, and also accepts `Settings::local_token`.
+    Local,
 }
 
 /// The problems of `bootstrap.configuration` at the start of this node.
@@ -260,7 +262,7 @@ impl App {
     pub fn router(&self, listener: Listener) -> &Router {
         match listener {
             Listener::Public => &self.public,
-            Listener::Admin | Listener::Bootstrap => &self.admin,
+            Listener::Admin | Listener::Bootstrap | Listener::Local => &self.admin,
             Listener::Internal => &self.internal,
         }
     }
@@ -279,7 +281,7 @@ impl App {
                 Ok(found) if found.0.is_tenant_scoped() || found.0.is_health_check() => Ok(found),
                 _ => Err(self.allow(listener, path).map_or(absent, Error::method_not_allowed)),
             },
-            (Listener::Bootstrap, Err(_)) => self.public.find(method, path),
+            (Listener::Bootstrap | Listener::Local, Err(_)) => self.public.find(method, path),
             (_, found) => found,
         }
     }
@@ -289,14 +291,14 @@ impl App {
         match (self.router(listener).path(path), listener) {
             (Some(found), _) => Some(found.allow.clone()),
             (None, Listener::Admin) => self.public.path(path)?.allow_on_behalf.clone(),
-            (None, Listener::Public | Listener::Internal | Listener::Bootstrap) => None,
+            (None, _) => None,
         }
     }
 
     /// True if the listener accepts operator tokens and the cookie of the console. If a separate admin
-    /// listener exists, only that one does.
+    /// listener exists, the public one does not.
     pub fn allows_operator_tokens(&self, listener: Listener) -> bool {
-        listener == Listener::Admin || !self.settings.separate_admin
+        matches!(listener, Listener::Admin | Listener::Local) || !self.settings.separate_admin
     }
 
     /// Returns the endpoints that clients and operators can reach.

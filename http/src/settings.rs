@@ -41,6 +41,8 @@ pub struct Settings {
     pub trial_token: Option<SecretHash>,
     /// True in a trial with sample data: the statistics of the default tenant have sample figures.
     pub has_sample_figures: bool,
+    /// Hash of the further operator token that the local listener accepts.
+    pub local_token: Option<SecretHash>,
     /// Advice on the settings that this node lacks for production.
     pub advice: Vec<String>,
 }
@@ -62,6 +64,7 @@ impl Default for Settings {
             check_cache_bytes: 160 << 20,
             trial_token: None,
             has_sample_figures: false,
+            local_token: None,
             advice: Vec::new(),
         }
     }

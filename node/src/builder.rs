@@ -11,6 +11,7 @@ use crate::config::{self, Config, Input, Source};
 use crate::error::Error;
 use crate::node::Node;
 use crate::serve;
+use crate::serve::ports::Ports;
 
 /// Function that returns the metrics in Prometheus text format.
 pub(crate) type RenderMetrics = Arc<dyn Fn() -> String + Send + Sync>;
@@ -107,7 +108,9 @@ impl Builder {
     /// There is no tokio runtime with timers and I/O.
     pub async fn start(self) -> Result<Node, Error> {
         let config = self.load()?;
-        let node = self.open(config).await?;
+        // A second process must fail at the ports, before it touches the data directory.
+        let ports = Ports::open(&config, self.listens)?;
+        let node = self.open(config, ports).await?;
         node.admit_requests().await;
         Ok(node)
     }
@@ -133,8 +136,8 @@ impl Builder {
 
     /// Second step of `start`. The program prints the keys before the node reports that it is ready.
     #[doc(hidden)]
-    pub async fn open(self, config: Config) -> Result<Node, Error> {
-        serve::start(self, config).await
+    pub async fn open(self, config: Config, ports: Ports) -> Result<Node, Error> {
+        serve::start(self, config, ports).await
     }
 }
 

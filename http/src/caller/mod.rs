@@ -34,6 +34,7 @@ pub use self::claims::Claims;
 use self::claims::{API_KEY, TENANT_ID};
 pub use self::client::{Client, ClientRequest};
 pub use self::console::ConsoleCookie;
+pub(crate) use self::operator::has_local_token;
 use crate::app::{App, Listener};
 use crate::endpoint::{Access, Endpoint};
 use crate::error::{Code, Detail, Error};

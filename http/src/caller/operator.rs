@@ -1,11 +1,18 @@
 //! The operator: a caller with the operator token.
 
+use http::HeaderMap;
 use janua_actors::error::VerifiedCredentials;
-use janua_base::secret::Secret;
+use janua_base::secret::{Secret, SecretHash};
 
 use super::{Caller, Claims, Credential, api_key, require_same_tenant, tenant};
 use crate::app::App;
 use crate::error::Error;
+
+/// True if a request has the token that this node has written to its data directory.
+pub(crate) fn has_local_token(app: &App, headers: &HeaderMap) -> bool {
+    let token = Claims::read(headers).ok().and_then(|claims| claims.operator_token());
+    token.is_some_and(|token| app.settings.local_token == Some(SecretHash::of(token)))
+}
 
 /// Authenticates the operator, if the request has a token.
 pub(super) async fn authenticate(

@@ -27,6 +27,7 @@ use tokio::time::Instant;
 pub(crate) use self::context::RequestContext;
 use crate::app::{App, Listener};
 use crate::browser::{cors, fetch_destination, long_redirect, loopback};
+use crate::caller::has_local_token;
 use crate::checks;
 use crate::endpoint::Endpoint;
 use crate::error::Error;
@@ -92,6 +93,8 @@ where
     };
     let mut body = RequestBody::Unread(body);
     let mut context = RequestContext { version: Some(head.version), ..RequestContext::default() };
+    context.credentials.operator =
+        listener == Listener::Local && has_local_token(app, &request.headers);
     let deadline = started + request_timeout(app, endpoint);
     app.wait_until_open((listener, &request.method, request.uri.path()), deadline).await;
     request.operation = app.operation();

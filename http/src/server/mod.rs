@@ -114,6 +114,11 @@ impl RunningServer {
         Ok(Self { server, phase })
     }
 
+    /// Serves a further listener.
+    pub fn listen(&self, listener: TcpListener, kind: Listener) {
+        self.server.spawn(self.server.clone().accept(listener, kind));
+    }
+
     /// Returns the entry for requests that arrive without a listener of this server.
     pub fn mount(&self) -> Mount {
         Mount(Arc::downgrade(&self.server))
@@ -175,7 +180,7 @@ impl Server {
     fn admission(&self, kind: Listener) -> &Arc<Admission> {
         match kind {
             Listener::Public | Listener::Internal => &self.admission,
-            Listener::Admin | Listener::Bootstrap => &self.admin_admission,
+            Listener::Admin | Listener::Bootstrap | Listener::Local => &self.admin_admission,
         }
     }
 

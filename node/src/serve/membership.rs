@@ -25,6 +25,7 @@ use janua_storage::secret_file::{CLUSTER_SECRET, SecretFileError, WrappingKeys};
 use tokio::time::timeout;
 use zeroize::Zeroizing;
 
+use super::ports::Port;
 use super::{data_dir, rejoin, wiring};
 use crate::config::Config;
 use crate::error::{Error, failed};
@@ -57,24 +58,17 @@ pub(super) struct Identity {
 }
 
 impl ClusterPort {
-    /// Binds the cluster port.
-    pub fn open(
+    /// Adds the addresses to the open port.
+    pub fn new(
         config: &Config,
+        Port { listener, address: bound }: Port,
         http_address: String,
         replace: bool,
         clock: Arc<NodeClock>,
-    ) -> Result<Self, Error> {
-        let address = config.cluster.listen;
-        let taken = |error| {
-            failed(format!(
-                "{address} cannot be listened on: {error}; choose another port, such as --set cluster.listen=127.0.0.1:7001"
-            ))
-        };
-        let listener = TcpListener::bind(address).map_err(taken)?;
-        let bound = listener.local_addr().map_err(taken)?;
+    ) -> Self {
         let advertised = config.cluster.advertise.clone();
         let cluster_address = advertised.unwrap_or_else(|| bound.to_string());
-        Ok(Self { listener, cluster_address, http_address, replace, clock })
+        Self { listener, cluster_address, http_address, replace, clock }
     }
 
     /// Determines the identity of the node. A joining node is a member afterwards.

@@ -3,8 +3,10 @@
 pub(crate) mod bootstrap;
 pub mod data_dir;
 mod gauges;
+pub mod local_access;
 pub mod membership;
 mod monitoring;
+pub mod ports;
 mod rejoin;
 mod running;
 mod sampling;
@@ -19,11 +21,13 @@ use janua_actors::bootstrap::{Bootstrap, ClusterSecrets, cluster_exists};
 use janua_actors::gateway::MemberLinks;
 use janua_actors::runtime::Runtime;
 use janua_base::encryption::Key;
+use janua_base::ids::TenantNumber;
+use janua_base::secret::{Purpose, Secret};
 use janua_engine::files::RealDisk;
 use janua_engine::link::Secrets;
 use janua_engine::{Claim, Components, Shards};
 use janua_hooks_actors::Handlers;
-use janua_http::app::App;
+use janua_http::app::{App, Listener};
 use janua_http::capability::Capability;
 use janua_http::server::RunningServer;
 use janua_services::clock::{SharedClock, SystemClock};
@@ -32,12 +36,13 @@ use janua_storage::membership::node_identity::NodeIdentity;
 use janua_storage::membership::{Membership, NodeOptions, TimeAndSeed};
 use janua_storage::replication::StateMachine;
 use janua_storage::secret_file::WrappingKeys;
-use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::time::timeout;
 
+use self::local_access::LocalAccess;
 use self::membership::{ClusterPort, Identity};
 use self::monitoring::Monitoring;
+use self::ports::{Port, Ports};
 pub(crate) use self::running::Running;
 use crate::builder::Builder;
 use crate::config::{self, Config, Input};
@@ -48,20 +53,25 @@ use crate::node::Node;
 const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Starts a node. Its requests wait until `Node::admit_requests` is called.
-pub(crate) async fn start(builder: Builder, config: Config) -> Result<Node, Error> {
+pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Result<Node, Error> {
     let mut settings = wiring::http_settings(&config)?;
     settings.trial_token = builder.trial_token;
     settings.has_sample_figures = builder.has_sample_figures;
-    // Bind the ports first: a second process must fail before it touches the data directory.
-    let (public, http_address) =
-        listen(Some(config.http.listen).filter(|_| builder.listens), "--port or http.listen")
-            .await?;
-    let (admin, admin_address) = listen(config.http.admin_listen, "http.admin_listen").await?;
-    let http_address = http_address.unwrap_or(config.http.listen);
+    let http_address = ports.public.as_ref().map_or(config.http.listen, |port| port.address);
+    let admin_address = ports.admin.as_ref().map(|port| port.address);
+    let public = ports.public.map(Port::register).transpose()?;
+    let admin = ports.admin.map(Port::register).transpose()?;
     let clock = SystemClock::default();
-    let port =
-        ClusterPort::open(&config, http_address.to_string(), builder.replaces, clock.node())?;
+    let port = ClusterPort::new(
+        &config,
+        ports.cluster,
+        http_address.to_string(),
+        builder.replaces,
+        clock.node(),
+    );
     let clock: SharedClock = Arc::new(clock);
+    let token = Secret::new(Purpose::OperatorToken, TenantNumber::CLUSTER, &clock.random());
+    settings.local_token = Some(token.hash());
     let (shards, capabilities) = (Arc::new(OnceLock::new()), capabilities(&builder));
     let monitoring = Monitoring::new(&config, &clock, builder.metrics);
     let app = App::new(settings, monitoring.services(&shards), capabilities).map_err(failed)?;
@@ -70,6 +80,10 @@ pub(crate) async fn start(builder: Builder, config: Config) -> Result<Node, Erro
     let server = RunningServer::start(app.clone(), public, admin)
         .map_err(|error| failed(format!("the listener cannot be served: {error}")))?;
     let claim = claim(&config, &builder.inputs, builder.trial_token.is_some())?;
+    let access = ports.local.as_ref().map(|port| LocalAccess { port: port.address.port(), token });
+    if let Some(port) = ports.local {
+        server.listen(port.register()?, Listener::Local);
+    }
     let wrapping = wiring::wrapping_keys(&config)?;
     let identity = port.identify(&config, &wrapping, &clock).await?;
 
@@ -81,6 +95,7 @@ pub(crate) async fn start(builder: Builder, config: Config) -> Result<Node, Erro
         let running = Running {
             sampling: monitoring.start(&app, &storage.shards),
             addresses: (http_address, admin_address),
+            local_access: access.and_then(|access| access.publish(&config.node.data_dir)),
             shards: storage.shards,
             app,
             server,
@@ -90,22 +105,6 @@ pub(crate) async fn start(builder: Builder, config: Config) -> Result<Node, Erro
         Ok(Node::spawn(running, keys, builder.inputs, storage.wrapping))
     });
     finishing.await.map_err(failed)?
-}
-
-/// Binds an optional listener, and returns it with its actual address.
-async fn listen(
-    address: Option<SocketAddr>,
-    setting: &str,
-) -> Result<(Option<TcpListener>, Option<SocketAddr>), Error> {
-    let Some(address) = address else { return Ok((None, None)) };
-    let unusable = |error| {
-        failed(format!(
-            "{address} cannot be listened on: {error}; choose another port with {setting}"
-        ))
-    };
-    let listener = TcpListener::bind(address).await.map_err(unusable)?;
-    let bound = listener.local_addr().map_err(unusable)?;
-    Ok((Some(listener), Some(bound)))
 }
 
 /// Returns the endpoints that a node with this builder serves.

@@ -1,5 +1,6 @@
 //! The parts of a started node, and the order in which they stop.
 
+use std::fs::File;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -26,6 +27,8 @@ pub(crate) struct Running {
     pub server: RunningServer,
     /// Addresses for clients and for operators.
     pub addresses: (SocketAddr, Option<SocketAddr>),
+    /// The locked file that leads commands to the local listener.
+    pub local_access: Option<File>,
     pub shards: Arc<Shards>,
     pub runtime: Runtime,
     pub sampling: Option<AbortOnDropHandle<()>>,
@@ -34,10 +37,11 @@ pub(crate) struct Running {
 impl Running {
     /// Serves until `stop` is cancelled or the node fails, and then stops all parts.
     pub async fn run(self, stop: CancellationToken) -> Result<(), Error> {
-        let Self { config, app, server, shards, runtime, sampling, .. } = self;
+        let Self { config, app, server, shards, runtime, sampling, local_access, .. } = self;
         let serving = async {
             stop.cancelled().await;
             hand_over(&config, &app, &shards).await;
+            drop(local_access);
             server.stop().await;
         };
         let served = tokio::select! {

@@ -356,6 +356,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
             .min(saturate(config.storage.check_cache_bytes)),
         trial_token: None,
         has_sample_figures: false,
+        local_token: None,
         advice: config::advice(config),
         connections: Connections {
             total: saturate(http.max_connections),

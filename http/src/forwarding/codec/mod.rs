@@ -92,6 +92,7 @@ pub(super) fn request(
         Listener::Admin => 1,
         Listener::Internal => 2,
         Listener::Bootstrap => 3,
+        Listener::Local => 4,
     });
     out.put_u8(fault.map_or(0, BodyError::code));
     short(&mut out, head.method.as_str().as_bytes());
@@ -119,6 +120,7 @@ pub(super) fn read_request(mut from: Bytes, buckets: &[&'static str]) -> Option<
         1 => Listener::Admin,
         2 => Listener::Internal,
         3 => Listener::Bootstrap,
+        4 => Listener::Local,
         _ => return None,
     };
     let fault = BodyError::from_code(from.try_get_u8().ok()?);

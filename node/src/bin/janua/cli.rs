@@ -1,6 +1,5 @@
 //! The command line: subcommands, and the configuration keys of the flags.
 
-use std::fs::File;
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
@@ -30,10 +29,8 @@ use crate::commands::trusted_issuer::TrustedIssuerCommand;
 use crate::commands::users::UsersCommand;
 use crate::commands::webhook::WebhookCommand;
 use crate::failure::Failure;
+use crate::location::Location;
 use crate::remote::Remote;
-
-/// Configuration file of the packaged service.
-const INSTALLED_CONFIG: &str = "/etc/janua/janua.toml";
 
 /// An identity server in one program: registration, login and sessions for many tenants.
 #[derive(Debug, Parser)]
@@ -172,7 +169,7 @@ pub enum ConfigCommand {
         /// Sources of the configuration.
         #[command(flatten)]
         settings: Settings,
-        /// Print one JSON object: valid, problems, warnings, settings
+        /// Print one JSON object: valid, file, problems, warnings, settings
         #[arg(long)]
         json: bool,
     },
@@ -182,12 +179,9 @@ pub enum ConfigCommand {
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Configuration")]
 pub struct Settings {
-    /// The configuration file [default: /etc/janua/janua.toml, if it is readable]
-    #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
-    /// The data directory [node.data_dir; default: data]
-    #[arg(long, value_name = "DIR")]
-    data_dir: Option<String>,
+    /// The file and the data directory.
+    #[command(flatten)]
+    pub location: Location,
     /// The node's name [node.name; default: node-1]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
@@ -218,35 +212,20 @@ pub struct Settings {
 impl Settings {
     /// Loads the configuration.
     pub fn load(&self) -> Result<Config, Failure> {
-        config::load(&self.inputs()).map_err(Failure::Configuration)
-    }
-
-    /// True if a flag names the file or the directory of a node.
-    pub fn names_node(&self) -> bool {
-        self.config.is_some() || self.data_dir.is_some()
-    }
-
-    /// Returns the given file, or else that of the packaged service.
-    pub fn file(&self) -> Option<PathBuf> {
-        let installed = || File::open(INSTALLED_CONFIG).is_ok().then(|| INSTALLED_CONFIG.into());
-        self.config.clone().or_else(installed)
+        config::load(&self.inputs()?).map_err(Failure::Configuration)
     }
 
     /// Returns the file, the environment and the flags, in this order.
-    pub fn inputs(&self) -> Vec<Input> {
-        self.inputs_with(self.file())
+    pub fn inputs(&self) -> Result<Vec<Input>, Failure> {
+        Ok(self.inputs_with(self.location.file()?))
     }
 
-    /// Returns the same without the default file.
-    pub fn given_inputs(&self) -> Vec<Input> {
-        self.inputs_with(self.config.clone())
-    }
-
-    fn inputs_with(&self, file: Option<PathBuf>) -> Vec<Input> {
+    /// Returns the same with another file.
+    pub fn inputs_with(&self, file: Option<PathBuf>) -> Vec<Input> {
         let port = self.port.map(|port| format!("127.0.0.1:{port}"));
         let named = [
             ("--port", "http.listen", &port),
-            ("--data-dir", "node.data_dir", &self.data_dir),
+            ("--data-dir", "node.data_dir", &self.location.data_dir),
             ("--name", "node.name", &self.name),
             ("--listen", "http.listen", &self.listen),
             ("--admin-listen", "http.admin_listen", &self.admin_listen),

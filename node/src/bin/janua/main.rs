@@ -4,6 +4,7 @@ mod change;
 mod cli;
 mod commands;
 mod failure;
+mod location;
 mod lookup;
 mod offline;
 mod output;

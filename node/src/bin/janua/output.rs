@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use janua_console_actors::SetupLink;
 pub use janua_http::response::yaml::printable;
@@ -32,6 +32,7 @@ pub struct Output {
     format: Format,
     /// Receives keys and setup links instead of standard output.
     secrets_file: Option<PathBuf>,
+    config_file: Option<PathBuf>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -43,9 +44,9 @@ enum Format {
 
 impl Output {
     /// Returns the output that the flags select.
-    pub fn of(command: &Serve) -> Self {
+    pub fn of(command: &Serve, config_file: Option<PathBuf>) -> Self {
         let format = if command.json { Format::Json } else { Format::Text };
-        Self { format, secrets_file: command.secrets_file.clone() }
+        Self { format, secrets_file: command.secrets_file.clone(), config_file }
     }
 
     fn write_secret(&self, text: &str) -> io::Result<()> {
@@ -124,16 +125,19 @@ impl Output {
         public_url: &str,
         console_url: &str,
     ) {
+        let file = self.config_file.as_deref().map(Path::to_string_lossy);
         let scheme = if tls { "https" } else { "http" };
         let shown = write(&match self.format {
             Format::Text => {
                 let scheme = if console_url.starts_with("http:") { "http" } else { scheme };
                 let admin = admin.map(|admin| format!("admin and metrics at {scheme}://{admin}\n"));
                 let admin = admin.unwrap_or_default();
+                let file =
+                    file.map(|file| format!("configuration from {file}\n")).unwrap_or_default();
                 format!(
                     "janua serves {public_url} (listening on {api})\nconsole at {console_url}/console/\n\
                      sign-in page at {public_url}/ui/sign-in\ndocumentation at {console_url}/console/docs/\n\
-                     API documentation at {public_url}/docs\n{admin}"
+                     API documentation at {public_url}/docs\n{admin}{file}"
                 )
             }
             Format::Json => line(&json!({
@@ -142,12 +146,22 @@ impl Output {
                 "adminAddress": admin,
                 "scheme": scheme,
                 "publicUrl": public_url,
+                "configFile": file,
             })),
         });
         if let Err(error) = shown {
             tracing::warn!(%api, %error, "standard output cannot be written");
         }
     }
+}
+
+/// Quotes a path for a shell, if necessary.
+pub fn shell_word(path: &Path) -> String {
+    let path = path.display().to_string();
+    if path.chars().all(|one| one.is_alphanumeric() || "/._-".contains(one)) {
+        return path;
+    }
+    format!("'{}'", path.replace('\'', r"'\''"))
 }
 
 fn keys_text(keys: &GeneratedKeys) -> String {

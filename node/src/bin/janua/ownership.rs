@@ -17,17 +17,33 @@ use crate::failure::{Failure, failed};
 ///
 /// Call it before any thread starts: it changes only this thread and those that it starts later.
 pub fn become_owner(directory: &Path) -> Result<(), Failure> {
-    if !rustix::process::geteuid().is_root() {
-        return Ok(());
-    }
+    let Some(owner) = next_user(directory)? else { return Ok(()) };
     let shown = directory.display();
-    let unusable = |error| failed(format!("data directory {shown} cannot be used: {error}"));
-    let Some(owner) = owner(&Path::new(".").join(directory)).map_err(unusable)? else {
-        return Ok(());
-    };
     switch(owner.uid(), owner.gid()).map_err(|error| {
         failed(format!("{shown} belongs to user {}: run janua as that user ({error})", owner.uid()))
     })
+}
+
+/// Returns an entry of the user to which [`become_owner`] changes, if it changes the user.
+pub fn next_user(directory: &Path) -> Result<Option<Metadata>, Failure> {
+    if !rustix::process::geteuid().is_root() {
+        return Ok(None);
+    }
+    owner(&Path::new(".").join(directory)).map_err(|error| {
+        failed(format!("data directory {} cannot be used: {error}", directory.display()))
+    })
+}
+
+/// True for the user of this process, for root, and for the user who has called `sudo`.
+pub fn is_caller(user: u32) -> bool {
+    [0, rustix::process::geteuid().as_raw()].contains(&user)
+        || std::env::var("SUDO_UID").is_ok_and(|id| id.parse() == Ok(user))
+}
+
+/// True if such a user owns the entry, and also the target of a link.
+pub fn is_of_caller(path: &Path) -> bool {
+    let entries = [fs::symlink_metadata(path), fs::metadata(path)];
+    entries.into_iter().all(|entry| entry.is_ok_and(|entry| is_caller(entry.uid())))
 }
 
 /// Returns the entry whose owner controls a path; `None` for root. The path need not exist. Only links that root alone

@@ -1,7 +1,7 @@
 //! HTTP client for the operator API of a running node.
 
 use std::num::NonZeroUsize;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
@@ -11,17 +11,15 @@ use serde_json::Value;
 use url::form_urlencoded::Serializer;
 
 use crate::failure::{Failure, failed};
+use crate::location::Location;
 use crate::offline::block_on;
-use crate::output::{print_error, print_result, printable};
+use crate::output::{print_error, print_result, printable, shell_word};
 
 /// Variable with the operator token. Other users could read a flag.
 const TOKEN: &str = "JANUA_OPERATOR_TOKEN";
 
 /// Variable with a secret key, for the commands that accept one.
 const SECRET_KEY: &str = "JANUA_SECRET_KEY";
-
-/// The node of a command without `--url`.
-const DEFAULT_URL: &str = "http://127.0.0.1:3000";
 
 /// Timeout for connecting, and for each read.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -35,13 +33,25 @@ const LASTING_SECONDS: u64 = 60;
 /// Maximum number of items that the API returns at once.
 const MAX_PAGE_SIZE: usize = 100;
 
-/// Address of a node. The operator token is read from JANUA_OPERATOR_TOKEN.
+/// A running node, at a URL or on this machine.
 #[derive(Debug, Args)]
-#[command(next_help_heading = "Node")]
 pub struct Remote {
-    /// URL of the node's API or admin listener
-    #[arg(long, value_name = "URL", env = "JANUA_URL", default_value = DEFAULT_URL)]
-    url: String,
+    /// The node at a URL.
+    #[command(flatten)]
+    pub address: Address,
+    /// The node on this machine.
+    #[command(flatten)]
+    pub location: Location,
+}
+
+/// Address of a node. The operator token is read from JANUA_OPERATOR_TOKEN.
+#[derive(Debug, Clone, Args)]
+#[command(next_help_heading = "Node")]
+pub struct Address {
+    /// URL of a node's API or admin listener, with the token in JANUA_OPERATOR_TOKEN [default: the node or trial on
+    /// this machine, which needs no token if you may open its data directory]
+    #[arg(long, value_name = "URL", env = "JANUA_URL")]
+    url: Option<String>,
     /// PEM file of an additional trusted certificate authority
     #[arg(long, value_name = "FILE")]
     ca_certificate: Option<PathBuf>,
@@ -105,30 +115,36 @@ pub struct OperatorClient {
     http: reqwest::Client,
 }
 
+impl Address {
+    /// True if the caller has given a URL or an operator token.
+    pub fn is_given(&self) -> bool {
+        self.url.is_some() || variable(TOKEN).is_some()
+    }
+}
+
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}
+
 impl Remote {
     /// The flags with which another command reaches the same node, each after a space.
     pub fn flags(&self) -> String {
-        let usual = std::env::var("JANUA_URL").unwrap_or_else(|_| DEFAULT_URL.into());
-        let url = (self.url != usual).then(|| format!(" --url {}", self.url));
-        let authority = self
-            .ca_certificate
-            .as_ref()
-            .map(|file| format!(" --ca-certificate {}", file.display()));
-        url.into_iter().chain(authority).collect()
-    }
-
-    /// True if the caller has given a URL or an operator token.
-    pub fn is_given(&self) -> bool {
-        self.url != DEFAULT_URL || std::env::var(TOKEN).is_ok_and(|token| !token.is_empty())
+        let Self { address, location } = self;
+        let flags = [
+            ("url", address.url.clone().filter(|_| address.url != variable("JANUA_URL"))),
+            ("ca-certificate", address.ca_certificate.as_deref().map(shell_word)),
+            ("config", location.config.as_deref().map(shell_word)),
+            ("data-dir", location.data_dir.as_deref().map(Path::new).map(shell_word)),
+        ];
+        flags
+            .into_iter()
+            .filter_map(|(name, value)| Some(format!(" --{name} {}", value?)))
+            .collect()
     }
 
     /// Creates a client without sending a request.
     pub fn node(&self) -> Result<OperatorClient, Failure> {
-        let token = std::env::var(TOKEN).unwrap_or_default();
-        if token.is_empty() {
-            return Err(Failure::Usage(format!("set {TOKEN} to the operator token, jop_…")));
-        }
-        self.with_token(token)
+        self.connect(variable(TOKEN), &format!("set {TOKEN} to the operator token, jop_…"))
     }
 
     /// Creates a client with the operator token, or else with a secret key. The default tenant is that of the key.
@@ -136,30 +152,52 @@ impl Remote {
         &self,
         tenant: Option<TenantId>,
     ) -> Result<OperatorClient, Failure> {
-        let value = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
-        let Some(token) = value(TOKEN).or_else(|| value(SECRET_KEY)) else {
-            return Err(Failure::Usage(format!("set {TOKEN}, or {SECRET_KEY}")));
-        };
-        let node = self.with_token(token)?;
+        let token = variable(TOKEN).or_else(|| variable(SECRET_KEY));
+        let node = self.connect(token, &format!("set {TOKEN}, or {SECRET_KEY}"))?;
         let tenant = tenant.or((!node.has_secret_key()).then(TenantId::default_tenant));
         Ok(OperatorClient { tenant, ..node })
     }
 
-    /// Creates a client with the given token. Public endpoints accept an empty one.
-    pub fn with_token(&self, token: String) -> Result<OperatorClient, Failure> {
-        let parsed = reqwest::Url::parse(&self.url);
+    /// Creates a client for public endpoints.
+    pub fn node_without_token(&self) -> Result<OperatorClient, Failure> {
+        self.connect(Some(String::new()), "")
+    }
+
+    /// Finds the node. `help` is the message if it needs a token, and none is given.
+    fn connect(&self, token: Option<String>, help: &str) -> Result<OperatorClient, Failure> {
+        if let Some(url) = &self.address.url {
+            return self.client(url, token.ok_or(Failure::Usage(help.into()))?);
+        }
+        let (config, access) = self.location.find()?;
+        if let Some(access) = access {
+            let token = token.unwrap_or_else(|| access.token.expose().into());
+            return self.client(&format!("http://127.0.0.1:{}", access.port), token);
+        }
+        let token = token.ok_or(Failure::Usage(format!(
+            "no node runs in the data directory {}, or you may not open it: start it, use sudo or --config, or {help}",
+            config.node.data_dir.display()
+        )))?;
+        let scheme = if config.has_tls() { "https" } else { "http" };
+        let admin = config.http.admin_listen.and(config.admin_url());
+        let public = format!("{scheme}://{}", config.http.listen);
+        self.client(admin.as_ref().map_or(public.as_str(), |url| url.as_str()), token)
+    }
+
+    fn client(&self, url: &str, token: String) -> Result<OperatorClient, Failure> {
+        let parsed = reqwest::Url::parse(url);
         if !parsed.is_ok_and(|url| matches!(url.scheme(), "http" | "https")) {
-            let message = format!("{} is not an http:// or https:// address (--url)", self.url);
+            let message = format!("{url} is not an http:// or https:// address (--url)");
             return Err(Failure::Usage(message));
         }
         let unusable = |error: reqwest::Error| failed(describe("the client", &error));
         let client = || {
-            reqwest::Client::builder()
+            let client = reqwest::Client::builder()
                 .connect_timeout(TIMEOUT)
                 .read_timeout(TIMEOUT)
-                .redirect(reqwest::redirect::Policy::none())
+                .redirect(reqwest::redirect::Policy::none());
+            if self.address.url.is_some() { client } else { client.no_proxy() }
         };
-        let http = if let Some(path) = &self.ca_certificate {
+        let http = if let Some(path) = &self.address.ca_certificate {
             let pem = std::fs::read(path)
                 .map_err(|error| failed(format!("{} cannot be read: {error}", path.display())))?;
             let certificate = reqwest::Certificate::from_pem(&pem).map_err(unusable)?;
@@ -169,12 +207,7 @@ impl Remote {
             let without = || client().tls_certs_only([]).build();
             client().build().or_else(|_| without()).map_err(unusable)?
         };
-        Ok(OperatorClient {
-            base: self.url.trim_end_matches('/').into(),
-            token,
-            tenant: None,
-            http,
-        })
+        Ok(OperatorClient { base: url.trim_end_matches('/').into(), token, tenant: None, http })
     }
 }
 

@@ -10,16 +10,17 @@ use crate::output::print;
 
 /// Checks everything that `janua serve` would read, without starting a node.
 pub fn run(settings: &Settings, json: bool) -> Result<(), Failure> {
-    let inputs = settings.inputs();
+    let file = settings.location.file()?;
+    let inputs = settings.inputs_with(file.clone());
+    let file = file.map(|file| file.display().to_string());
     let loaded = config::load_to_serve(&inputs);
     let warnings =
         |config: &Config| [config::warnings(config, &inputs), check_document(config)].concat();
     match (loaded, json) {
-        (Ok(config), false) => print(&report(&warnings(&config), settings)),
+        (Ok(config), false) => print(&report(&warnings(&config), file.as_deref())),
         (Ok(config), true) => {
             let warnings = warnings(&config);
-            let result =
-                json!({ "valid": true, "problems": [], "warnings": warnings, "settings": config });
+            let result = json!({ "valid": true, "file": file, "problems": [], "warnings": warnings, "settings": config });
             print(&format!("{result}\n"))
         }
         (Err(problems), false) => Err(Failure::Configuration(problems)),
@@ -44,11 +45,8 @@ fn check_document(config: &Config) -> Vec<String> {
         .collect()
 }
 
-fn report(warnings: &[String], settings: &Settings) -> String {
-    let source = match settings.file() {
-        Some(file) => file.display().to_string(),
-        None => "the defaults".into(),
-    };
+fn report(warnings: &[String], file: Option<&str>) -> String {
+    let source = file.unwrap_or("the defaults, without a file");
     let mut text = format!("{source}: the configuration is valid\n");
     for warning in warnings {
         text.push_str(&format!("warning: {warning}\n"));

@@ -16,7 +16,7 @@ const FIRST: [&str; 5] = ["tenant", "source", "settings", "groups", "name"];
 
 /// `janua export`
 #[derive(Debug, Args)]
-#[command(after_help = "Set JANUA_OPERATOR_TOKEN, or JANUA_SECRET_KEY.\n\n\
+#[command(after_help = "With --url, set JANUA_OPERATOR_TOKEN or JANUA_SECRET_KEY.\n\n\
     Example:\n  janua export --tenant acme > acme.yaml")]
 pub struct Export {
     /// The tenant's slug or id [default: that of the secret key, or `default`]

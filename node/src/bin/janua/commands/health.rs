@@ -9,7 +9,7 @@ use crate::remote::Remote;
 
 /// Prints the response of `/health/ready`, and fails unless the node is ready.
 pub fn run(remote: &Remote) -> Result<(), Failure> {
-    let node = remote.with_token(String::new())?;
+    let node = remote.node_without_token()?;
     let (status, body) = block_on(async {
         let sent = node.request(Method::GET, "/health/ready").send().await;
         let response = sent.map_err(|error| node.failure(&error))?;

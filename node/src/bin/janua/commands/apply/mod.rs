@@ -18,7 +18,7 @@ use crate::output::{print_error, print_result};
 use crate::remote::{OperatorClient, Remote, tenant_name};
 
 const HELP: &str = "\
-Set JANUA_OPERATOR_TOKEN, or JANUA_SECRET_KEY. With the operator token, a missing tenant is created.
+With --url, set JANUA_OPERATOR_TOKEN or JANUA_SECRET_KEY. With the operator token, a missing tenant is created.
 In the file, {env: NAME} is an environment variable, and {file: PATH} the text of a file.
 Exit codes: 0 success, 1 every failure, 2 a dry run with changes.
 

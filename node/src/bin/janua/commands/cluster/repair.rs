@@ -19,7 +19,7 @@ use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::print_result;
 use crate::ownership::become_owner;
-use crate::remote::{OperatorClient, Remote};
+use crate::remote::{Address, OperatorClient, Remote};
 use crate::table::aligned;
 
 /// Time for which a step may fail before the command gives up. It covers an election.
@@ -48,7 +48,7 @@ pub struct Repair {
     settings: Settings,
     /// The node to contact.
     #[command(flatten)]
-    remote: Remote,
+    address: Address,
     /// Print JSON instead of text
     #[arg(long)]
     json: bool,
@@ -62,8 +62,9 @@ enum Route {
 
 impl Route {
     fn of(command: &Repair) -> Result<Self, Failure> {
-        if command.remote.is_given() && !command.settings.names_node() {
-            return command.remote.node().map(Self::Api);
+        let (address, location) = (command.address.clone(), command.settings.location.clone());
+        if address.is_given() && !location.is_given() {
+            return Remote { address, location }.node().map(Self::Api);
         }
         let config = command.settings.load()?;
         let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);

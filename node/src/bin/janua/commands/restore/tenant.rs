@@ -36,7 +36,7 @@ use tokio::time::{Instant, sleep};
 use super::key_change::KeyChange;
 use crate::commands::backup::{KeySource, save_tenant};
 use crate::failure::{Failure, failed};
-use crate::output::print_error;
+use crate::output::{print_error, shell_word};
 use crate::remote::{OperatorClient, Remote, tenant_name};
 use crate::shutdown::Signals;
 use crate::table::text;
@@ -353,14 +353,6 @@ impl RestoreTenant {
         let key = key.map(|file| format!(" --recovery-key-file {file}")).unwrap_or_default();
         format!("janua tenant restore {target} {saved} --replace{key}{flags}")
     }
-}
-
-fn shell_word(path: &Path) -> String {
-    let path = path.display().to_string();
-    if path.chars().all(|one| one.is_alphanumeric() || "/._-".contains(one)) {
-        return path;
-    }
-    format!("'{}'", path.replace('\'', r"'\''"))
 }
 
 fn new_slug(text: &str) -> Result<TenantId, &'static str> {

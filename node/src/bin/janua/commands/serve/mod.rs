@@ -11,6 +11,7 @@ mod trial;
 use std::convert::Infallible;
 
 use janua::config::{Config, Secret};
+use janua::serve::ports::Ports;
 use janua::{Builder, Keys, Node};
 use tokio::signal::unix::Signal;
 
@@ -24,16 +25,24 @@ use crate::{shutdown, systemd};
 
 /// Runs a node until a signal stops it.
 pub fn run(command: &Serve) -> Result<(), Failure> {
-    let inputs = if command.dev { trial::inputs(command) } else { command.settings.inputs() };
-    let mut builder = Node::builder().inputs(inputs).listen(true).replace(command.replace);
+    let location = &command.settings.location;
+    let file = if command.dev { location.config.clone() } else { location.file()? };
+    let defaults = if command.dev { trial::defaults() } else { Vec::new() };
+    let inputs = [defaults, command.settings.inputs_with(file.clone())].concat();
+    let mut builder = Node::builder().inputs(inputs).replace(command.replace);
     let mut config = builder.load()?;
+    if command.dev {
+        trial::require_local(&config)?;
+    }
+    let ports = Ports::open(&config, true)?;
     become_owner(&config.node.data_dir)?;
     let trial = command.dev.then(|| Trial::open(&config, command.empty)).transpose()?;
     if let Some(trial) = &trial {
-        builder = trial.configure(builder);
+        let listen = ports.public.as_ref().map_or(config.http.listen, |port| port.address);
+        builder = trial.configure(builder, listen);
         config = builder.load()?;
     }
-    let output = Output::of(command);
+    let output = Output::of(command, file);
     if command.attached {
         shutdown::end_with_standard_input();
     }
@@ -47,8 +56,8 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
         .build()
         .map_err(|error| failed(format!("threads cannot be started: {error}")))?;
     executor.spawn(telemetry::keep_up(metrics.clone()));
-    let served =
-        executor.block_on(serve(builder.metrics(move || metrics.render()), &config, output, trial));
+    let builder = builder.metrics(move || metrics.render());
+    let served = executor.block_on(serve(builder, &config, ports, output, trial));
     executor.shutdown_timeout(shutdown::THREADS_TIMEOUT);
     served
 }
@@ -56,6 +65,7 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
 async fn serve(
     builder: Builder,
     config: &Config,
+    ports: Ports,
     output: Output,
     trial: Option<Trial>,
 ) -> Result<(), Failure> {
@@ -63,7 +73,7 @@ async fn serve(
     systemd::notify("STATUS=opening the data directory, or waiting for a cluster; see the log");
     let node = tokio::select! {
         biased;
-        node = builder.open(config.clone()) => node?,
+        node = builder.open(config.clone(), ports) => node?,
         () = shutdown::requested(stop.clone()) => return Ok(()),
     };
     // A trial prints its keys and its own link at each start.

@@ -4,7 +4,7 @@ mod sample;
 
 use std::fs;
 use std::io::ErrorKind;
-use std::net::TcpListener;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use janua::config::{self, Config, Input, Source};
@@ -17,13 +17,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tempfile::NamedTempFile;
 
-use crate::cli::Serve;
 use crate::failure::{Failure, failed};
+use crate::location::TRIAL_DIRECTORY;
 use crate::output::Output;
 
 /// The defaults that differ in a trial, besides the rate limits.
 const DEFAULTS: [(&str, &str); 6] = [
-    ("node.data_dir", "data-dev"),
+    ("node.data_dir", TRIAL_DIRECTORY),
     // Several trials can run side by side.
     ("cluster.listen", "127.0.0.1:0"),
     // Only the URLs of the backend reach these networks.
@@ -33,12 +33,11 @@ const DEFAULTS: [(&str, &str); 6] = [
     ("console.fresh", "12h"),
 ];
 
-/// Returns the sources of a trial's configuration: its defaults, and then those of the command line.
-pub fn inputs(command: &Serve) -> Vec<Input> {
+/// Returns the defaults of a trial.
+pub fn defaults() -> Vec<Input> {
     let limits = config::keys().into_iter().filter(|key| key.starts_with("limits."));
     let defaults = DEFAULTS.into_iter().map(|(key, value)| input(key, value));
-    let defaults = defaults.chain(limits.map(|key| input(&key, "0")));
-    defaults.chain(command.settings.given_inputs()).collect()
+    defaults.chain(limits.map(|key| input(&key, "0"))).collect()
 }
 
 fn input(key: &str, value: &str) -> Input {
@@ -51,8 +50,6 @@ pub struct Trial {
     stored: Stored,
     /// Token of the link to the console. Each start has a new one.
     token: Secret,
-    /// The listen address, with a free port in place of port 0.
-    listen: String,
 }
 
 /// Content of the trial's file.
@@ -73,9 +70,8 @@ impl Trial {
     ///
     /// # Errors
     ///
-    /// Other machines could reach the node, or the directory has other data.
+    /// The directory has other data.
     pub fn open(config: &Config, is_empty: bool) -> Result<Self, Failure> {
-        require_local(config)?;
         let directory = config.node.data_dir.clone();
         let stored = if data_dir::is_trial(&directory) {
             Stored::read(&directory)?
@@ -86,21 +82,14 @@ impl Trial {
             stored.write(&directory)?;
             stored
         };
-        let mut listen = config.http.listen;
-        if listen.port() == 0 {
-            // The printed links need the port before the node binds it.
-            let free = TcpListener::bind(listen).and_then(|listener| listener.local_addr());
-            listen =
-                free.map_err(|error| failed(format!("{listen} cannot be listened on: {error}")))?;
-        }
         let token = new_secret(Purpose::AdministratorLink, TenantNumber::CLUSTER);
-        Ok(Self { directory, stored, token, listen: listen.to_string() })
+        Ok(Self { directory, stored, token })
     }
 
-    /// Adds the keys and the link of the trial to a builder.
-    pub fn configure(&self, builder: Builder) -> Builder {
+    /// Adds the keys and the link of the trial to a builder, and the actual port for its links.
+    pub fn configure(&self, builder: Builder, listen: SocketAddr) -> Builder {
         builder.trial(self.token.hash(), self.stored.sample_password.is_some()).inputs([
-            input("http.listen", &self.listen),
+            input("http.listen", &listen.to_string()),
             input("bootstrap.publishable_key", &self.stored.publishable_key),
             input("bootstrap.secret_key", &self.stored.secret_key),
             input("bootstrap.operator_token", &self.stored.operator_token),
@@ -218,7 +207,8 @@ impl Stored {
     }
 }
 
-fn require_local(config: &Config) -> Result<(), Failure> {
+/// Refuses a trial that other machines could reach.
+pub fn require_local(config: &Config) -> Result<(), Failure> {
     let listeners = [
         ("http.listen", Some(config.http.listen)),
         ("http.admin_listen", config.http.admin_listen),

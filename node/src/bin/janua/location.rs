@@ -1,0 +1,79 @@
+//! The search for the configuration file and the data directory of a node on this machine.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use janua::config::{self, Config, Input, Source};
+use janua::serve::data_dir;
+use janua::serve::local_access::LocalAccess;
+
+use crate::failure::Failure;
+use crate::ownership::is_of_caller;
+
+/// Configuration file in the working directory.
+pub const LOCAL_CONFIG: &str = "./janua.toml";
+/// Configuration file of the packaged service.
+pub const INSTALLED_CONFIG: &str = "/etc/janua/janua.toml";
+/// Default data directory of a trial.
+pub const TRIAL_DIRECTORY: &str = "data-dev";
+
+/// The flags that name a node on this machine.
+#[derive(Debug, Clone, Args)]
+pub struct Location {
+    /// The node's configuration file [default: ./janua.toml, else /etc/janua/janua.toml]
+    #[arg(long, value_name = "FILE")]
+    pub config: Option<PathBuf>,
+    /// The node's data directory [node.data_dir; default: data]
+    #[arg(long, value_name = "DIR")]
+    pub data_dir: Option<String>,
+}
+
+impl Location {
+    /// True if a flag names the file or the directory.
+    pub fn is_given(&self) -> bool {
+        self.config.is_some() || self.data_dir.is_some()
+    }
+
+    /// Returns the given file, or else that of the working directory or of the packaged service.
+    pub fn file(&self) -> Result<Option<PathBuf>, Failure> {
+        let local = Path::new(LOCAL_CONFIG);
+        if self.config.is_some() {
+            Ok(self.config.clone())
+        } else if !local.exists() {
+            Ok(File::open(INSTALLED_CONFIG).is_ok().then(|| INSTALLED_CONFIG.into()))
+        } else if is_of_caller(local) {
+            Ok(Some(local.into()))
+        } else {
+            Err(Failure::Usage(format!(
+                "{LOCAL_CONFIG} is refused, because its owner is another user; if you trust it, name it with --config"
+            )))
+        }
+    }
+
+    /// Returns the node's configuration, and the access to it or else to a trial, if one of them runs.
+    pub fn find(&self) -> Result<(Config, Option<LocalAccess>), Failure> {
+        let directory = |path: &str| {
+            Input::Value(Source::Flag("--data-dir".into()), "node.data_dir".into(), path.into())
+        };
+        let open = |default: Option<&str>, file: Option<PathBuf>| -> Result<_, Failure> {
+            let is_named = file.is_some() || self.is_given();
+            let given = self.data_dir.as_deref().map(directory);
+            let inputs =
+                [default.map(directory), file.map(Input::File), Some(Input::environment()), given];
+            let inputs: Vec<_> = inputs.into_iter().flatten().collect();
+            let config = config::load(&inputs).map_err(Failure::Configuration)?;
+            let path = &config.node.data_dir;
+            // In a shared working directory, another user could pose as the node and receive secrets.
+            let is_trusted = is_named || path.is_absolute() || is_of_caller(path);
+            let access = if is_trusted { LocalAccess::read(path) } else { None };
+            Ok((config, access))
+        };
+        let (config, access) = open(None, self.file()?)?;
+        let of_trial = || {
+            let (trial, access) = open(Some(TRIAL_DIRECTORY), self.config.clone()).ok()?;
+            access.filter(|_| data_dir::is_trial(&trial.node.data_dir))
+        };
+        Ok((config, access.or_else(of_trial)))
+    }
+}
