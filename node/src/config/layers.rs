@@ -46,7 +46,8 @@ struct Entry {
 pub struct Layers {
     defaults: BTreeMap<String, Value>,
     entries: BTreeMap<String, Entry>,
-    read: BTreeSet<String>,
+    /// The keys that were read; true for those of paths.
+    read: BTreeMap<String, bool>,
     problems: Vec<Problem>,
 }
 
@@ -58,7 +59,7 @@ impl Layers {
         for (key, value) in leaves("", table) {
             defaults.insert(key, value);
         }
-        Self { defaults, entries: BTreeMap::new(), read: BTreeSet::new(), problems: Vec::new() }
+        Self { defaults, entries: BTreeMap::new(), read: BTreeMap::new(), problems: Vec::new() }
     }
 
     /// Adds the values of a file.
@@ -72,11 +73,7 @@ impl Layers {
             }
         };
         match text.parse::<Table>() {
-            Ok(table) => {
-                for (key, value) in leaves("", table) {
-                    self.add(&key, value, source.clone());
-                }
-            }
+            Ok(table) => self.add_table(table, &source),
             Err(error) => {
                 // Only place and reason: the quoted line may hold a secret.
                 let line =
@@ -84,6 +81,13 @@ impl Layers {
                 let message = format!("line {line} is not TOML: {}", error.message());
                 self.problems.push(Problem::new("", &source, message));
             }
+        }
+    }
+
+    /// Adds the values of a table.
+    pub fn add_table(&mut self, table: Table, source: &Source) {
+        for (key, value) in leaves("", table) {
+            self.add(&key, value, source.clone());
         }
     }
 
@@ -123,6 +127,30 @@ impl Layers {
         self.entries.get(key).is_some_and(|entry| entry.value.as_str() != Some(""))
     }
 
+    /// Returns the values above the defaults. The `AWS_` variables belong to the machine, and are omitted.
+    pub fn given(&self) -> Table {
+        let is_aws =
+            |source: &Source| matches!(source, Source::Variable(name) if name.starts_with("AWS_"));
+        let entries = self.entries.iter().filter(|(_, entry)| !is_aws(&entry.source));
+        let values = entries.map(|(key, Entry { value, .. })| {
+            (key.clone(), self.for_file(key, value).unwrap_or_else(|| value.clone()))
+        });
+        values.collect()
+    }
+
+    /// Converts text to an absolute path, or to the type of the key's default.
+    fn for_file(&self, key: &str, value: &Value) -> Option<Value> {
+        if self.read.get(key) == Some(&true) {
+            return Some(std::path::absolute(value.as_str()?).ok()?.to_str()?.into());
+        }
+        match self.defaults.get(key)? {
+            Value::Array(_) => <Vec<String> as Setting>::read(value).map(Value::from),
+            Value::Boolean(_) => <bool as Setting>::read(value).map(Value::from),
+            Value::Integer(_) => value.as_str()?.parse().ok().map(Value::Integer),
+            _ => None,
+        }
+    }
+
     fn is_known(&self, key: &str) -> bool {
         match key.strip_prefix("oauth.").and_then(|rest| rest.split_once('.')) {
             Some((name, key)) => !name.is_empty() && OAUTH_KEYS.contains(&key),
@@ -157,7 +185,7 @@ impl Layers {
     /// Reads the value of `key`. An invalid value is recorded as a problem and replaced by the
     /// default, so that other keys are checked as well.
     pub fn take<T: Setting>(&mut self, key: &str) -> T {
-        self.read.insert(key.into());
+        self.read.insert(key.into(), T::PATH);
         if let Some(entry) = self.entries.get(key) {
             match T::read(&entry.value) {
                 Some(value) => return value,
@@ -206,7 +234,7 @@ impl Layers {
     /// Returns the documented keys that were never read.
     #[cfg(test)]
     pub fn unread(&self) -> Vec<&String> {
-        self.defaults.keys().filter(|key| !self.read.contains(*key)).collect()
+        self.defaults.keys().filter(|key| !self.read.contains_key(*key)).collect()
     }
 }
 

@@ -339,6 +339,8 @@ pub enum Input {
     Variables(Vec<(String, String)>),
     /// One key and its value, from a flag or from code.
     Value(Source, String, String),
+    /// Several keys and their values.
+    Table(Source, toml::Table),
 }
 
 impl Input {
@@ -363,6 +365,13 @@ pub fn load(inputs: &[Input]) -> Result<Config, Vec<Problem>> {
     into_result(config, layers)
 }
 
+/// Loads the configuration, and also returns the given values by their dotted keys, with absolute paths.
+pub fn load_given(inputs: &[Input]) -> Result<(Config, toml::Table), Vec<Problem>> {
+    let (config, layers) = read(inputs);
+    let given = layers.given();
+    Ok((into_result(config, layers)?, given))
+}
+
 /// Loads the configuration of a node that starts, and also checks the files that it names.
 pub fn load_to_serve(inputs: &[Input]) -> Result<Config, Vec<Problem>> {
     let (config, mut layers) = read(inputs);
@@ -375,6 +384,7 @@ fn read(inputs: &[Input]) -> (Config, Layers) {
     for input in inputs {
         match input {
             Input::File(file) => layers.add_file(file),
+            Input::Table(source, table) => layers.add_table(table.clone(), source),
             Input::Variables(variables) => layers.add_environment(variables.iter().cloned()),
             Input::Value(source, key, value) => layers.add_text(key, value, source.clone()),
         }

@@ -16,6 +16,8 @@ use toml::Value;
 pub trait Setting: Sized {
     /// True if messages must not contain the value.
     const SECRET: bool = false;
+    /// True if the value names a file or a directory.
+    const PATH: bool = false;
 
     /// Describes the allowed values, to complete "it must be …".
     fn allowed() -> String;
@@ -37,6 +39,8 @@ impl Setting for String {
 }
 
 impl Setting for PathBuf {
+    const PATH: bool = true;
+
     fn allowed() -> String {
         "a path".into()
     }
@@ -81,6 +85,7 @@ impl Setting for IpNet {
 
 /// Empty text means `None`.
 impl<T: Setting> Setting for Option<T> {
+    const PATH: bool = T::PATH;
     const SECRET: bool = T::SECRET;
 
     fn allowed() -> String {

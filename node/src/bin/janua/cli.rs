@@ -17,6 +17,7 @@ use crate::commands::demo::Demo;
 use crate::commands::export::Export;
 use crate::commands::group::GroupCommand;
 use crate::commands::hook::HookCommand;
+use crate::commands::init::Init;
 use crate::commands::key::KeyCommand;
 use crate::commands::ldap::LdapCommand;
 use crate::commands::member::MemberCommand;
@@ -36,7 +37,8 @@ use crate::remote::Remote;
 #[derive(Debug, Parser)]
 #[command(name = "janua", version, propagate_version = true, max_term_width = 100)]
 #[command(after_help = "`janua serve --dev` starts a trial with sample data.\n\
-    `janua serve` alone starts a node on 127.0.0.1:3000 with its data in ./data.\n\
+    `janua init DOMAIN` prepares a node for production.\n\
+    Without a file, `janua serve` starts a node on 127.0.0.1:3000 with its data in ./data.\n\
     Exit codes: 0 success, 1 failure, 2 invalid command line or configuration, 3 cluster not healthy, \
     130 second signal.")]
 pub struct Cli {
@@ -48,6 +50,8 @@ pub struct Cli {
 /// Subcommands of `janua`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    /// Write the configuration and the key file of a production node
+    Init(Init),
     /// Start a node and serve until SIGTERM or SIGINT; a second signal ends it at once
     Serve(Serve),
     /// Run a local demo cluster with simulated users, and kill nodes by key press
@@ -266,7 +270,8 @@ pub fn usage_failure(error: &clap::Error) -> Failure {
     Failure::Usage(reason.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
-fn key_and_value(text: &str) -> Result<(String, String), String> {
+/// Parses the argument of `--set`.
+pub fn key_and_value(text: &str) -> Result<(String, String), String> {
     let (key, value) = text.split_once('=').ok_or("must be SECTION.KEY=VALUE")?;
     Ok((key.trim().into(), value.trim().into()))
 }

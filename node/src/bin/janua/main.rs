@@ -43,6 +43,7 @@ fn main() -> ExitCode {
     };
     let as_json = as_json && !matches!(&command, Command::Backup(backup) if backup.is_piped());
     let done = match command {
+        Command::Init(init) => commands::init::run(&init),
         Command::Serve(serve) => commands::serve::run(&serve),
         Command::Demo(demo) => commands::demo::run(&demo),
         Command::Backup(backup) => commands::backup::run(&backup),

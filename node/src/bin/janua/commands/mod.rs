@@ -14,6 +14,7 @@ pub mod export;
 pub mod group;
 pub mod health;
 pub mod hook;
+pub mod init;
 pub mod key;
 pub mod ldap;
 pub mod manual;

@@ -38,9 +38,7 @@ pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
     if directory.join("format").exists() {
         return Err(failed(format!("{shown} already contains a cluster: start the node")));
     }
-    make_private(directory)?;
-    let written = write_durably(&RealDisk, &directory.join(PERMISSION), b"");
-    written.map_err(|error| failed(format!("{shown} cannot be written: {error}")))?;
+    permit(directory)?;
     let created = if is_in_use(directory) { Some(wait_for_cluster(directory)?) } else { None };
     let cluster = created.as_ref().map(|identity| hex(&identity.cluster));
     let founded = created.as_ref().map(|identity| identity.founded);
@@ -59,6 +57,13 @@ pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
     };
     let object = json!({ "event": "clusterInit", "cluster": cluster, "created": founded });
     print_result(as_json, &object, &text)
+}
+
+/// Allows the next start in this directory to create a cluster.
+pub fn permit(directory: &Path) -> Result<(), Failure> {
+    make_private(directory)?;
+    let written = write_durably(&RealDisk, &directory.join(PERMISSION), b"");
+    written.map_err(|error| failed(format!("{} cannot be written: {error}", directory.display())))
 }
 
 fn wait_for_cluster(directory: &Path) -> Result<NodeIdentity, Failure> {

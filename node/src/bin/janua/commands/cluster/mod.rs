@@ -1,7 +1,8 @@
 //! `janua cluster …`: status and administration of a running cluster.
 
 mod coordinator;
-mod founding;
+pub mod founding;
+pub mod invite;
 mod recover;
 mod removal;
 mod repair;
@@ -10,8 +11,10 @@ mod verdict;
 use std::num::NonZeroU32;
 
 use clap::Subcommand;
+use janua::config::Config;
 use janua::serve::membership::{NO_SECRET, known_secrets};
 use janua::serve::wiring;
+use janua_base::secret::Secret;
 use janua_services::clock::{Clock, SystemClock};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -107,6 +110,15 @@ pub enum ClusterCommand {
         #[arg(long)]
         json: bool,
     },
+    /// Print the command that configures a further node; it contains secrets
+    Invite {
+        /// Sources of the configuration.
+        #[command(flatten)]
+        settings: Settings,
+        /// Print one JSON object instead of the bare command
+        #[arg(long)]
+        json: bool,
+    },
     /// Print the secret that a new node needs to join, from the data directory of a member
     Secret {
         /// Sources of the configuration.
@@ -177,6 +189,7 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
             change_placement(remote, &json!({ "leaderZones": zones }), *json)
         }
         ClusterCommand::Init { settings, json } => founding::run(settings, *json),
+        ClusterCommand::Invite { settings, json } => invite::run(settings, *json),
         ClusterCommand::Secret { settings, json } => print_secret(settings, *json),
         ClusterCommand::SetTime { remote, json } => {
             print_message(&call(remote, Method::POST, "/admin/cluster/time")?, *json)
@@ -243,12 +256,15 @@ fn print_status(remote: &Remote, json: bool) -> Result<(), Failure> {
     if status["health"] == "healthy" { Ok(()) } else { Err(Failure::Unhealthy) }
 }
 
-/// Prints the cluster secret from the configuration or the data directory.
+/// Returns the cluster secret from the configuration or the data directory.
+fn secret(config: &Config) -> Result<Secret, Failure> {
+    let secrets = known_secrets(config, &wiring::wrapping_keys(config)?).map_err(failed)?;
+    Ok(secrets.ok_or_else(|| failed(NO_SECRET))?.own)
+}
+
 fn print_secret(settings: &Settings, json: bool) -> Result<(), Failure> {
-    let config = settings.load()?;
-    let secrets = known_secrets(&config, &wiring::wrapping_keys(&config)?).map_err(failed)?;
-    let secrets = secrets.ok_or_else(|| failed(NO_SECRET))?;
-    let secret = secrets.own.expose();
+    let secret = secret(&settings.load()?)?;
+    let secret = secret.expose();
     let object = json!({ "event": "clusterSecret", "clusterSecret": secret });
     print_result(json, &object, &format!("{secret}\n"))
 }

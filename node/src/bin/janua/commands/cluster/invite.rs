@@ -1,0 +1,50 @@
+//! `janua cluster invite`: prints the command that configures a further node.
+
+use base64::Engine;
+use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use janua::config;
+use serde_json::json;
+use toml::Table;
+
+use crate::cli::Settings;
+use crate::failure::{Failure, failed};
+use crate::output::{print_error, print_result};
+
+/// Beginnings of the keys that a node does not pass on.
+const OWN_KEYS: [&str; 6] = [
+    "node.",
+    "bootstrap.",
+    "cluster.listen",
+    "cluster.advertise",
+    "storage.key_",
+    "storage.previous_key_",
+];
+
+/// Prints the command, whose argument contains the settings of this node.
+pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
+    let (config, mut given) =
+        config::load_given(&settings.inputs()?).map_err(Failure::Configuration)?;
+    let (cluster, listen) = (&config.cluster, config.cluster.listen);
+    let mut members = vec![cluster.advertise.clone().unwrap_or_else(|| listen.to_string())];
+    members.extend(cluster.join.iter().cloned());
+    given.retain(|key, _| !OWN_KEYS.iter().any(|own| key.starts_with(own)));
+    given.insert("cluster.join".into(), members.into());
+    given.insert("cluster.secret".into(), super::secret(&config)?.expose().into());
+    given.insert("http.public_url".into(), config.http.public_url.as_str().into());
+    let text = BASE64_URL_SAFE_NO_PAD.encode(serde_json::to_vec(&given).map_err(failed)?);
+    if listen.ip().is_loopback() {
+        print_error(&format!(
+            "warning: cluster.listen is {listen}, on loopback, so no other machine can join. \
+             Set it to this machine's private address, restart the node, and invite again."
+        ));
+    }
+    print_error("Run this command on the next machine. It contains secrets: keep it private.");
+    let command = format!("janua init --join {text}");
+    let object = json!({ "event": "clusterInvite", "command": command });
+    print_result(as_json, &object, &format!("{command}\n"))
+}
+
+/// Returns the settings in the argument of that command.
+pub fn parse(text: &str) -> Option<Table> {
+    serde_json::from_slice(&BASE64_URL_SAFE_NO_PAD.decode(text.trim()).ok()?).ok()
+}
