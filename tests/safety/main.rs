@@ -10,6 +10,7 @@ mod enumeration;
 mod fixtures;
 mod idempotency;
 mod offline;
+mod one_file;
 mod operators;
 mod purge;
 mod revocation;

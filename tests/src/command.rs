@@ -42,6 +42,12 @@ impl Janua {
         self
     }
 
+    /// Sets the working directory.
+    pub fn within(mut self, directory: &Path) -> Self {
+        self.0.current_dir(directory);
+        self
+    }
+
     /// Adds an argument.
     pub fn and(mut self, argument: impl AsRef<std::ffi::OsStr>) -> Self {
         self.0.arg(argument);
