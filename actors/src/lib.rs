@@ -22,6 +22,7 @@ pub mod extension;
 mod fixture;
 pub mod gateway;
 mod health;
+pub mod hosts;
 mod issuer;
 mod jobs;
 pub mod mail;

@@ -9,11 +9,14 @@ use std::time::Duration;
 use http::{HeaderValue, Method};
 use janua_actors::context::Operation;
 use janua_actors::gateway::Gateway;
+use janua_actors::hosts::Hosts;
 use janua_actors::runtime::Runtime;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantId;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::SharedClock;
+use janua_state::cluster::hosts::TenantHost;
+use janua_state::identity::tenants::host_of;
 use janua_storage::membership::Membership;
 use metrics::Gauge;
 use parking_lot::Mutex;
@@ -99,6 +102,7 @@ pub struct App {
     request_ids: RequestIds,
     pub(crate) node: HeaderValue,
     pub(crate) https: bool,
+    cluster_hosts: [String; 2],
     pub(crate) base_path: BasePath,
     pub(crate) admin_base_path: BasePath,
     pub(crate) in_flight: Gauge,
@@ -162,6 +166,8 @@ impl App {
             node: HeaderValue::from_str(&settings.node_name)
                 .unwrap_or(HeaderValue::from_static("unnamed")),
             https: settings.is_https(),
+            cluster_hosts: [settings.public_url.as_str(), settings.console_url()]
+                .map(|url| host_of(url).to_owned()),
             base_path: BasePath::of(&settings.public_url),
             admin_base_path: BasePath::of(settings.admin_url.as_deref().unwrap_or_default()),
             in_flight: metrics::gauge!("janua_http_requests_in_flight"),
@@ -240,6 +246,23 @@ impl App {
         let unknown = || format!("No tenant has the id or slug \"{name}\"");
         let found = self.runtime()?.tenant_by_id(name).await?;
         found.ok_or_else(|| Error::not_found().with_message(unknown()))
+    }
+
+    /// True for the host of the cluster's public URL, and for that of its console.
+    pub fn is_cluster_host(&self, name: &str) -> bool {
+        self.cluster_hosts.iter().any(|host| host.eq_ignore_ascii_case(name))
+    }
+
+    /// Returns the base URL of a tenant that another node may lead, for a response that needs no leader.
+    pub fn replica_base_url(&self, name: &TenantId) -> String {
+        let all = self.runtime().map(|runtime| Hosts::of(runtime.node()).all()).unwrap_or_default();
+        self.base_url_at(all.values().find(|host| host.id == *name || host.slug == name.as_str()))
+            .into()
+    }
+
+    /// Returns the base URL at the host of a tenant, or at any other.
+    pub(crate) fn base_url_at<'a>(&'a self, host: Option<&'a Arc<TenantHost>>) -> &'a str {
+        host.map_or(&self.settings.public_url, |host| &host.url)
     }
 
     /// Frees the memory of unused rate limits and of invalid responses. Call it about once a minute.

@@ -16,6 +16,7 @@ use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, TenantId};
 use janua_base::payer::Party;
 use janua_base::secret::{Purpose, Secret, SecretHash};
+use janua_state::cluster::hosts::TenantHost;
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::email_verification::AccountProof;
@@ -43,6 +44,8 @@ pub struct Call {
     pub is_head: bool,
     /// The request's headers.
     pub headers: Arc<HeaderMap>,
+    /// See `RequestContext::host`.
+    pub(crate) host: Option<Arc<TenantHost>>,
     /// The path parameters.
     pub parameters: Parameters,
     /// The query string, without the question mark.
@@ -144,6 +147,14 @@ impl Call {
     /// Returns the tenant of the request.
     pub fn tenant(&self) -> Result<&TenantRef, Error> {
         self.caller.tenant()
+    }
+
+    /// Returns the base URL of the request's tenant. For an endpoint without a tenant, the host selects it.
+    pub fn base_url(&self) -> String {
+        match &self.caller.tenant {
+            Some(tenant) => tenant.urls().base.clone(),
+            None => self.app.base_url_at(self.host.as_ref()).into(),
+        }
     }
 
     /// Rejects a request that has exceeded `Limit::Revocation`, for work that is no revocation.

@@ -129,7 +129,8 @@ impl Provider {
     pub(crate) async fn verify(&self, token: &str) -> Result<Option<AccessToken>, RequestError> {
         let types = AccessTokenType::ALL.map(AccessTokenType::name);
         let Some(keys) = self.keys_of(token, &types).await? else { return Ok(None) };
-        let claims = jwt::claims::<AccessToken>(token).filter(|claims| claims.iss == self.issuer());
+        let claims =
+            jwt::claims::<AccessToken>(token).filter(|claims| self.is_own_issuer(&claims.iss));
         let Some(claims) = claims else { return Ok(None) };
         let (verified, digest) = (&self.tenant.node().tokens, TokenDigest::of(token));
         if !verified.contains(digest) {

@@ -127,7 +127,8 @@ impl Provider {
         let keys = self.keys_of(token, &[ID_TOKEN]).await?;
         let verified = keys.and_then(|keys| keys.public.verify(token).ok());
         let claims = verified.and_then(|_| jwt::claims::<HintClaims>(token));
-        let Some(claims) = claims.filter(|it| it.iss == self.issuer() && it.client_id.is_none())
+        let Some(claims) =
+            claims.filter(|it| self.is_own_issuer(&it.iss) && it.client_id.is_none())
         else {
             return Ok(None);
         };

@@ -112,8 +112,9 @@ impl Provider {
     /// True if a URI is on the origin of this server or of its console. All names of loopback count as one host.
     pub(crate) fn is_own_origin(&self, uri: &str) -> bool {
         let Ok(url) = Url::parse(uri) else { return false };
-        let (public, admin) = (&self.tenant.node().issuer, &self.shared.options.admin_url);
-        let own = [Url::parse(public).ok(), admin.as_deref().and_then(|it| Url::parse(it).ok())];
+        let (urls, admin) = (self.tenant.urls(), &self.shared.options.admin_url);
+        let own = [urls.base.as_str(), urls.base_at(None), admin.as_deref().unwrap_or_default()]
+            .map(Url::parse);
         own.iter().flatten().any(|own| {
             own.scheme() == url.scheme()
                 && own.port() == url.port()

@@ -147,7 +147,12 @@ impl Provider {
 
     /// The `iss` of the provider's tokens.
     pub fn issuer(&self) -> String {
-        format!("{}/tenants/{}", self.tenant.node().issuer, self.tenant.id())
+        self.tenant.urls().issuer.clone()
+    }
+
+    /// True for the present issuer and for a former one.
+    pub(crate) fn is_own_issuer(&self, issuer: &str) -> bool {
+        self.tenant.urls().accepted_issuers.iter().any(|own| own == issuer)
     }
 
     /// The published URL of an endpoint, such as `token`.

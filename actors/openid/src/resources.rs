@@ -102,7 +102,8 @@ impl Provider {
     ) -> Result<ResourceServer, RequestError> {
         let NewResourceServer { name, identifier, scopes, mut claims, .. } = new;
         absolute_uri(&identifier).map_err(|rule| RequestError::field("identifier", rule))?;
-        let reserved = [&self.issuer(), &self.tenant.node().issuer, &settings.tokens.audience];
+        let urls = self.tenant.urls();
+        let reserved = [&urls.issuer, &urls.base, &settings.tokens.audience];
         if reserved.iter().any(|audience| same_identifier(audience, &identifier)) {
             let rule = "must differ from the issuer and from the audience of session tokens";
             return Err(RequestError::field("identifier", rule));

@@ -72,7 +72,7 @@ impl Provider {
             return Err(invalid("must be a URL without a query"));
         }
         // The token of a user must not pass as the credential of a client.
-        if [&self.issuer(), &self.tenant.node().issuer]
+        if [&self.issuer(), &self.tenant.urls().base]
             .iter()
             .any(|own| same_identifier(own, &issuer))
         {

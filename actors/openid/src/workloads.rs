@@ -36,9 +36,12 @@ impl Provider {
             matching.map(|it| view.get::<TrustedIssuer>(it.issuer)).collect::<Result<Vec<_>, _>>()
         });
         // A sender without a valid signature does not learn which subjects and claims the client has.
+        let urls = self.tenant.urls();
         let mut reason = "No workload of the client matches iss, sub, claims and signature";
         for issuer in issuers.await?.into_iter().flatten() {
-            if claims.get("iss").and_then(Value::as_str) != Some(issuer.issuer.as_str()) {
+            // The tenant may have taken the place of an issuer that it trusts.
+            let is_own = [&urls.issuer, &urls.base].contains(&&issuer.issuer);
+            if is_own || claims.get("iss").and_then(Value::as_str) != Some(issuer.issuer.as_str()) {
                 continue;
             }
             let keys = self.public_keys(issuer.keys, UrlSource::Server, header.kid.as_deref());

@@ -205,7 +205,7 @@ impl<'a> SetupLinks<'a> {
         let provider = Connections::of(self.tenant).provider(setup.connection_id).await?;
         let provider = provider.ok_or(Rejection::NotFound)?;
         let params = FlowParams {
-            redirect_uri: Some(format!("{}{SETUP_PAGE}", self.tenant.node().issuer)),
+            redirect_uri: Some(format!("{}{SETUP_PAGE}", self.tenant.urls().base)),
             page_state: Some(page_state),
             ..FlowParams::default()
         };

@@ -21,6 +21,7 @@ use tokio::sync::Mutex;
 
 use crate::error::RequestError;
 use crate::gateway::Kind;
+use crate::hosts::Hosts;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::erasure;
@@ -109,7 +110,7 @@ impl<'a> Recovery<'a> {
     }
 
     /// True from the start of a recovery until it has settled the copies and the registry.
-    pub(crate) async fn is_running(self) -> Result<bool, RequestError> {
+    pub async fn is_running(self) -> Result<bool, RequestError> {
         Ok(self.node.get_anywhere::<PendingReindex>(TenantNumber::CLUSTER, ()).await?.is_some())
     }
 
@@ -199,6 +200,7 @@ impl<'a> Recovery<'a> {
         {
             self.unpublish(entry).await?;
         }
+        let numbers: Vec<_> = present.iter().map(|tenant| tenant.number).collect();
         for tenant in present {
             let known =
                 View::new(&first.read().await?, TenantNumber::CLUSTER).get(tenant.id.as_str())?;
@@ -210,6 +212,7 @@ impl<'a> Recovery<'a> {
                 self.index(tenant).await?;
             }
         }
+        Hosts::of(self.node).reindex(&numbers).await?;
         self.node.propose(TenantNumber::CLUSTER, &EndReindex(reindex)).await
     }
 

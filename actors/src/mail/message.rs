@@ -283,7 +283,7 @@ impl TenantRef {
     ///
     /// Decision: links start with the configured URL, never with the host name of a request.
     pub fn link(&self, page: &str, query: &[(&str, &str)]) -> String {
-        let mut link = format!("{}{page}", self.0.node.mail.link_base_url);
+        let mut link = format!("{}{page}", self.urls().links);
         for (number, (name, value)) in query.iter().enumerate() {
             link.push(if number == 0 { '?' } else { '&' });
             link.push_str(name);

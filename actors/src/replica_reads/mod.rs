@@ -13,6 +13,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
+use janua_engine::View;
 
 pub(crate) use self::batches::ReadBatches;
 use self::scope::Scope;
@@ -49,6 +50,16 @@ impl Runtime {
         let position = shard.applied_position();
         let scope = Scope { shard: shard.id(), records: shard.follow().ok()?, leader_time: None };
         Some(ReplicaRead { node, shard, scope, position })
+    }
+}
+
+impl LocalNode {
+    /// Returns this node's replica of a shard once it has reached the commit position of the leader.
+    pub(crate) async fn read_at_commit_position(
+        self: &Arc<Self>,
+        shard: &ShardHandle,
+    ) -> Option<View> {
+        shard.read_at(self.request_read_index(shard.id(), None).await?.position).await.ok()
     }
 }
 

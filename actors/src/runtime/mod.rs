@@ -40,6 +40,7 @@ use crate::error::RequestError;
 use crate::event_notifier::EventNotifier;
 use crate::extension::Extension;
 use crate::gateway::{Gateway, Links};
+use crate::hosts::HostCache;
 use crate::mail::{self, MailHealth, MailLimits};
 use crate::open_streams::OpenStreams;
 use crate::outbox::OutboxSenderMessage;
@@ -72,7 +73,9 @@ pub struct LocalNode {
     pub upstream: UpstreamClient,
     /// Default settings of tenants.
     pub defaults: Settings,
-    pub issuer: String,
+    /// The cluster's URL. [`TenantRef::urls`] has those of a tenant.
+    pub(crate) public_url: String,
+    pub(crate) hosts: HostCache,
     /// Mail delivery.
     pub mail: mail::Options,
     /// Limits for the mails that one email address receives.
@@ -231,7 +234,8 @@ impl Runtime {
             remote_tenants: RemoteTenants::default(),
             upstream,
             defaults: options.defaults,
-            issuer: options.issuer,
+            public_url: options.issuer,
+            hosts: HostCache::default(),
             mail: options.mail,
             mail_limits: options.mail_limits,
             mail_health: MailHealth::default(),

@@ -59,7 +59,9 @@ impl Branding {
 
 fn check_image(field: &str, text: &str) -> Result<(), RequestError> {
     // A node in development serves its uploaded logos without TLS.
-    let is_local = Url::parse(text).is_ok_and(|url| is_loopback(&url));
+    let is_local = Url::parse(text).is_ok_and(|url| {
+        is_loopback(&url) || url.domain().is_some_and(|name| name.ends_with(".localhost"))
+    });
     if is_local { check_link(field, text) } else { check_url(field, text, &["https"]) }
 }
 

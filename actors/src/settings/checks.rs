@@ -47,8 +47,6 @@ impl Settings {
         within("settings.lockout.attempts", self.lockout.attempts.into(), 0, 1000)?;
         within("settings.lockout.window", self.lockout.window, 1, YEAR)?;
         within("settings.lockout.duration", self.lockout.duration, 1, YEAR)?;
-        let origins = self.webauthn.parse_origins();
-        origins.map_err(|rule| RequestError::field("settings.webauthn.origins", rule))?;
         if !self.allowed_origins.iter().all(|origin| is_origin(origin)) {
             let rule = "must be origins as browsers send them, such as https://app.example.com, without wildcards";
             return Err(RequestError::field("settings.allowedOrigins", rule));

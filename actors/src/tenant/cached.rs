@@ -8,9 +8,9 @@ use janua_base::ids::TenantNumber;
 use janua_base::secret::Secret;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::ended_secret::{EncryptedSecret, EndedSecretKey, keyed_hash};
-use janua_state::identity::tenants::{Pause, SigningKey, Suspension, Tenant};
+use janua_state::identity::tenants::{Pause, SigningKey, Suspension, Tenant, TenantDomain};
 
-use super::TenantInner;
+use super::{TenantInner, TenantUrls};
 use crate::cluster::recovery::require_not_lost;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
@@ -28,6 +28,7 @@ pub struct CachedTenant {
     pub is_paused: bool,
     /// The settings, merged with the deployment's defaults.
     pub settings: Arc<Settings>,
+    pub urls: Arc<TenantUrls>,
     /// Signing keys.
     pub keys: Keys,
     /// The current signing key, as it is stored.
@@ -75,6 +76,8 @@ impl CachedTenant {
             require_not_lost(records, shared.number)?;
             return Err(Rejection::NotFound.into());
         };
+        let domain = view.get::<TenantDomain>(())?.unwrap_or_default();
+        let urls = Arc::new(TenantUrls::new(&shared.node, &tenant.id, &domain));
         let settings = Arc::new(match shared.number {
             TenantNumber::CLUSTER => match shared.node.administrators() {
                 Ok(administrators) => administrators.tenant_settings(&shared.node.defaults),
@@ -83,15 +86,16 @@ impl CachedTenant {
             _ => Settings {
                 texts: shared.node.catalogues.of(shared.number, &view)?,
                 applications: Applications::read(&view)?,
-                ..shared.node.defaults.with(&tenant.settings)?
+                ..shared.node.settings_at(&urls.own, &tenant.own_settings())?
             },
         });
         let key = Tenant::decrypt_key(&shared.node.cluster_key, &tenant.key)?;
         let stored = view.list::<SigningKey>(())?;
-        let issuer = &shared.node.issuer;
         let signing = stored.iter().find(|key| key.number == tenant.signing_key).cloned();
         let signing = signing.ok_or_else(|| RequestError::unavailable("no key to sign with"))?;
-        let keys = Keys::decrypt(&stored, tenant.signing_key, &key, issuer, tenant.id.as_str())?;
+        let mut keys =
+            Keys::decrypt(&stored, tenant.signing_key, &key, &urls.base, tenant.id.as_str())?;
+        keys.former_issuers.clone_from(&urls.accepted_bases);
         let ended_secret_key = match view.get::<EndedSecretKey>(())? {
             Some(EndedSecretKey(stored)) => Tenant::decrypt_key(&key, &stored)?,
             None => EndedSecretKey::derive(&key),
@@ -103,6 +107,7 @@ impl CachedTenant {
             suspension: view.get(())?,
             is_paused: view.contains::<Pause>(())?,
             settings,
+            urls,
             keys,
             signing,
             key,

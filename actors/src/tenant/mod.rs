@@ -8,6 +8,7 @@ pub mod erasure;
 mod mailbox;
 mod reading;
 mod signing_keys;
+mod urls;
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -27,6 +28,7 @@ use janua_state::identity::tenants::Tenant;
 pub(crate) use mailbox::{Mailbox, Mailboxes};
 use parking_lot::{Mutex, RwLock};
 pub use reading::Scans;
+pub use urls::TenantUrls;
 
 use crate::cluster::load::Meter;
 use crate::error::RequestError;
@@ -146,6 +148,10 @@ impl TenantRef {
     /// Invariant: the lease is checked first, and then the dependencies of the cached state.
     pub async fn cached(&self) -> Result<Arc<CachedTenant>, RequestError> {
         self.read().await?;
+        self.cached_in_replica()
+    }
+
+    fn cached_in_replica(&self) -> Result<Arc<CachedTenant>, RequestError> {
         if let Some(cached) = self.0.cached.read().clone()
             && cached.reuse()
         {

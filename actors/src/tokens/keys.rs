@@ -140,6 +140,8 @@ struct VerifyingKey {
 /// The decrypted keys of one tenant.
 pub struct Keys {
     issuer: String,
+    /// Further issuers whose tokens are valid.
+    pub(crate) former_issuers: Vec<String>,
     tenant: String,
     header: String,
     signer: Signer,
@@ -166,6 +168,7 @@ impl Keys {
             stored.iter().map(|key| verifying(key, tenant_key)).collect::<Result<_, _>>()?;
         Ok(Self {
             issuer: issuer.into(),
+            former_issuers: Vec::new(),
             tenant: tenant.into(),
             header: URL_SAFE_NO_PAD.encode(header),
             signer: Signer::decrypt(signing, tenant_key)?,
@@ -220,8 +223,9 @@ impl Keys {
             return None;
         }
         let ReadClaims { iss, tid, sub, sid, exp } = token.claims()?;
-        VerifiedToken::parse(kid, &sub, &sid, exp)
-            .filter(|_| iss == self.issuer && tid == self.tenant)
+        VerifiedToken::parse(kid, &sub, &sid, exp).filter(|_| {
+            (iss == self.issuer || self.former_issuers.contains(&iss)) && tid == self.tenant
+        })
     }
 
     /// True if the key with this number has neither retired nor been revoked.

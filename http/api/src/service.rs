@@ -130,15 +130,15 @@ async fn metrics(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn openapi_json(call: Call, _: Empty) -> Result<Raw, Error> {
-    Ok(Raw(openapi::published(&call.app).await?.json.respond(&call.headers)))
+    Ok(Raw(openapi::published(&call.app).await?.json.respond_at_host(&call)))
 }
 
 async fn openapi_yaml(call: Call, _: Empty) -> Result<Raw, Error> {
-    Ok(Raw(openapi::published(&call.app).await?.yaml.respond(&call.headers)))
+    Ok(Raw(openapi::published(&call.app).await?.yaml.respond_at_host(&call)))
 }
 
 async fn postman(call: Call, _: Empty) -> Result<Raw, Error> {
-    Ok(Raw(openapi::published(&call.app).await?.postman.respond(&call.headers)))
+    Ok(Raw(openapi::published(&call.app).await?.postman.respond_at_host(&call)))
 }
 
 async fn docs(call: Call, _: Empty) -> Result<Raw, Error> {

@@ -5,6 +5,7 @@ use http::header::{ACCEPT, ALLOW, RETRY_AFTER};
 use janua_actors::redirect::NOT_LISTED;
 use janua_actors::settings::Settings;
 use janua_actors::unlisted;
+use janua_http::app::App;
 use janua_http::browser::language;
 use janua_http::endpoint::{Access, Endpoint};
 use janua_http::error::{Code, Error};
@@ -78,9 +79,10 @@ impl ErrorPage {
 
     /// Offers the login of a connection, if the request is a SAML response. The URL is absolute, because an alias of
     /// the assertion consumer service may have another host.
-    pub(crate) fn at_acs(self, public_url: &str, request: &RequestHead) -> Self {
+    pub(crate) fn at_acs(self, app: &App, request: &RequestHead) -> Self {
         let connection_login = saml::addressed(request.uri.path()).map(|(tenant, connection)| {
-            format!("{public_url}/ui/sign-in?tenant={tenant}&connection={connection}")
+            let base = app.replica_base_url(&tenant);
+            format!("{base}/ui/sign-in?tenant={tenant}&connection={connection}")
         });
         Self { connection_login, ..self }
     }

@@ -121,7 +121,7 @@ impl Page {
         path: Option<&'static str>,
     ) -> Result<Self, Error> {
         let settings = owner.settings().await?;
-        let mut flow = HostedFlow::of(flow, &settings, &call.app.settings.public_url)?;
+        let mut flow = HostedFlow::of(flow, &settings, &owner.urls().base)?;
         let is_default = call.app.settings.default_tenant.as_ref() == Some(owner.id());
         flow.tenant = Some(owner.id().clone()).filter(|_| !is_default);
         let chosen = flow.language.as_deref();

@@ -82,9 +82,9 @@ impl Protocol for PageProtocol {
         error: Error,
     ) -> Response {
         match ErrorPage::of(endpoint, request) {
-            Some(page) => page
-                .at_acs(&app.settings.public_url, request)
-                .error_response(error, settings(app, request).as_deref()),
+            Some(page) => {
+                page.at_acs(app, request).error_response(error, settings(app, request).as_deref())
+            }
             None => error.into_response(),
         }
     }

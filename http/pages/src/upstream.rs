@@ -139,9 +139,9 @@ pub async fn linkable(page: &Page, call: &Call) -> Result<Vec<ProviderInfo>, Err
 
 /// Returns the parameters of the authorization request. They return the browser to this page and
 /// preserve the flow.
-fn start(page: &Page, call: &Call) -> FlowParams {
+fn start(page: &Page) -> FlowParams {
     FlowParams {
-        redirect_uri: Some(format!("{}{HOSTED_PAGE}", call.app.settings.public_url)),
+        redirect_uri: Some(format!("{}{HOSTED_PAGE}", page.owner.urls().base)),
         page_state: Some(format!("{}.{}", page.browser_binding(), page.frame.flow.query())),
         scope: None,
         // The application's own challenge applies to the code that the application receives later.
@@ -158,7 +158,7 @@ pub async fn redirect_to_connection(
     connection: ConnectionId,
     email: &str,
 ) -> Result<Raw, Error> {
-    let start = FlowParams { login_hint: Some(email.into()), ..start(page, call) };
+    let start = FlowParams { login_hint: Some(email.into()), ..start(page) };
     let connection = connection.to_string();
     let started =
         UpstreamLogins::of(&page.owner).start(&call.context(), &connection, start).await?;
@@ -195,7 +195,7 @@ async fn start_only_login(call: Call, _: Empty) -> Result<Raw, Error> {
 
 /// Starts a login at the provider of the flow.
 async fn depart(page: &Page, call: &Call) -> Result<Raw, Error> {
-    let (provider, start) = (provider(page)?, start(page, call));
+    let (provider, start) = (provider(page)?, start(page));
     let started = UpstreamLogins::of(&page.owner).start(&call.context(), &provider, start).await?;
     redirect_to_provider(page, call, &started)
 }
@@ -331,7 +331,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn link(call: Call, Form(form): Form<ProviderForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, LINK, &form.form_token).await?;
     let (caller, provider) = (call.session()?, provider(&page)?);
-    let (context, start) = (call.context(), start(&page, &call));
+    let (context, start) = (call.context(), start(&page));
     let logins = UpstreamLogins::of(&caller.tenant);
     match logins.start_link(&context, caller, &provider, start, None).await {
         Ok(started) => redirect_to_provider(&page, &call, &started),

@@ -30,8 +30,9 @@ use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::Permission;
 
+use self::claims::API_KEY;
 pub use self::claims::Claims;
-use self::claims::{API_KEY, TENANT_ID};
+pub(crate) use self::claims::TENANT_ID;
 pub use self::client::{Client, ClientRequest};
 pub use self::console::ConsoleCookie;
 pub(crate) use self::operator::has_local_token;

@@ -92,6 +92,8 @@ pub struct Endpoint {
     pub takes_body: bool,
     /// True if the endpoint consumes a single-use token although it is a `GET`.
     pub consumes_token: bool,
+    /// True for the start and the callback of an external login.
+    pub uses_flow_cookie: bool,
     /// True if the operation is idempotent, so that it needs no idempotency record.
     pub idempotent: bool,
     /// True if a restricted session may call the endpoint although it selects no organization.
@@ -120,6 +122,13 @@ pub struct Endpoint {
     takes_document: bool,
     pub(crate) metrics: RouteMetrics,
     handler: Handler,
+}
+
+/// True if a path belongs to the operator or to the console.
+pub(crate) fn is_administrative(path: &str) -> bool {
+    path.starts_with("/admin/")
+        || path.starts_with(CONSOLE_PREFIX)
+        || matches!(path, "/console" | "/metrics" | "/health/cluster")
 }
 
 impl Endpoint {
@@ -179,6 +188,7 @@ impl Endpoint {
             output,
             takes_body: Empty::TAKES_BODY,
             consumes_token: false,
+            uses_flow_cookie: false,
             idempotent: false,
             allows_restricted_session: false,
             usage: Usage::Activity,
@@ -232,6 +242,11 @@ impl Endpoint {
         self.consumes_token = true;
         self.allows_impersonation = false;
         self
+    }
+
+    /// Declares a navigation that sets or reads the cookie of an external login. It needs the host of its tenant.
+    pub fn uses_flow_cookie(self) -> Self {
+        Self { uses_flow_cookie: true, ..self }
     }
 
     /// Marks the operation as idempotent, regardless of its method.
@@ -325,9 +340,7 @@ impl Endpoint {
 
     /// True if the endpoint belongs on the separate admin listener, if one is configured.
     pub fn is_administrative(&self) -> bool {
-        self.path.starts_with("/admin/")
-            || ["/metrics", "/health/cluster"].contains(&self.path)
-            || self.is_of_console()
+        is_administrative(self.path)
     }
 
     /// True for the pages and files of the console.

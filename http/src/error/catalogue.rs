@@ -190,7 +190,10 @@ catalogue! {
         "Another organization has this externalId; find it with GET /organizations?externalId=");
     /// Another user, client or resource server has the identifier.
     IdentifierTaken(IdentifierTaken) = row(S::CONFLICT, "identifier_taken",
-        "This externalId, clientId, identifier or callback URL is in use; choose another one");
+        "This externalId, clientId, identifier, host or callback URL is in use; choose another one");
+    /// Passkeys or connections depend on the tenant's public URL. The details have their numbers.
+    DomainInUse(DomainInUse) = row(S::CONFLICT, "domain_in_use",
+        "Passkeys or connections would stop working; set force to change publicUrl anyway");
     /// The organization would have no owner.
     LastOwner(LastOwner, OwnerNotDeletable, LastOperator) = row(S::CONFLICT, "last_owner",
         "The organization needs an owner; make another member the owner first")

@@ -5,10 +5,11 @@ use std::sync::{Arc, OnceLock};
 use http::Version;
 use janua_actors::error::VerifiedCredentials;
 use janua_actors::tenant::TenantRef;
+use janua_state::cluster::hosts::TenantHost;
 
 use crate::checks::CheckKey;
 use crate::endpoint::Endpoint;
-use crate::error::Error;
+use crate::error::{Code, Error};
 use crate::forwarding;
 use crate::limits::{RateLimitStatus, RateLimitSubject};
 use crate::response::output::Response;
@@ -18,6 +19,10 @@ use crate::response::output::Response;
 pub(crate) struct RequestContext<'a> {
     /// HTTP version of the request; `None` for a forwarded request.
     pub version: Option<Version>,
+    /// The tenant of the host; `None` for a forwarded request too.
+    pub host: Option<Arc<TenantHost>>,
+    /// The error for a request that this host does not serve.
+    pub misdirected: Option<Code>,
     pub endpoint: Option<&'a Endpoint>,
     /// Status of the rate limit after the request was counted. The inner `None` means that the
     /// limit is off.

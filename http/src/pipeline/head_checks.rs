@@ -6,6 +6,7 @@ use http::{HeaderName, HeaderValue, Method, Version};
 use janua_services::outbound::is_loopback;
 use url::Url;
 
+use super::RequestContext;
 use crate::app::App;
 use crate::error::{Code, Detail, Error};
 use crate::request::request_head::RequestHead;
@@ -14,17 +15,20 @@ use crate::request::request_head::RequestHead;
 pub(crate) const METHODS: &str = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
 
 /// Rejects a head that is too large, has unsupported body framing or has an invalid `Host`.
-/// `version` is the HTTP version of the request. It is `None` for a forwarded request, because the
-/// first node has already checked the `Host`.
+/// The first node has already checked the `Host` of a forwarded request.
 pub(crate) fn check(
     app: &App,
     request: &RequestHead,
-    version: Option<Version>,
+    context: &RequestContext<'_>,
 ) -> Result<(), Error> {
     check_size(app, request)?;
     check_framing(request)?;
-    version.map_or(Ok(()), |version| check_host(request, version))?;
-    if app.settings.trial_token.is_some() { check_host_of_trial(app, request) } else { Ok(()) }
+    context.version.map_or(Ok(()), |version| check_host(request, version))?;
+    if app.settings.trial_token.is_some() && context.host.is_none() {
+        check_host_of_trial(app, request)
+    } else {
+        Ok(())
+    }
 }
 
 /// Checks the size of the head. The HTTP library has higher limits of its own, without the JSON
@@ -65,8 +69,8 @@ fn check_framing(request: &RequestHead) -> Result<(), Error> {
     Err(Error::new(Code::UnsupportedMediaType, message).closing())
 }
 
-/// Checks the `Host` header (RFC 9112 §3.2, RFC 9113 §8.3.1). This server does not use the host.
-/// But a proxy that reads another host than this server could accept a request that it should
+/// Checks the `Host` header (RFC 9112 §3.2, RFC 9113 §8.3.1).
+/// A proxy that reads another host than this server could accept a request that it should
 /// reject.
 fn check_host(request: &RequestHead, version: Version) -> Result<(), Error> {
     let mut hosts = request.headers.get_all(HOST).iter();

@@ -8,6 +8,7 @@ pub(crate) mod head_checks;
 pub(crate) mod identification;
 pub mod router;
 mod steps;
+mod tenant_host;
 
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
@@ -62,7 +63,13 @@ where
     if listener == Listener::Admin {
         app.admin_base_path.strip(&mut head.uri, exists);
     }
-    app.base_path.strip(&mut head.uri, exists);
+    let host = match listener {
+        Listener::Public => tenant_host::find(app, &head, started).await,
+        _ => None,
+    };
+    if host.is_none() {
+        app.base_path.strip(&mut head.uri, exists);
+    }
     let find = |method: &Method| Some(app.find(listener, method, head.uri.path()).ok()?.0);
     let endpoint =
         find(&head.method).or_else(|| find(&Method::GET).filter(|it| it.protocol.serves_proxies()));
@@ -70,6 +77,8 @@ where
     if let Some(endpoint) = endpoint {
         endpoint.protocol.prepare(app, endpoint, &mut head);
     }
+    let misdirected =
+        host.as_ref().and_then(|host| tenant_host::select(host, endpoint, &mut head).err());
     // A server with a secret key may name the address of its client.
     let is_of_server =
         head.headers.get("x-api-key").is_some_and(|key| key.as_bytes().starts_with(b"jsk_"));
@@ -92,7 +101,12 @@ where
         headers: head.headers.into(),
     };
     let mut body = RequestBody::Unread(body);
-    let mut context = RequestContext { version: Some(head.version), ..RequestContext::default() };
+    let mut context = RequestContext {
+        version: Some(head.version),
+        host,
+        misdirected,
+        ..RequestContext::default()
+    };
     context.credentials.operator =
         listener == Listener::Local && has_local_token(app, &request.headers);
     let deadline = started + request_timeout(app, endpoint);
@@ -110,7 +124,7 @@ where
     event_stream::open(app, &mut response);
     session_stream::open(app, &mut response);
     event_stream::require_room(&head.extensions, &mut response);
-    finish(app, &request, &mut response);
+    finish(app, &request, &context, &mut response);
     if is_of_proxy {
         response.headers_mut().remove(STRICT_TRANSPORT_SECURITY);
     }
@@ -193,7 +207,12 @@ async fn handle<'a, B: Stream>(
     body: &mut RequestBody<B>,
     context: &mut RequestContext<'a>,
 ) -> Result<Response, Error> {
-    head_checks::check(app, request, context.version)?;
+    head_checks::check(app, request, context)?;
+    if let Some(code) = context.misdirected {
+        // Another node would serve the request, so it is not forwarded for its CORS headers.
+        context.handled = true;
+        return Err(code.into());
+    }
     if request.method == Method::OPTIONS {
         return options(app, request);
     }
@@ -273,11 +292,17 @@ fn anonymous(network: Network) -> RateLimitSubject {
     RateLimitSubject::anonymous(TenantNumber::DEFAULT.0, network)
 }
 
-fn finish(app: &App, request: &RequestHead, response: &mut Response) {
-    app.base_path.add(response);
+fn finish(app: &App, request: &RequestHead, context: &RequestContext<'_>, response: &mut Response) {
+    let base_url = app.base_url_at(context.host.as_ref());
+    let is_https = app.https || base_url.starts_with("https://");
+    if context.host.is_none() {
+        app.base_path.add(response);
+    } else if is_https && !app.https && context.endpoint.is_some_and(|it| !it.is_token_check) {
+        tenant_host::secure_cookies(response.headers_mut());
+    }
     let headers = response.headers_mut();
     headers.insert(request_id::HEADER, request.request_id.clone());
-    response_headers::secure(headers, app.https);
+    response_headers::secure(headers, is_https);
     cors::vary(headers);
-    long_redirect::shorten(&app.settings.public_url, response);
+    long_redirect::shorten(base_url, response);
 }

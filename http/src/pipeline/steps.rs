@@ -10,7 +10,7 @@ use janua_base::dependencies;
 use janua_base::ids::TenantNumber;
 use parking_lot::Mutex;
 
-use super::{RequestContext, anonymous};
+use super::{RequestContext, anonymous, tenant_host};
 use crate::app::App;
 use crate::browser::same_origin::{is_foreign_simple_request, is_same_origin};
 use crate::call::Call;
@@ -53,6 +53,12 @@ pub(super) async fn run<B: Stream>(
             dependencies::forbid_reuse();
         }
     }
+    if tenant_host::is_navigation(endpoint)
+        && let Some(redirect) =
+            Box::pin(tenant_host::redirect(app, request, &caller, context)).await?
+    {
+        return Ok(redirect);
+    }
     access::check_tenant_in_path(&parameters, &caller)?;
     access::check(endpoint, &caller)?;
 
@@ -87,6 +93,7 @@ pub(super) async fn run<B: Stream>(
         is_head: request.method == Method::HEAD,
         query: request.uri.query().unwrap_or_default().to_owned(),
         headers: request.headers.clone(),
+        host: context.host.clone(),
         parameters,
         client,
         request_id: request.request_id.clone(),

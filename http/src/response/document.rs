@@ -11,6 +11,7 @@ use http::header::{
 };
 use http::{HeaderMap, HeaderValue, StatusCode};
 
+use crate::call::Call;
 use crate::response::output::Response;
 use crate::streams::stream::Body;
 
@@ -42,6 +43,14 @@ impl Document {
     /// Returns the hash of the content.
     pub fn tag(&self) -> &str {
         &self.tag
+    }
+
+    /// Creates the response with a document that contains the cluster's URL. At a tenant's host, it has the tenant's.
+    pub fn respond_at_host(&self, call: &Call) -> Response {
+        let Some(host) = &call.host else { return self.respond(&call.headers) };
+        let text = std::str::from_utf8(&self.plain).unwrap_or_default();
+        let plain = Bytes::from(text.replace(call.app.base_url_at(None), &host.url));
+        Self { gzip: plain.clone(), plain, tag: self.tag.clone(), ..*self }.respond(&call.headers)
     }
 
     /// Creates the response for a client: compressed, plain, or 304 if the client has the current

@@ -55,9 +55,12 @@ impl<'a> Connections<'a> {
         found.ok_or(Rejection::NotFound.into())
     }
 
-    /// Returns the URL to which the provider of a connection redirects. It is registered there.
-    pub fn callback_url(self, id: ConnectionId) -> String {
-        format!("{}/auth/oauth/{id}/callback", self.tenant.node().issuer)
+    /// Returns the URL to which the provider of a connection redirects. It is registered there, perhaps before the
+    /// connection is `stored`.
+    pub fn callback_url(self, id: ConnectionId, stored: Option<&Connection>) -> String {
+        let urls = self.tenant.urls();
+        let url = stored.map_or(&urls.own.url, |connection| &connection.base_url);
+        format!("{}/auth/oauth/{id}/callback", urls.base_at(url.as_deref()))
     }
 
     /// Creates a connection in the organization of the request.
@@ -84,6 +87,7 @@ impl<'a> Connections<'a> {
             let kind = update.kind.unwrap_or(ConnectionKind::Oidc);
             update.require_kind(kind)?;
             let mut before = Connection::new(id, organization, self.tenant.node().clock.now());
+            before.base_url.clone_from(&self.tenant.urls().own.url);
             if kind == ConnectionKind::Saml {
                 let saml = Saml::of(self.tenant).new_service_provider(organization, id).await?;
                 before.protocol = Protocol::Saml(saml.into());
@@ -145,7 +149,7 @@ impl<'a> Connections<'a> {
     }
 
     /// Finds a connection of any organization.
-    pub(super) async fn find(self, id: ConnectionId) -> Result<Option<Connection>, RequestError> {
+    pub(crate) async fn find(self, id: ConnectionId) -> Result<Option<Connection>, RequestError> {
         let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).connection(id)?)
     }

@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use janua_actors::cluster::recovery::Recovery;
 use janua_actors::context::Context;
 use janua_actors::entity_tag::is_same_version;
 use janua_actors::error::RequestError;
+use janua_actors::hosts::Hosts;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::settings::{Settings, decrypt_setting, encrypt_settings, merge};
 use janua_actors::tenant::{CachedTenant, TenantRef};
@@ -13,18 +15,20 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::secret::Secret;
 use janua_services::smtp;
 use janua_services::texts::Catalogue;
+use janua_state::cluster::hosts::{ReleaseHosts, TenantHost};
 use janua_state::cluster::tenant_registry::{Rename, TenantRegistryEntry};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::claims::SESSION_TOKENS;
 use janua_state::identity::tenants::{
-    Algorithm, Configure, EndSessions, RevokeSigningKeys, SignOut, Suspension, Tenant,
+    Algorithm, Configure, EndSessions, PublicAddress, RevokeSigningKeys, SignOut, Suspension,
+    Tenant,
 };
 use janua_state::space::TenantStorage;
 use serde_json::{Map, Value};
 
-use super::merge_settings;
+use super::{domains, merge_settings};
 use crate::upstream::UpstreamLogins;
 
 /// Maximum number of attempts of a change that conflicts with concurrent ones.
@@ -34,6 +38,7 @@ const MAX_ATTEMPTS: usize = 8;
 #[derive(Debug, Clone)]
 pub struct TenantInfo {
     pub tenant: Tenant,
+    pub address: PublicAddress,
     /// Its complete settings.
     pub settings: Arc<Settings>,
     /// The number of its users.
@@ -76,6 +81,12 @@ pub struct TenantChanges {
     pub settings: Map<String, Value>,
     /// The storage quota; `Some(None)` removes it.
     pub storage_quota: Option<Option<u64>>,
+    /// The public URL; `Some(None)` removes it.
+    pub url: Option<Option<String>>,
+    /// The path of the OpenID issuer; `Some(None)` removes it.
+    pub issuer_path: Option<Option<String>>,
+    /// True if the public URL changes even if passkeys or connections depend on it.
+    pub is_forced: bool,
     /// The entity tags of which the tenant must have one; `None` for any.
     pub expected: Option<Vec<String>>,
 }
@@ -105,6 +116,7 @@ impl<'a> TenantConfiguration<'a> {
         }
         let managed_by = self.tenant.view(&records).managed_settings()?;
         Ok(TenantInfo {
+            address: cached.urls.own.clone(),
             tenant,
             settings,
             users,
@@ -118,8 +130,8 @@ impl<'a> TenantConfiguration<'a> {
     }
 
     /// The settings of the deployment, which apply where the tenant has none.
-    pub fn default_settings(self) -> &'a Settings {
-        &self.tenant.node().defaults
+    pub fn default_settings(self) -> Result<Settings, RequestError> {
+        self.tenant.node().settings_at(&self.tenant.urls().own, &Value::Object(Map::new()))
     }
 
     /// The URL of the tenant's own mail server, without its password.
@@ -145,6 +157,12 @@ impl<'a> TenantConfiguration<'a> {
             let info = self.info().await?;
             if changes.name.is_some() {
                 self.copy_name_to_registry(info.tenant.clone()).await?;
+            }
+            if changes.url.is_some() {
+                let (Tenant { number, revision, .. }, kept) =
+                    (&info.tenant, info.address.url.clone());
+                let former = ReleaseHosts { tenant: *number, revision: *revision, kept };
+                Hosts::of(self.tenant.node()).release(&former).await?;
             }
             return Ok(info);
         }
@@ -210,7 +228,29 @@ impl<'a> TenantConfiguration<'a> {
     ) -> Result<PreparedCommand<()>, RequestError> {
         let (cached, records) = (self.tenant.cached().await?, self.tenant.read().await?);
         let (view, texts) = (self.tenant.view(&records), &cached.settings.texts);
-        PreparedCommand::new(&self.command(context, &cached, &view, texts, changes).await?.0)
+        let (command, settings) = self.command(context, &cached, &view, texts, changes).await?;
+        if let Some(url) = changes.url.as_ref().filter(|url| **url != cached.urls.own.url) {
+            let node = self.tenant.node();
+            if Recovery::of(node).is_running().await? {
+                return Err(RequestError::Recovering(ShardId(0)));
+            }
+            let claim =
+                url.as_ref().map(|url| TenantHost::new(&cached.tenant, url, command.revision + 1));
+            if let Some(claim) = &claim
+                && let Some(known) =
+                    node.get_anywhere::<TenantHost>(TenantNumber::CLUSTER, claim.host()).await?
+                && known.number != claim.number
+            {
+                return Err(Rejection::IdentifierTaken.into());
+            }
+            if !changes.is_forced {
+                domains::require_unused(self.tenant, &cached, url.as_deref(), &settings).await?;
+            }
+            if let Some(claim) = claim {
+                Hosts::of(node).claim(claim).await?;
+            }
+        }
+        PreparedCommand::new(&command)
     }
 
     /// Validates changes against these records and texts, which may be planned ones. Returns the new settings too.
@@ -232,7 +272,8 @@ impl<'a> TenantConfiguration<'a> {
         merge(&mut after, &encrypt_settings(&cached.key, &*node.clock, &patch)?);
         drop_former_trust(&before, &patch, &mut after);
         confine_client_secrets(&before, &patch, &mut after)?;
-        let (old, new) = (&cached.settings, merge_settings(node, &after)?);
+        let address = domains::changed_address(self.tenant, &cached.urls.own, changes)?;
+        let (old, new) = (&cached.settings, merge_settings(node, &address, &after)?);
         if patch["tokens"]["claims"].is_array() {
             // One form for all spellings, so that sending back a response changes nothing.
             after["tokens"]["claims"] = serde_json::json!(new.tokens.claims);
@@ -273,12 +314,24 @@ impl<'a> TenantConfiguration<'a> {
         if storage_quota != quota {
             paths.push(Configure::QUOTA_PATH.into());
         }
+        // Only a new revision releases the claim of a change that has failed.
+        let is_claim = |host: &Arc<TenantHost>| {
+            host.number == tenant.number && host.revision > tenant.revision
+        };
+        let has_claim = changes.url.is_some() && Hosts::of(node).all().values().any(is_claim);
+        if address.url != cached.urls.own.url || has_claim {
+            paths.push("publicUrl".into());
+        }
+        if address.issuer_path != cached.urls.own.issuer_path {
+            paths.push("issuerPath".into());
+        }
         let (revision, settings) = (tenant.revision, after.to_string());
         let command = Configure {
             revision,
             name,
             settings,
             storage_quota,
+            address: Some(address).filter(|address| *address != cached.urls.own),
             paths,
             changes_values,
             providers: UpstreamLogins::of(self.tenant).switched_providers(cached, &new)?,

@@ -18,7 +18,9 @@ use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::statistics::Totals;
-use janua_state::identity::tenants::{LostTenant, Pause, Suspension, Tenant};
+use janua_state::identity::tenants::{
+    LostTenant, Pause, PublicAddress, Suspension, Tenant, TenantDomain,
+};
 use janua_state::space::TenantStorage;
 
 use super::{TenantInfo, Tenants};
@@ -105,13 +107,14 @@ impl Tenants<'_> {
         let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
         let page = filter.page(&View::new(&records, TenantNumber::CLUSTER), request)?;
         // Many tenants have the same settings, and merging them costs more than reading them.
-        let mut merged: HashMap<String, Arc<Settings>> = HashMap::new();
+        let mut merged: HashMap<_, Arc<Settings>> = HashMap::new();
         let mut items = Vec::with_capacity(page.items.len());
         for entries in page.items.chunks(READ_AT_ONCE) {
             let reads: Vec<_> =
                 entries.iter().map(|entry| self.read_tenant(entry.number)).collect();
             for (entry, found) in entries.iter().zip(try_join_all(reads).await?) {
                 let Some(TenantRecords {
+                    address,
                     tenant,
                     totals,
                     storage,
@@ -123,14 +126,16 @@ impl Tenants<'_> {
                     items.extend(self.lost_entry(entry.clone()).await?.map(ListedTenant::Lost));
                     continue;
                 };
-                let settings = match merged.get(&tenant.settings) {
+                let key = (tenant.settings.clone(), address.url.clone());
+                let settings = match merged.get(&key) {
                     Some(known) => known.clone(),
-                    None => Arc::new(node.defaults.with(&tenant.settings)?),
+                    None => Arc::new(node.settings_at(&address, &tenant.own_settings())?),
                 };
-                merged.insert(tenant.settings.clone(), settings.clone());
+                merged.insert(key, settings.clone());
                 let shard = node.shards.shard_of(tenant.number);
                 let (users, managed_by) = (totals.users, Default::default());
                 let info = TenantInfo {
+                    address,
                     tenant,
                     settings,
                     users,
@@ -187,12 +192,23 @@ impl Tenants<'_> {
         let is_paused = node.get_anywhere::<Pause>(number, ()).await?.is_some();
         let residence = node.get_in_shard::<Residence>(node.shards.of(number), number).await?;
         let moving_to = residence.and_then(Residence::moving_to);
-        Ok(Some(TenantRecords { tenant, totals, storage, suspension, is_paused, moving_to }))
+        let address =
+            node.get_anywhere::<TenantDomain>(number, ()).await?.unwrap_or_default().present;
+        Ok(Some(TenantRecords {
+            address,
+            tenant,
+            totals,
+            storage,
+            suspension,
+            is_paused,
+            moving_to,
+        }))
     }
 }
 
 /// The records of a tenant that the list shows.
 struct TenantRecords {
+    address: PublicAddress,
     tenant: Tenant,
     totals: Totals,
     storage: TenantStorage,

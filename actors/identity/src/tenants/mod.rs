@@ -1,6 +1,7 @@
 //! Tenants: creation, deletion, lists, settings and signing keys.
 
 mod configuration;
+mod domains;
 mod lifecycle;
 mod list;
 mod logos;
@@ -14,6 +15,7 @@ use janua_actors::error::RequestError;
 use janua_actors::runtime::{LocalNode, Runtime};
 use janua_actors::settings::Settings;
 use janua_base::url_source::UrlSource;
+use janua_state::identity::tenants::PublicAddress;
 use serde_json::Value;
 
 pub use self::configuration::{TenantChanges, TenantConfiguration, TenantInfo};
@@ -37,8 +39,15 @@ impl<'a> Tenants<'a> {
 }
 
 /// Merges a tenant's changes into the deployment's settings, and validates the result.
-fn merge_settings(node: &LocalNode, changes: &Value) -> Result<Settings, RequestError> {
-    let mut settings = node.defaults.merged(changes)?;
+fn merge_settings(
+    node: &LocalNode,
+    address: &PublicAddress,
+    changes: &Value,
+) -> Result<Settings, RequestError> {
+    let mut settings = node.settings_at(address, changes)?;
+    // Stored settings are exempt: a copy has them without the address that they may need.
+    let origins = settings.webauthn.parse_origins();
+    origins.map_err(|rule| RequestError::field("settings.webauthn.origins", rule))?;
     custom_claims::validate_setting(&mut settings.tokens.claims)?;
     let url = &settings.sms.relay_url;
     if !url.is_empty() {

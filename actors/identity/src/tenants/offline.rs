@@ -3,6 +3,7 @@
 use janua_actors::cluster::recovery::Recovery;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::hosts::Hosts;
 use janua_actors::tenant::erasure::erase;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::{Purpose, Secret};
@@ -57,6 +58,7 @@ impl Tenants<'_> {
         recovery.reindex_registry().await?;
         if cause == Cause::Restored {
             report.removed = self.remove_incomplete_tenants().await?;
+            Hosts::of(node).reindex(&self.numbers_in_shards().await?).await?;
         }
         report.tenants =
             View::new(&first.read().await?, TenantNumber::CLUSTER).tenant_count()? as usize;

@@ -21,7 +21,7 @@ use janua_state::cluster::tenant_registry::{Publish, Reserve, TenantRegistryEntr
 use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::view::View;
 use janua_state::identity::api_keys::ApiKeyKind;
-use janua_state::identity::tenants::{Create, Tenant};
+use janua_state::identity::tenants::{Create, PublicAddress, Tenant};
 use serde_json::Value;
 use zeroize::Zeroizing;
 
@@ -101,7 +101,7 @@ impl Tenants<'_> {
         let node = self.runtime.node();
         let mut changes = Value::Object(Default::default());
         merge(&mut changes, &new.settings);
-        let settings = merge_settings(node, &changes)?;
+        let settings = merge_settings(node, &PublicAddress::default(), &changes)?;
         super::mail::check(node, &changes, &node.defaults.texts, &node.defaults, &settings.mail)
             .await?;
         let generated = GeneratedSecrets::of(node, new.id.clone());

@@ -119,7 +119,7 @@ impl<'a> UpstreamLogins<'a> {
                 (_, Some(one)) => (Some(ProviderSource::Cluster), &one.redirect_uris[..]),
                 (_, None) => (None, &[][..]),
             };
-            let callback_url = start::callback_url(id, redirect_uris, &node.issuer);
+            let callback_url = start::callback_url(id, redirect_uris, &self.tenant.urls());
             let enabled = self.find_provider(id).await?.is_some();
             listed.push(ProviderSetup {
                 id: id.into(),

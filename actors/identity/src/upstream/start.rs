@@ -8,6 +8,7 @@ use janua_actors::pkce;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::redirect::{ReturnUrl, not_listed};
 use janua_actors::runtime::SessionCaller;
+use janua_actors::tenant::TenantUrls;
 use janua_base::pkce::Challenge;
 use janua_base::secret::{self, Secret};
 use janua_base::timestamp::Timestamp;
@@ -145,7 +146,13 @@ impl UpstreamLogins<'_> {
             FlowProvider::OAuth(provider) => {
                 let payer = self.tenant.payer(provider.organization());
                 let issuer = node.upstream.issuer(payer, provider).await?;
-                let redirect_uri = select_redirect_uri(provider, &page, &node.issuer);
+                let redirect_uri = match provider.name.parse() {
+                    Ok(id) if provider.organization().is_some() => {
+                        let connections = Connections::of(self.tenant);
+                        connections.callback_url(id, connections.find(id).await?.as_ref())
+                    }
+                    _ => select_redirect_uri(provider, &page, &self.tenant.urls()),
+                };
                 let authorization = AuthorizationRequest {
                     redirect_uri: &redirect_uri,
                     state: &state,
@@ -164,7 +171,7 @@ impl UpstreamLogins<'_> {
                     .await?;
                 (
                     connection.issuer().into(),
-                    Connections::of(self.tenant).callback_url(connection.id),
+                    Connections::of(self.tenant).callback_url(connection.id, None),
                     url,
                 )
             }
@@ -209,7 +216,7 @@ impl UpstreamLogins<'_> {
     ) -> Result<ReturnUrl, RequestError> {
         let settings = self.tenant.settings().await?;
         let hosted =
-            [HOSTED_PAGE, SETUP_PAGE].map(|page| format!("{}{page}", self.tenant.node().issuer));
+            [HOSTED_PAGE, SETUP_PAGE].map(|page| format!("{}{page}", self.tenant.urls().base));
         let listed = settings.redirect_urls.iter().chain(provider.redirect_uris());
         let listed = listed.chain(&hosted);
         let given = given.ok_or_else(|| RequestError::missing("redirect_uri"))?;
@@ -295,19 +302,20 @@ fn scopes(text: String) -> Result<Vec<String>, RequestError> {
 
 /// Returns the redirect URI for a flow that ends at `page`. This is the page itself if it is
 /// registered with the provider, otherwise a URL of this server.
-fn select_redirect_uri(provider: &Provider, page: &ReturnUrl, public_url: &str) -> String {
+fn select_redirect_uri(provider: &Provider, page: &ReturnUrl, urls: &TenantUrls) -> String {
     let registered = provider.redirect_uris.iter().map(String::as_str);
     if let Some(page) = ReturnUrl::find(registered, page.as_str()) {
         return page.as_str().to_owned();
     }
-    callback_url(&provider.name, &provider.redirect_uris, public_url)
+    callback_url(&provider.name, &provider.redirect_uris, urls)
 }
 
-/// Returns the callback of a provider at this server: a registered one, or that below the public URL.
-pub(super) fn callback_url(name: &str, registered: &[String], public_url: &str) -> String {
+/// Returns the callback of a provider at this server: one that the deployment has registered, unless the tenant has its
+/// own domain, or else that below the tenant's URL.
+pub(super) fn callback_url(name: &str, registered: &[String], urls: &TenantUrls) -> String {
     let path = format!("/auth/oauth/{name}/callback");
-    let here = registered.iter().find(|uri| uri.ends_with(&path));
-    here.cloned().unwrap_or_else(|| format!("{public_url}{path}"))
+    let here = registered.iter().find(|uri| uri.ends_with(&path) && urls.own.url.is_none());
+    here.cloned().unwrap_or_else(|| format!("{}{path}", urls.base))
 }
 
 #[cfg(test)]
@@ -322,7 +330,9 @@ mod tests {
         let deployed = DeploymentProvider::default();
         let mut found = Provider::find("google", Some(&deployed), None).expect("one");
         let returns = ReturnUrl::find([page], page).expect("a page");
-        let back = |found: &Provider| select_redirect_uri(found, &returns, "https://id.example");
+        let mut urls = TenantUrls::default();
+        urls.base = "https://id.example".into();
+        let back = |found: &Provider| select_redirect_uri(found, &returns, &urls);
         assert_eq!(back(&found), "https://id.example/auth/oauth/google/callback");
         found.redirect_uris = vec!["https://b.example/auth/oauth/google/callback".into()];
         assert_eq!(back(&found), found.redirect_uris[0]);

@@ -27,7 +27,7 @@ use janua_state::frame::record::{self, Record, Restoration};
 use janua_state::frame::residence::ResidenceState;
 use janua_state::identity::api_keys::ApiKeyKind;
 use janua_state::identity::audit::Epoch;
-use janua_state::identity::tenants::Tenant;
+use janua_state::identity::tenants::{Tenant, TenantDomain};
 use janua_state::space::TenantStorage;
 use zeroize::Zeroizing;
 
@@ -37,6 +37,7 @@ use crate::bootstrap::api_key_record;
 use crate::cluster::moves::{Moves, STEP_BYTES, STEP_RECORDS, residence};
 use crate::context::Context;
 use crate::error::RequestError;
+use crate::hosts::Hosts;
 use crate::runtime::LocalNode;
 use crate::tokens;
 
@@ -92,11 +93,12 @@ impl Restore {
                 Restoration::ApiKey => {
                     self.plan.keeps_credentials && !self.plan.copy.present.has_records()
                 }
-                // A replaced `default` of a new cluster lacks the ended secrets of the backup.
-                Restoration::Status => {
-                    !self.plan.copy.present.has_records()
-                        || record::type_of(&key).is_some_and(|(_, kind)| kind == EndedSecret::KIND)
-                }
+                Restoration::Status => match record::type_of(&key) {
+                    // A replaced `default` of a new cluster lacks the ended secrets of the backup.
+                    Some((_, EndedSecret::KIND)) => true,
+                    Some((_, TenantDomain::KIND)) if self.plan.is_copy => false,
+                    _ => !self.plan.copy.present.has_records(),
+                },
                 Restoration::Restored | Restoration::Queue | Restoration::Credential(_) => {
                     !self.plan.absorb(&key, &value)?
                 }
@@ -241,6 +243,9 @@ impl Restore {
         } else {
             let rename = Rename(TenantRegistryEntry { id, number, slug, name, revision, shard });
             node.propose_anywhere(TenantNumber::CLUSTER, context, &rename).await?;
+        }
+        if !self.plan.copy.present.has_records() {
+            Hosts::of(node).reindex(&[number]).await?;
         }
         tracing::info!(tenant = %number, %shard, "a tenant is restored");
         let (new_keys, has_ended_credentials) = (self.new_keys(), !self.plan.keeps_credentials);

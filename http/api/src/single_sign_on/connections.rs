@@ -361,7 +361,7 @@ impl Connection {
     fn of(tenant: &TenantRef, connection: single_sign_on::Connection) -> Self {
         let (oidc, saml, idp) = (connection.oidc(), connection.saml(), connection.metadata());
         let known = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
-        let sp = saml.map(|saml| Saml::of(tenant).service_provider_urls(connection.id, saml));
+        let sp = saml.map(|saml| Saml::of(tenant).service_provider_urls(&connection, saml));
         let mapping =
             connection.role_mapping.iter().map(|(group, role)| (group.clone(), role.name()));
         Self {
@@ -376,7 +376,7 @@ impl Connection {
             jit_provisioning: connection.allows_jit_provisioning,
             trust_mfa: connection.trusts_mfa,
             enabled: connection.is_enabled,
-            redirect_uri: Connections::of(tenant).callback_url(connection.id),
+            redirect_uri: Connections::of(tenant).callback_url(connection.id, Some(&connection)),
             sp_entity_id: sp.as_ref().map(|sp| sp.entity_id.clone()),
             acs_url: sp.as_ref().map(|sp| sp.acs.clone()),
             acs_alias: saml.and_then(|saml| saml.acs_alias.clone()),

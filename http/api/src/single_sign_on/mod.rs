@@ -39,6 +39,7 @@ fn endpoints() -> Vec<Endpoint> {
         post("/auth/sso/discover", Access::Public, Limit::Api, discover)
             .describes("Find the identity provider with which the owner of an address signs in"),
         get("/auth/sso/{connectionId}", Access::Public, Limit::Authentication, start)
+            .uses_flow_cookie()
             .describes("Redirect the browser to the identity provider of an organization")
             .sends(StatusCode::OK, "text/html", plain_text)
             .errors(&[Code::ResourceNotFound]),
@@ -93,7 +94,7 @@ async fn discover(
     let email = body.email.value()?;
     let found = Connections::of(tenant).discover(&email).await?;
     let url = found.map(|found| {
-        let base = format!("{}/auth/sso/{}", call.app.settings.public_url, found.connection);
+        let base = format!("{}/auth/sso/{}", tenant.urls().base, found.connection);
         if call.app.settings.default_tenant.as_ref() == Some(tenant.id()) {
             return base;
         }

@@ -53,7 +53,8 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Get the tenant with its settings, their defaults and its providers"),
         patch("/tenant", WRITE, Limit::Api, configure)
             .describes("Update the tenant's name, and its settings with a JSON merge patch")
-            .errors(&[Code::PreconditionFailed, Code::ManagedResource]),
+            .errors(&[Code::PreconditionFailed, Code::ManagedResource])
+            .errors(&[Code::IdentifierTaken, Code::DomainInUse]),
         get("/tenant/stats", READ, Limit::Api, statistics).describes(
             "Get the numbers of users and organizations, and sign-ups and logins by day",
         ),
@@ -111,9 +112,6 @@ pub struct CurrentTenant {
     overrides: Vec<String>,
     /// Identity providers that the tenant can use, enabled or not.
     providers: Vec<TenantProvider>,
-    /// Base URL of the API and of the hosted pages.
-    #[schema(example = "https://id.example.com")]
-    public_url: String,
     /// State of the deployment's mail server: `none`, `working` or `failing`. It is `own` if the
     /// tenant has its own delivery.
     mail_server: MailServerState,
@@ -133,15 +131,15 @@ impl CurrentTenant {
             Some(false) => MailServerState::Failing,
         };
         let etag = info.etag();
-        let current = Self {
-            defaults: TenantConfiguration::of(tenant).default_settings().clone(),
+        let mut current = Self {
+            defaults: TenantConfiguration::of(tenant).default_settings()?,
             overrides: info.overrides(),
             providers: providers.into_iter().map(Into::into).collect(),
-            public_url: call.app.settings.public_url.clone(),
             mail_server,
             smtp_server: TenantConfiguration::of(tenant).smtp_server().await?,
             tenant: info.into(),
         };
+        current.tenant.public_url = Some(call.base_url());
         Ok(Tagged(etag, current))
     }
 }

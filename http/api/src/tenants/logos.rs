@@ -67,7 +67,7 @@ async fn upload(
     // Another address makes browsers load the new image.
     let version = URL_SAFE_NO_PAD.encode(&Sha256::digest(&image)[..6]);
     TenantLogos::of(tenant).set(&call.context(), scheme, image).await?;
-    let (base, id) = (&call.app.settings.public_url, &tenant.cached().await?.tenant.id);
+    let (base, id) = (call.base_url(), tenant.id());
     Ok(Data(UploadedLogo { url: format!("{base}/tenants/{id}/logos/{scheme}?v={version}") }))
 }
 

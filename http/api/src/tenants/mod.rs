@@ -3,6 +3,7 @@
 
 mod backup;
 mod current;
+mod domains;
 mod export;
 mod lifecycle;
 mod logos;
@@ -37,6 +38,7 @@ use janua_identity::tenants::{
     TenantInfo, Tenants,
 };
 use janua_state::frame::administrator::Role;
+use janua_state::identity::tenants::Configure;
 use janua_state::space::MAX_QUOTA;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -83,8 +85,9 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Get a tenant and its settings")
             .errors(&[Code::ResourceNotFound]),
         patch("/admin/tenants/{tenantId}", Access::Operator, Limit::Api, configure)
-            .describes("Update a tenant's name and storage quota, and its settings with a JSON merge patch")
-            .errors(&[Code::ResourceNotFound, Code::PreconditionFailed, Code::ManagedResource]),
+            .describes("Update a tenant's name, domain and storage quota, and its settings with a JSON merge patch")
+            .errors(&[Code::ResourceNotFound, Code::PreconditionFailed, Code::ManagedResource])
+            .errors(&[Code::IdentifierTaken, Code::DomainInUse]),
         post(
             "/admin/tenants/{tenantId}/signing-keys/rotate",
             Access::Operator,
@@ -295,6 +298,21 @@ pub struct ConfigureRequest {
     #[garde(inner(inner(range(max = MAX_QUOTA))))]
     #[schema(example = 1_073_741_824, value_type = Option<u64>, maximum = 9007199254740991_u64)]
     storage_quota: Option<Option<u64>>,
+    /// Origin of the tenant's own domain; `null` removes it. Only an operator sets it.
+    #[serde(default, deserialize_with = "json::nullable")]
+    #[garde(skip)]
+    #[schema(example = "https://login.acme.com", value_type = Option<String>)]
+    public_url: Option<Option<String>>,
+    /// `/realms/NAME` or `/auth/realms/NAME`, which replaces `/tenants/ID` in the OpenID issuer; `null` removes it.
+    /// Only an operator sets it.
+    #[serde(default, deserialize_with = "json::nullable")]
+    #[garde(skip)]
+    #[schema(example = "/realms/acme", value_type = Option<String>)]
+    issuer_path: Option<Option<String>>,
+    /// True to change `publicUrl` even if passkeys or connections stop working.
+    #[garde(skip)]
+    #[schema(example = false)]
+    force: Option<bool>,
     /// JSON merge patch (RFC 7396) of the settings. `null` restores the deployment's default.
     #[garde(skip)]
     #[schema(schema_with = tenant_settings::patch)]
@@ -307,7 +325,19 @@ impl ConfigureRequest {
         let settings = self.settings.unwrap_or_default();
         tenant_settings::check(&settings)?;
         let (name, expected) = (self.name.value()?, call.entity_tags(&IF_MATCH));
-        let changes = TenantChanges { name, settings, storage_quota: self.storage_quota, expected };
+        let Self { public_url: mut url, issuer_path, storage_quota, force, .. } = self;
+        if url.is_some() || issuer_path.is_some() {
+            Configure::require_operator(call.authorization.principal)?;
+        }
+        if let Some(Some(url)) = &mut url {
+            *url = domains::parse_url(&call.app, url)?;
+        }
+        if let Some(Some(path)) = &issuer_path {
+            domains::check_issuer_path(path)?;
+        }
+        let is_forced = force == Some(true);
+        let changes =
+            TenantChanges { name, settings, storage_quota, url, issuer_path, is_forced, expected };
         Ok(TenantConfiguration::of(tenant).change(&call.context(), &changes).await?)
     }
 }

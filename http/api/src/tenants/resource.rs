@@ -28,6 +28,12 @@ pub struct Tenant {
     /// Short name of the tenant, which requests can use in place of the id.
     #[schema(example = "acme")]
     slug: String,
+    /// Origin of the tenant's own domain. Without one it is `null`, and at `/tenant` the URL of the cluster.
+    #[schema(example = "https://login.acme.com")]
+    pub(super) public_url: Option<String>,
+    /// Path that replaces `/tenants/ID` in the OpenID issuer; `null` for none.
+    #[schema(example = "/realms/acme")]
+    issuer_path: Option<String>,
     #[schema(schema_with = tenant_settings::complete)]
     settings: Settings,
     /// Only the operator can use a `suspended` tenant. A recovery has found no data of a `lost` one.
@@ -121,6 +127,8 @@ impl From<ListedTenant> for Tenant {
             id: entry.id.to_string(),
             name: entry.name,
             slug: entry.slug,
+            public_url: None,
+            issuer_path: None,
             settings: *settings,
             status: TenantStatus::Lost,
             paused: None,
@@ -147,6 +155,8 @@ impl From<TenantInfo> for Tenant {
             id: info.tenant.id.to_string(),
             name: info.tenant.name,
             slug: info.tenant.slug,
+            public_url: info.address.url,
+            issuer_path: info.address.issuer_path,
             settings: Arc::unwrap_or_clone(info.settings),
             status: info.suspension.map_or(TenantStatus::Active, |_| TenantStatus::Suspended),
             paused: info.is_paused.then_some(true),

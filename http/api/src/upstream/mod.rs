@@ -59,6 +59,7 @@ fn endpoints() -> Vec<Endpoint> {
         get("/auth/oauth/providers", Access::Public, Limit::Api, providers)
             .describes("List the identity providers"),
         get("/auth/oauth/{provider}", Access::Public, Limit::Authentication, start)
+            .uses_flow_cookie()
             .describes("Start a login with an identity provider")
             .errors(&[Code::LoginMethodDisabled]),
         post("/auth/oauth/{provider}/callback", Access::Public, Limit::Authentication, end)
@@ -68,6 +69,7 @@ fn endpoints() -> Vec<Endpoint> {
             .answers(StatusCode::FOUND)
             .errors(LOGIN_ERRORS),
         get("/auth/oauth/{provider}/callback", Access::Public, Limit::Authentication, redirect_callback)
+            .uses_flow_cookie()
             .describes(
                 "Redirect the browser from the provider to the application, with a single-use code or an error",
             )
@@ -214,7 +216,7 @@ impl Output for ToProvider {
 
 async fn providers(call: Call, _: Empty) -> Result<Data<ProviderList>, Error> {
     let listed = UpstreamLogins::of(call.tenant()?).providers().await?.into_iter();
-    let base = &call.app.settings.public_url;
+    let base = call.base_url();
     let providers = listed.map(|provider| ListedProvider {
         icon: provider.known.then(|| format!("{base}/ui/assets/{}.svg", provider.id)),
         id: provider.id,

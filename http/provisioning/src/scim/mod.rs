@@ -181,7 +181,7 @@ fn resources(
 
 /// URL of the service.
 fn base_url(call: &Call) -> String {
-    format!("{}{SERVICE_PATH}", call.app.settings.public_url)
+    format!("{}{SERVICE_PATH}", call.base_url())
 }
 
 fn service(call: &Call) -> Result<ScimService, Error> {

@@ -202,7 +202,7 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
         }
         "issue-scim-token" => {
             let (_, issued) = ScimTokens::of(&page.owner).issue(&context, GRACE).await?;
-            let url = format!("{}{SERVICE_PATH}", call.app.settings.public_url);
+            let url = format!("{}{SERVICE_PATH}", page.owner.urls().base);
             let view = View { scim: Some(ScimAccess { url, token: issued }), ..View::of(&form) };
             render(&page, StatusCode::OK, &setup, &values(&token, &setup), view)
                 .map(|Raw(response)| response)
@@ -354,10 +354,10 @@ fn render(
         done,
         domains: setup.domains.iter().map(row).collect(),
         domain: if is_new { &form.domain } else { "" },
-        callback_url: Connections::of(&page.owner).callback_url(setup.connection_id),
-        sp: connection
-            .and_then(Connection::saml)
-            .map(|saml| Saml::of(&page.owner).service_provider_urls(setup.connection_id, saml)),
+        callback_url: Connections::of(&page.owner).callback_url(setup.connection_id, connection),
+        sp: connection.and_then(|known| {
+            Some(Saml::of(&page.owner).service_provider_urls(known, known.saml()?))
+        }),
         connection: connection
             .filter(|known| known.is_complete())
             .map(|known| ConnectionRow::of(page, known)),

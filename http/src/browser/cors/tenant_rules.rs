@@ -70,7 +70,7 @@ pub(crate) async fn apply(
         return Err(route);
     }
     if !allows_an_origin(headers) {
-        report(app, request, origin);
+        report(app.base_url_at(context.host.as_ref()), request, origin);
     }
     remove_preflight_headers(headers);
     Ok(())
@@ -93,10 +93,10 @@ async fn apply_credentials(
 }
 
 /// Logs an origin whose page cannot read the response. Pages of this server and navigations need no permission.
-fn report(app: &App, request: &RequestHead, origin: &HeaderValue) {
+fn report(base_url: &str, request: &RequestHead, origin: &HeaderValue) {
     let has = |name: &str, value: &str| request.headers.get(name).is_some_and(|sent| sent == value);
     let Ok(origin) = origin.to_str() else { return };
-    let path = app.settings.public_url.strip_prefix(origin);
+    let path = base_url.strip_prefix(origin);
     let is_own = path.is_some_and(|path| path.is_empty() || path.starts_with('/'));
     if !is_own && !has("sec-fetch-site", "same-origin") && !has("sec-fetch-mode", "navigate") {
         unlisted::report("allowedOrigins", origin);

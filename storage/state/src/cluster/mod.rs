@@ -10,6 +10,7 @@ mod deliveries;
 mod disks;
 mod events;
 mod founding;
+pub mod hosts;
 pub mod moves;
 mod placement;
 pub mod recovery;

@@ -9,6 +9,7 @@ use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::hosts::{ClaimHost, ReleaseHosts, TenantHost};
 use super::recovery::PendingReindex;
 use crate::cluster::backups::RECOVERY_KEY_SET;
 use crate::frame::capability::{Capability, CommandType, RecordType};
@@ -32,6 +33,8 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Unpublish>(),
         CommandType::of::<RemoveIncomplete>(),
         CommandType::of::<SetRecoveryKey>(),
+        CommandType::of::<ClaimHost>(),
+        CommandType::of::<ReleaseHosts>(),
     ],
     records: &[
         RecordType::of::<TenantRegistryEntry>(),
@@ -41,6 +44,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<BackupRecipient>(),
         RecordType::of::<TenantCount>(),
         RecordType::of::<Location>(),
+        RecordType::of::<TenantHost>(),
     ],
     ..Capability::EMPTY
 };
@@ -495,7 +499,7 @@ impl Command for RemoveIncomplete {
             context.delete::<SlugOwner>(&unsettled.slug);
         }
         context.delete::<IncompleteTenant>(self.number);
-        Ok(())
+        ReleaseHosts::all(self.number).apply(context)
     }
 }
 

@@ -75,10 +75,12 @@ impl<'a> Saml<'a> {
     /// Returns the values of the service provider of a connection.
     pub fn service_provider_urls(
         self,
-        id: ConnectionId,
+        connection: &Connection,
         saml: &SamlSettings,
     ) -> ServiceProviderUrls {
-        let base = format!("{}/auth/saml/{}/{id}", self.tenant.node().issuer, self.tenant.id());
+        let (urls, tenant, id) = (self.tenant.urls(), self.tenant.id(), connection.id);
+        let base =
+            format!("{}/auth/saml/{tenant}/{id}", urls.base_at(connection.base_url.as_deref()));
         ServiceProviderUrls {
             entity_id: saml.sp_entity_id.as_ref().unwrap_or(&base).clone(),
             acs: format!("{base}/acs"),
@@ -90,9 +92,11 @@ impl<'a> Saml<'a> {
 
     /// Returns the metadata of the service provider of a connection, also of a disabled one.
     pub async fn service_provider_metadata(self, id: ConnectionId) -> Result<String, RequestError> {
-        let connection = Connections::of(self.tenant).find(id).await?;
-        let saml = connection.as_ref().and_then(Connection::saml).ok_or(Rejection::NotFound)?;
-        Ok(self.service_provider_urls(id, saml).with_names(|sp| sp.metadata(&saml.certificate)))
+        let connection = Connections::of(self.tenant).find(id).await?.ok_or(Rejection::NotFound)?;
+        let saml = connection.saml().ok_or(Rejection::NotFound)?;
+        Ok(self
+            .service_provider_urls(&connection, saml)
+            .with_names(|sp| sp.metadata(&saml.certificate)))
     }
 
     /// Returns the present warnings of a connection.
@@ -125,7 +129,7 @@ impl<'a> Saml<'a> {
             connection.saml().zip(connection.metadata()).ok_or(Rejection::NotFound)?;
         let key = &self.tenant.cached().await?.key;
         Ok(Peers {
-            urls: self.service_provider_urls(connection.id, saml),
+            urls: self.service_provider_urls(connection, saml),
             private_key: key
                 .decrypt(&SamlSettings::key_context(connection.id), &saml.private_key)?
                 .into(),

@@ -60,7 +60,7 @@ impl Saml<'_> {
     }
 
     fn request_page(self) -> String {
-        format!("{}{REQUEST_PAGE}?token=", self.tenant.node().issuer)
+        format!("{}{REQUEST_PAGE}?token=", self.tenant.urls().base)
     }
 
     /// Returns the request in the provider's binding: a form field or a URL.

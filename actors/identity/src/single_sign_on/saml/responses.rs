@@ -229,7 +229,7 @@ impl Saml<'_> {
         let query = Serializer::new(String::new()).extend_pairs(parameters).finish();
         let url = Secret::given(&format!(
             "{}?{query}",
-            Connections::of(self.tenant).callback_url(connection.id)
+            Connections::of(self.tenant).callback_url(connection.id, None)
         ));
         let response = ReceivedResponse { code: code.hash(), login };
         let accept = AcceptResponse {

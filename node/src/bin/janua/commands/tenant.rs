@@ -55,6 +55,7 @@ A duration may have a unit, such as 5min, 12h or 30d.
 
 Examples:
   janua tenant set acme --name 'Acme Corporation'
+  janua tenant set acme publicUrl=https://login.acme.com
   janua tenant set acme storageQuota=1073741824
   janua tenant set acme registration=invite tokens.accessTtl=5min
   janua tenant set acme 'redirectUrls=[\"https://app.example.com/callback\"]'
@@ -112,7 +113,7 @@ pub enum TenantCommand {
         #[command(flatten)]
         options: Options,
     },
-    /// Change the name, storage quota or settings of a tenant
+    /// Change the name, domain, storage quota or settings of a tenant
     #[command(after_help = SET_EXAMPLES)]
     #[command(override_usage = "janua tenant set [OPTIONS] <TENANT> [KEY=VALUE]...")]
     #[command(group = ArgGroup::new("change").args(["changes", "name"]).required(true).multiple(true))]
@@ -126,6 +127,9 @@ pub enum TenantCommand {
         /// Display name
         #[arg(long)]
         name: Option<String>,
+        /// Change publicUrl even if passkeys or connections stop working
+        #[arg(long)]
+        force: bool,
         #[command(flatten)]
         options: Options,
     },
@@ -227,13 +231,20 @@ pub fn run(command: &TenantCommand) -> Result<(), Failure> {
                 let text = table::of_fields(&found, &["id", "slug", "name"]);
                 (found, text)
             }
-            TenantCommand::Set { tenant, changes, name, .. } => {
+            TenantCommand::Set { tenant, changes, name, force, .. } => {
                 let name =
                     name.iter().map(|name| Change { key: "name".into(), value: json!(name) });
                 let changes: Vec<_> = name.chain(changes.iter().cloned()).collect();
                 let request = node.request(Method::PATCH, &format!("{PATH}/{tenant}"));
-                let updated = node.data(request.json(&merge_patch(&changes)?)).await?;
-                let text = describe_updated(&updated, &changes);
+                let mut body = merge_patch(&changes)?;
+                if *force {
+                    body["force"] = true.into();
+                }
+                let updated = node.data(request.json(&body)).await?;
+                let mut text = describe_updated(&updated, &changes);
+                if body.get("publicUrl").is_some() {
+                    text += &describe_callbacks(&node, tenant).await?;
+                }
                 (updated, text)
             }
             TenantCommand::Suspend(Named { tenant, .. }) => {
@@ -353,6 +364,18 @@ fn describe_updated(tenant: &Value, changes: &[Change]) -> String {
     format!("Updated the tenant {}:\n{}", text(&tenant["slug"]), table::aligned(&rows))
 }
 
+/// Lists the callbacks of a tenant's enabled providers.
+async fn describe_callbacks(node: &OperatorClient, tenant: &TenantId) -> Result<String, Failure> {
+    let request = node.request(Method::GET, "/tenant").header("x-tenant-id", tenant.as_str());
+    let found = node.data(request).await?;
+    let enabled =
+        found["providers"].as_array().into_iter().flatten().filter(|it| it["enabled"] == true);
+    let line = |it: &Value| {
+        format!("Register this callback at {}: {}\n", text(&it["name"]), text(&it["callbackUrl"]))
+    };
+    Ok(enabled.map(line).collect())
+}
+
 /// Parses a change. A key that is no field of the tenant names a setting.
 fn setting(argument: &str) -> Result<Change, String> {
     let Change { key, mut value } = Change::parse(argument)?;
@@ -365,7 +388,7 @@ fn setting(argument: &str) -> Result<Change, String> {
         }
         value = count.into();
     }
-    let is_complete =
-        ["name", "storageQuota"].contains(&&*key) || key.split('.').next() == Some("settings");
+    let is_complete = ["name", "storageQuota", "publicUrl", "issuerPath", "force"].contains(&&*key)
+        || key.split('.').next() == Some("settings");
     Ok(Change { key: if is_complete { key } else { format!("settings.{key}") }, value })
 }

@@ -225,6 +225,8 @@ pub enum Rejection {
     EpochChanged,
     /// The application does not admit the login.
     AccessDenied,
+    /// Passkeys or connections depend on the public URL of the tenant.
+    DomainInUse,
 }
 
 impl Rejection {

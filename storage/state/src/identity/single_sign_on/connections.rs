@@ -58,6 +58,7 @@ impl Connection {
             organization,
             author: None,
             url_source: UrlSource::Stranger,
+            base_url: None,
             protocol: Protocol::Oidc(OidcSettings::default()),
             default_role: BASIC_ROLE,
             role_mapping: Vec::new(),

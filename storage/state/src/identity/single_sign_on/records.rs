@@ -29,6 +29,8 @@ pub struct Connection {
     pub author: Option<UserId>,
     /// The source of the issuer, or of the URL of the metadata.
     pub url_source: UrlSource,
+    /// The tenant's own public URL at the creation. The provider has URLs that begin with it.
+    pub base_url: Option<String>,
     pub protocol: Protocol,
     /// The role of members who join by their first login or by SCIM.
     pub default_role: RoleId,

@@ -6,7 +6,7 @@ use janua_base::error::StorageError;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::Tenant;
+use super::{PublicAddress, Tenant, TenantDomain};
 use crate::frame::added_settings;
 use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
@@ -17,8 +17,11 @@ use crate::identity::authorship::Ending;
 use crate::identity::sessions::{Impersonation, ProviderEnd};
 use crate::space;
 
+/// Maximum number of former addresses whose tokens stay valid.
+const MAX_FORMER_ADDRESSES: usize = 32;
+
 /// Replaces name and settings, if their revision is still the one that the proposer has validated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Configure {
     /// The revision on which the change is based.
     pub revision: u64,
@@ -29,6 +32,8 @@ pub struct Configure {
     pub settings: String,
     /// Maximum size of the tenant's records, if there is one.
     pub storage_quota: Option<u64>,
+    /// The new address, if it changes. Only an operator changes it.
+    pub address: Option<PublicAddress>,
     /// The changed paths, such as `settings.redirectUrls`. Without any, nothing is written.
     pub paths: Vec<String>,
     /// False if only the source of the values changes: the tenant, or the deployment.
@@ -40,6 +45,16 @@ pub struct Configure {
 impl Configure {
     /// The path of the storage quota. Only an operator changes it.
     pub const QUOTA_PATH: &str = "storageQuota";
+
+    /// Rejects a principal that may change neither quota nor address.
+    pub fn require_operator(principal: Principal) -> Result<(), Rejection> {
+        match principal {
+            Principal::System
+            | Principal::Operator
+            | Principal::Administrator { role: Role::Operator, .. } => Ok(()),
+            _ => Err(Rejection::InsufficientPermissions),
+        }
+    }
 }
 
 impl Command for Configure {
@@ -58,13 +73,17 @@ impl Command for Configure {
             context.record_author::<Tenant>((), Ending::listed("settings", &tenant.id))?;
         }
         if self.paths.iter().any(|path| path == Self::QUOTA_PATH) {
-            if !matches!(
-                context.principal,
-                Principal::Operator | Principal::Administrator { role: Role::Operator, .. }
-            ) {
-                return Err(Rejection::InsufficientPermissions.into());
-            }
+            Self::require_operator(context.principal)?;
             space::set_quota(context, self.storage_quota)?;
+        }
+        if let Some(address) = self.address {
+            Self::require_operator(context.principal)?;
+            let TenantDomain { present, mut former } =
+                context.get::<TenantDomain>(())?.unwrap_or_default();
+            former.insert(0, present);
+            former.retain(|known| *known != address);
+            former.truncate(MAX_FORMER_ADDRESSES);
+            context.put((), &TenantDomain { present: address, former })?;
         }
         for (name, is_enabled) in &self.providers {
             ProviderEnd::switch(context, name, *is_enabled)?;

@@ -16,7 +16,7 @@ use janua_base::ids::TenantNumber;
 pub use logos::{RemoveLogo, SetLogo};
 pub use records::{
     Algorithm, Cause, InheritedEvents, Logo, LostTenant, OwnLanguages, OwnTexts, Pause,
-    PendingEpochChange, SigningKey, Suspension, Tenant,
+    PendingEpochChange, PublicAddress, SigningKey, Suspension, Tenant, TenantDomain, host_of,
 };
 use serde::{Deserialize, Serialize};
 pub use sign_out::{EndSessions, SignOut};
@@ -61,6 +61,7 @@ pub const CAPABILITY: Capability = Capability {
     ],
     records: &[
         RecordType::of::<Tenant>(),
+        RecordType::of::<TenantDomain>(),
         RecordType::of::<records::LastClaimFailure>(),
         RecordType::of::<LoginPolicy>(),
         RecordType::of::<DomainRule>(),

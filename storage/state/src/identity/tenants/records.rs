@@ -62,6 +62,37 @@ impl Tenant {
     }
 }
 
+/// The parts of a tenant's URLs that the operator sets.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PublicAddress {
+    /// The origin that replaces the cluster's public URL.
+    pub url: Option<String>,
+    /// The path that replaces `/tenants/ID` in the OpenID issuer.
+    pub issuer_path: Option<String>,
+}
+
+/// The addresses of a tenant. The record exists once the operator has set one.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TenantDomain {
+    pub present: PublicAddress,
+    /// The addresses that earlier tokens may name, the latest one first.
+    pub former: Vec<PublicAddress>,
+}
+
+impl Record for TenantDomain {
+    const KIND: u16 = 167;
+    const BOUND: Bound = Bound::Single;
+    const RESTORATION: Restoration = Restoration::Status;
+    type Key<'a> = ();
+}
+
+/// Returns the DNS name in a base URL or in a `Host` header, without port and final dot.
+pub fn host_of(text: &str) -> &str {
+    let rest = text.strip_prefix("https://").or(text.strip_prefix("http://")).unwrap_or(text);
+    let name = &rest[..rest.bytes().position(|it| it == b':' || it == b'/').unwrap_or(rest.len())];
+    name.strip_suffix('.').unwrap_or(name)
+}
+
 /// Signature algorithm of a token (RFC 7518 §3.1, RFC 8037). Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Algorithm {

@@ -11,6 +11,7 @@ fn configure(revision: u64, settings: &str) -> Configure {
         settings: settings.into(),
         storage_quota: None,
         paths: vec!["settings.registration".into()],
+        address: None,
         changes_values: false,
         providers: Vec::new(),
     }

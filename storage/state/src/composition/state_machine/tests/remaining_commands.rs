@@ -105,6 +105,7 @@ fn changes_of_tenants_have_events() {
         settings: "{}".into(),
         storage_quota: None,
         paths,
+        address: None,
         changes_values: true,
         providers: Vec::new(),
     };

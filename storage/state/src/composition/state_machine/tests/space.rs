@@ -66,6 +66,7 @@ fn configure(world: &World, settings: &str) -> Configure {
         settings: settings.into(),
         storage_quota: None,
         paths: vec!["settings.any".into()],
+        address: None,
         changes_values: true,
         providers: Vec::new(),
     }

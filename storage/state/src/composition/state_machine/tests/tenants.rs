@@ -4,6 +4,7 @@ use janua_base::ids::{ShardId, TenantId};
 use janua_base::secret::SecretHash;
 
 use super::*;
+use crate::cluster::hosts::{ClaimHost, ReleaseHosts, TenantHost};
 use crate::cluster::recovery::{BeginEpochChange, EndReindex, IndexTenant, RecordRecovery};
 use crate::cluster::tenant_registry::{
     BackupRecipient, IncompleteTenant, Locate, Location, Publish, RemoveIncomplete, Rename,
@@ -69,6 +70,28 @@ fn a_tenant_is_known_once_it_is_enlisted_and_not_before() {
     assert!(
         View::new(&world.records, CLUSTER).list::<IncompleteTenant>(()).expect("a list").is_empty()
     );
+}
+
+#[test]
+fn a_host_belongs_to_one_tenant_until_its_release_or_the_erasure() {
+    let mut world = World::new();
+    let [acme, other] = ["acme", "other"].map(|name| {
+        let number = world.reserve(name).expect("a number");
+        world.publish(name, number).expect("a tenant");
+        let (id, url) = (id(&format!("ten_{name}")), "https://login.example".into());
+        ClaimHost(TenantHost { url, id, slug: name.into(), number, revision: 2 })
+    });
+    assert_eq!(world.propose_for(CLUSTER, acme.clone()), Ok(()));
+    for (revision, claimed) in [(1, Err(Rejection::IdentifierTaken)), (2, Ok(()))] {
+        let release = ReleaseHosts { tenant: acme.0.number, revision, kept: None };
+        world.propose_for(CLUSTER, release).expect("a release");
+        assert_eq!(world.propose_for(CLUSTER, other.clone()), claimed);
+    }
+    let number = world.unpublish("other").expect("a tenant");
+    assert_eq!(world.propose_for(CLUSTER, acme.clone()), Err(Rejection::IdentifierTaken));
+    world.remove_incomplete(number).expect("an erasure");
+    assert_eq!(world.propose_for(CLUSTER, other), Err(Rejection::NotFound));
+    assert_eq!(world.propose_for(CLUSTER, acme), Ok(()));
 }
 
 #[test]

@@ -1,0 +1,66 @@
+//! Changes of a tenant's public URL and issuer path.
+
+use std::ops::ControlFlow;
+
+use janua_actors::error::{Detail, RequestError};
+use janua_actors::settings::Settings;
+use janua_actors::tenant::{CachedTenant, TenantRef};
+use janua_state::features::passkeys::CredentialOwner;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::single_sign_on::Connection;
+use janua_state::identity::tenants::PublicAddress;
+
+use super::TenantChanges;
+
+/// Returns the address of a tenant after a change. Only the default tenant has an issuer path without a host.
+pub(super) fn changed_address(
+    tenant: &TenantRef,
+    present: &PublicAddress,
+    changes: &TenantChanges,
+) -> Result<PublicAddress, RequestError> {
+    let url = changes.url.as_ref().unwrap_or(&present.url).clone();
+    let allows_path = url.is_some() || tenant.tenant_parameter().is_none();
+    let issuer_path = match &changes.issuer_path {
+        Some(Some(_)) if !allows_path => {
+            return Err(RequestError::field("issuerPath", "needs a publicUrl"));
+        }
+        Some(given) => given.clone(),
+        None => present.issuer_path.clone().filter(|_| allows_path || url == present.url),
+    };
+    Ok(PublicAddress { url, issuer_path })
+}
+
+/// Rejects another public URL with `DomainInUse` if passkeys or connections depend on the present one.
+///
+/// Decision: `apply` does not repeat this count, which has no bound.
+pub(super) async fn require_unused(
+    tenant: &TenantRef,
+    before: &CachedTenant,
+    url: Option<&str>,
+    settings: &Settings,
+) -> Result<(), RequestError> {
+    let (old, new, urls) = (&before.settings.webauthn, &settings.webauthn, before.urls.clone());
+    let strands_passkeys =
+        old.rp_id != new.rp_id || (old.covers(&urls.base) && !new.covers(urls.base_at(url)));
+    let (records, owner) = (tenant.read().await?, tenant.clone());
+    let count = move || {
+        let (view, mut passkeys, mut connections) = (owner.view(&records), 0, 0);
+        if strands_passkeys {
+            view.scan((), None, |_: CredentialOwner| {
+                passkeys += 1;
+                ControlFlow::Continue(())
+            })?;
+        }
+        view.scan((), None, |one: Connection| {
+            connections += u32::from(one.base_url.is_some() && one.base_url == urls.own.url);
+            ControlFlow::Continue(())
+        })?;
+        Ok([("passkeys", passkeys), ("connections", connections)])
+    };
+    let counts: [(&str, u32); 2] = tenant.scan(tenant.payer(None), count).await?;
+    if counts.iter().all(|(_, count)| *count == 0) {
+        return Ok(());
+    }
+    let details = counts.map(|(kind, count)| Detail::new(kind, count.to_string()));
+    Err(RequestError::Rejected(Rejection::DomainInUse, details.into()))
+}

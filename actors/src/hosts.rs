@@ -1,0 +1,159 @@
+//! The hosts of tenants, from this node's replica of shard 0.
+//!
+//! Invariant: a node uses its replica for [`LEASE`] after it has requested the commit position of shard 0. A change of a
+//! host returns only after that time, so every later request finds it.
+//!
+//! Decision: a node that reaches no leader of shard 0 continues with its replica. The tenants of other shards then stay
+//! available.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use janua_base::dependencies::{self, Dependencies};
+use janua_base::ids::TenantNumber;
+use janua_state::cluster::hosts::{ClaimHost, ReleaseHosts, TenantHost};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::view::View;
+use janua_state::identity::tenants::{Configure, PublicAddress, Tenant, TenantDomain};
+use parking_lot::RwLock;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::routing::Leader;
+use crate::runtime::LocalNode;
+
+const LEASE: Duration = Duration::from_millis(500);
+
+/// Maximum time that a request waits for the leader of shard 0.
+const MAX_WAIT: Duration = Duration::from_secs(1);
+
+/// Tenants by their hosts.
+pub type HostTable = Arc<BTreeMap<String, Arc<TenantHost>>>;
+
+/// The hosts in the memory of a node.
+#[derive(Default)]
+pub(crate) struct HostCache {
+    table: RwLock<Option<(HostTable, Dependencies)>>,
+    lease_end: RwLock<Option<Instant>>,
+}
+
+/// The hosts of all tenants.
+#[derive(Clone, Copy)]
+pub struct Hosts<'a> {
+    node: &'a Arc<LocalNode>,
+}
+
+impl<'a> Hosts<'a> {
+    /// Creates the handle.
+    pub fn of(node: &'a Arc<LocalNode>) -> Self {
+        Self { node }
+    }
+
+    /// Returns all hosts, without a quorum. While the replica cannot be read, they are the last known ones.
+    pub fn all(self) -> HostTable {
+        let cache = &self.node.hosts.table;
+        if let Some((table, _)) = cache.read().as_ref().filter(|(_, read)| read.are_unchanged()) {
+            return table.clone();
+        }
+        let (listed, read) = dependencies::record(self.node.clock.now(), || {
+            let records = self.node.shards.of(TenantNumber::CLUSTER).follow().ok()?;
+            View::new(&records, TenantNumber::CLUSTER).list::<TenantHost>(()).ok()
+        });
+        let mut cache = cache.write();
+        if let Some(listed) = listed {
+            let entries = listed.into_iter().map(|one| (one.host().to_owned(), Arc::new(one)));
+            *cache = Some((Arc::new(entries.collect()), read));
+        }
+        cache.as_ref().map(|(table, _)| table.clone()).unwrap_or_default()
+    }
+
+    /// True if [`Self::all`] contains each change that has returned before this time.
+    pub fn has_lease_at(self, time: Instant) -> bool {
+        Some(time) < *self.node.hosts.lease_end.read()
+            || (!self.has_peers() && self.node.shards.of(TenantNumber::CLUSTER).is_leader())
+    }
+
+    fn has_peers(self) -> bool {
+        self.node.gateway.get().is_some_and(|gateway| gateway.has_peers())
+    }
+
+    /// Waits until the replica has reached the commit position.
+    pub async fn renew_lease(self) {
+        let (node, started) = (self.node, Instant::now());
+        let (shard, contacted) = (node.shards.of(TenantNumber::CLUSTER), BTreeSet::new());
+        let catch_up = async {
+            while let Ok(leader) = node.find_leader(shard.id(), &contacted, None).await {
+                let records = match leader {
+                    Leader::Local => shard.read().await.ok(),
+                    Leader::Remote { .. } => node.read_at_commit_position(shard).await,
+                };
+                if records.is_some() {
+                    break;
+                }
+                sleep(MAX_WAIT / 20).await;
+            }
+        };
+        let has_ended = timeout(node.extend_limit(MAX_WAIT), catch_up).await.is_ok();
+        let start = if has_ended { started } else { Instant::now() };
+        *node.hosts.lease_end.write() = Some(start + LEASE);
+    }
+
+    /// Assigns a host to a tenant. Another tenant's host is `IdentifierTaken`.
+    pub async fn claim(self, host: TenantHost) -> Result<(), RequestError> {
+        self.node
+            .propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &ClaimHost(host))
+            .await
+    }
+
+    /// Ends a change of a tenant's host. When it returns, all nodes use the new one.
+    pub async fn release(self, former: &ReleaseHosts) -> Result<(), RequestError> {
+        self.node.propose_anywhere(TenantNumber::CLUSTER, &Context::system(), former).await?;
+        if self.has_peers() {
+            sleep(LEASE).await;
+        }
+        Ok(())
+    }
+
+    /// Corrects the entries of restored or recovered tenants. A tenant loses its domain if another one has the host.
+    pub async fn reindex(self, tenants: &[TenantNumber]) -> Result<(), RequestError> {
+        self.renew_lease().await;
+        let (node, system, mut claims) = (self.node, Context::system(), Vec::new());
+        for &number in tenants {
+            let Some(tenant) = node.get_anywhere::<Tenant>(number, ()).await? else { continue };
+            let domain = node.get_anywhere::<TenantDomain>(number, ()).await?;
+            let url = domain.and_then(|domain| domain.present.url);
+            let is_outdated = self.all().values().any(|known| {
+                known.number == number
+                    && (Some(&known.url) != url.as_ref() || known.revision > tenant.revision)
+            });
+            if is_outdated {
+                self.release(&ReleaseHosts::all(number)).await?;
+            }
+            claims.extend(url.map(|url| (TenantHost::new(&tenant, &url, tenant.revision), tenant)));
+        }
+        for (host, Tenant { id, number, name, settings, revision, .. }) in claims {
+            match self.claim(host).await {
+                Err(RequestError::Rejected(Rejection::IdentifierTaken, _)) => {
+                    tracing::warn!(tenant = %id, "publicUrl is removed: another tenant has its host");
+                    let (address, paths) =
+                        (Some(PublicAddress::default()), vec!["publicUrl".into()]);
+                    let removal = Configure {
+                        revision,
+                        name,
+                        settings,
+                        address,
+                        paths,
+                        ..Configure::default()
+                    };
+                    node.propose_anywhere(number, &system, &removal).await?;
+                }
+                // The tenant is being erased.
+                Err(RequestError::Rejected(Rejection::NotFound, _)) => {}
+                claimed => claimed?,
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,66 @@
+//! The URLs of a tenant.
+//!
+//! Invariant: every URL of a tenant begins with one of these, and never with a host that a request names.
+//! `tests/contract/urls.rs` finds other readers of the cluster's URL.
+
+use std::sync::Arc;
+
+use janua_base::ids::TenantId;
+use janua_state::identity::tenants::{PublicAddress, TenantDomain};
+
+use super::TenantRef;
+use crate::runtime::LocalNode;
+
+/// The URLs of a tenant. None ends with a slash.
+#[derive(Debug, Clone, Default)]
+pub struct TenantUrls {
+    /// The values that the operator has set.
+    pub own: PublicAddress,
+    /// Base of the API and of the pages, and the issuer of session tokens.
+    pub base: String,
+    /// Base of mailed links.
+    pub links: String,
+    /// The OpenID issuer.
+    pub issuer: String,
+    /// The present base and the former ones. Earlier session tokens name them.
+    pub accepted_bases: Vec<String>,
+    /// The present OpenID issuer and the former ones.
+    pub accepted_issuers: Vec<String>,
+    cluster: String,
+}
+
+impl TenantUrls {
+    pub(super) fn new(node: &LocalNode, id: &TenantId, domain: &TenantDomain) -> Self {
+        let base = |at: &PublicAddress| at.url.as_ref().unwrap_or(&node.public_url).clone();
+        let issuer = |at: &PublicAddress| match &at.issuer_path {
+            Some(path) => format!("{}{path}", base(at)),
+            None => format!("{}/tenants/{id}", base(at)),
+        };
+        let own = &domain.present;
+        Self {
+            own: own.clone(),
+            base: base(own),
+            links: own.url.as_ref().unwrap_or(&node.mail.link_base_url).clone(),
+            issuer: issuer(own),
+            accepted_bases: domain.former.iter().chain([own]).map(base).collect(),
+            accepted_issuers: domain.former.iter().chain([own]).map(issuer).collect(),
+            cluster: node.public_url.clone(),
+        }
+    }
+
+    /// Returns the base that the tenant has with this public URL, or without one.
+    pub fn base_at<'a>(&'a self, url: Option<&'a str>) -> &'a str {
+        url.unwrap_or(&self.cluster)
+    }
+}
+
+impl TenantRef {
+    /// Returns the tenant's URLs. They are at least as recent as the last read of the request.
+    pub fn urls(&self) -> Arc<TenantUrls> {
+        // The tenant may have left this node since that read.
+        match self.cached_in_replica().ok().or_else(|| self.0.cached.read().clone()) {
+            Some(cached) => cached.urls.clone(),
+            None => Arc::new(TenantUrls::new(self.node(), self.id(), &TenantDomain::default())),
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! Requests at the host of a tenant, and the redirect of its browsers from other hosts.
+//!
+//! Invariant: the node that receives a request writes the tenant of its `Host` into `X-Tenant-ID`. All rules for that
+//! header then apply, on every node and in the cache of token checks.
+
+use std::sync::Arc;
+
+use http::header::{HOST, LOCATION, SET_COOKIE};
+use http::request::Parts;
+use http::{HeaderMap, HeaderValue, StatusCode};
+use janua_actors::hosts::Hosts;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::TenantId;
+use janua_base::secret::{Purpose, Secret};
+use janua_state::cluster::hosts::TenantHost;
+use janua_state::identity::tenants::host_of;
+use tokio::time::Instant;
+
+use super::RequestContext;
+use crate::app::{App, Listener};
+use crate::caller::{Caller, TENANT_ID};
+use crate::endpoint::{Access, Endpoint, is_administrative};
+use crate::error::{Code, Error};
+use crate::request::request_head::RequestHead;
+use crate::response::output::Response;
+
+/// The secrets by which the query of a page or callback names its tenant.
+const IN_QUERY: [Purpose; 5] = [
+    Purpose::State,
+    Purpose::MagicLink,
+    Purpose::ResetToken,
+    Purpose::EmailToken,
+    Purpose::Invitation,
+];
+
+/// Returns the tenant of a request's host, if it has one.
+pub(super) async fn find(app: &App, head: &Parts, arrival: Instant) -> Option<Arc<TenantHost>> {
+    let (name, path) =
+        (name_in(&head.headers).or_else(|| head.uri.host().map(host_of))?, head.uri.path());
+    let is_address =
+        name.starts_with('[') || name.bytes().all(|it| it.is_ascii_digit() || it == b'.');
+    if is_address || app.is_cluster_host(name) || matches!(path, "/health/live" | "/health/ready") {
+        return None;
+    }
+    let hosts = || app.runtime().ok().map(|runtime| Hosts::of(runtime.node()));
+    if !hosts().is_some_and(|hosts| hosts.has_lease_at(arrival)) {
+        let deadline = arrival + app.settings.timeouts.request;
+        // Boxed to keep the future small, because most requests find a lease.
+        Box::pin(app.wait_until_open((Listener::Public, &head.method, path), deadline)).await;
+        Box::pin(hosts()?.renew_lease()).await;
+    }
+    let all = hosts()?.all();
+    match all.get(name) {
+        None if name.bytes().any(|it| it.is_ascii_uppercase()) => {
+            all.get(&name.to_ascii_lowercase()).cloned()
+        }
+        found => found.cloned(),
+    }
+}
+
+fn name_in(headers: &HeaderMap) -> Option<&str> {
+    headers.get(HOST)?.to_str().ok().map(host_of)
+}
+
+/// Names the tenant of the host in a request. The error is for a request that this host does not serve.
+pub(super) fn select(
+    host: &TenantHost,
+    endpoint: Option<&Endpoint>,
+    head: &mut Parts,
+) -> Result<(), Code> {
+    let is_other =
+        |name: &[u8]| ![host.id.as_str(), &host.slug, ""].map(str::as_bytes).contains(&name);
+    let path = head.uri.path();
+    let in_path = path.strip_prefix("/tenants/").and_then(|rest| rest.split('/').next());
+    let names_other = in_path.is_some_and(|name| is_other(name.as_bytes()))
+        || head.headers.get_all(TENANT_ID).iter().any(|name| is_other(name.as_bytes()));
+    let value = |text: &str| HeaderValue::from_str(text).map_err(|_| Code::ResourceNotFound);
+    head.headers.insert(TENANT_ID, value(host.id.as_str())?);
+    if let Some(authority) = head.uri.authority().filter(|_| endpoint.is_some_and(is_navigation)) {
+        // A forwarded request has no authority in its target.
+        head.headers.entry(HOST).or_insert(value(authority.as_str())?);
+    }
+    if is_administrative(endpoint.map_or(path, |endpoint| endpoint.path)) {
+        return Err(Code::ResourceNotFound);
+    }
+    if names_other { Err(Code::TenantMismatch) } else { Ok(()) }
+}
+
+/// Adds `Secure` to the cookies of a response, for a tenant that has HTTPS in a cluster without it.
+pub(super) fn secure_cookies(headers: &mut HeaderMap) {
+    for (_, line) in headers.iter_mut().filter(|(name, _)| **name == SET_COOKIE) {
+        if let Ok(secure) = HeaderValue::from_bytes(&[line.as_bytes(), b"; Secure"].concat()) {
+            *line = secure;
+        }
+    }
+}
+
+/// True if a browser opens the endpoint with the cookies of a tenant.
+pub(super) fn is_navigation(endpoint: &Endpoint) -> bool {
+    (endpoint.uses_flow_cookie || endpoint.protocol.serves_pages())
+        && endpoint.access != Access::Service
+        && !endpoint.is_of_console()
+        && !endpoint.is_internal
+}
+
+/// Returns the redirect for a navigation whose tenant has another host.
+pub(super) async fn redirect(
+    app: &App,
+    request: &RequestHead,
+    caller: &Caller,
+    context: &mut RequestContext<'_>,
+) -> Result<Option<Response>, Error> {
+    let Some(tenant) = visited_tenant(app, request, caller, context).await? else {
+        return Ok(None);
+    };
+    let cached = tenant.cached().await?;
+    let name = name_in(&request.headers).or(request.uri.host()).unwrap_or_default();
+    let elsewhere =
+        cached.urls.own.url.as_ref().filter(|url| !host_of(url).eq_ignore_ascii_case(name));
+    let Some((url, target)) = elsewhere.zip(request.uri.path_and_query()) else { return Ok(None) };
+    let location =
+        HeaderValue::try_from(format!("{url}{target}")).map_err(|_| Error::not_found())?;
+    let mut response = Response::default();
+    *response.status_mut() =
+        if request.method.is_safe() { StatusCode::FOUND } else { StatusCode::TEMPORARY_REDIRECT };
+    response.headers_mut().insert(LOCATION, location);
+    Ok(Some(response))
+}
+
+/// Returns the tenant that the handler of a navigation would use.
+async fn visited_tenant(
+    app: &App,
+    request: &RequestHead,
+    caller: &Caller,
+    context: &mut RequestContext<'_>,
+) -> Result<Option<TenantRef>, Error> {
+    let query = request.uri.query().filter(|_| !caller.named_tenant).unwrap_or_default();
+    let is_of_api = context.endpoint.is_some_and(|endpoint| endpoint.uses_flow_cookie);
+    for (name, value) in url::form_urlencoded::parse(query.as_bytes()) {
+        let secret = Secret::given(&value);
+        let purpose = IN_QUERY.into_iter().find(|purpose| secret.tenant(*purpose).is_some());
+        let found = match (&*name, purpose, value.parse::<TenantId>()) {
+            ("tenant_id", _, Ok(id)) if is_of_api => app.runtime()?.tenant_by_id(&id).await,
+            ("token" | "state", Some(purpose), _) => {
+                app.runtime()?.issuer(&secret, purpose, None).await
+            }
+            _ => continue,
+        };
+        // The leader of that tenant continues without the default tenant.
+        context.admitted = true;
+        return Ok(found?);
+    }
+    Ok(caller.tenant.clone())
+}
