@@ -43,7 +43,7 @@ impl LocalNode {
 
     /// Invariant: a restore starts the pause before it replaces the id of the cluster. A replica with the present id
     /// therefore has the pause, even if it is still catching up.
-    fn may_deliver(&self) -> Result<bool, RequestError> {
+    pub(crate) fn may_deliver(&self) -> Result<bool, RequestError> {
         let records = self.shards.of(TenantNumber::CLUSTER).follow()?;
         let view = View::new(&records, TenantNumber::CLUSTER);
         let present = self.shards.shards().link().and_then(|link| link.cluster());

@@ -15,11 +15,11 @@ use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantId;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::SharedClock;
+use janua_services::x509::{self, FileCertificate};
 use janua_state::cluster::hosts::TenantHost;
 use janua_state::identity::tenants::host_of;
 use janua_storage::membership::Membership;
 use metrics::Gauge;
-use parking_lot::Mutex;
 use tokio::sync::SetOnce;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
@@ -66,6 +66,8 @@ pub enum Listener {
     Bootstrap,
     /// The loopback listener for commands on this machine. It has no TLS, and also accepts `Settings::local_token`.
     Local,
+    /// The listener for HTTP-01 and redirects. Its requests do not enter the pipeline.
+    Redirect,
 }
 
 /// The problems of `bootstrap.configuration` at the start of this node.
@@ -94,8 +96,8 @@ pub struct App {
     pub configuration_schema: OnceLock<Document>,
     /// Set when the node has applied or refused its own document.
     pub document_problems: OnceLock<DocumentProblems>,
-    /// End of the certificate that clients receive. Its file may already contain another one.
-    pub(crate) certificate_expiry: Mutex<Option<Timestamp>>,
+    /// The certificate from `http.tls_certificate`.
+    pub file_certificate: FileCertificate,
     pub(crate) grant_exports: Vec<ExportedList>,
     pub(crate) credential_exports: Vec<ExportedList>,
     pub(crate) checks: Checks,
@@ -157,7 +159,7 @@ impl App {
             sections,
             configuration_schema: OnceLock::new(),
             document_problems: OnceLock::new(),
-            certificate_expiry: Mutex::new(None),
+            file_certificate: FileCertificate::default(),
             grant_exports,
             credential_exports,
             protocols,
@@ -224,6 +226,11 @@ impl App {
         }
     }
 
+    /// Waits until a starting node can read its replicas.
+    pub(crate) async fn wait_for_replicas(&self) {
+        self.runtime.wait().await;
+    }
+
     /// Sets the cluster membership, which the operator's endpoints require.
     pub fn set_membership(&self, membership: Arc<Membership>) {
         self.membership.set(membership).ok();
@@ -284,7 +291,7 @@ impl App {
     /// Returns the routes of a listener.
     pub fn router(&self, listener: Listener) -> &Router {
         match listener {
-            Listener::Public => &self.public,
+            Listener::Public | Listener::Redirect => &self.public,
             Listener::Admin | Listener::Bootstrap | Listener::Local => &self.admin,
             Listener::Internal => &self.internal,
         }
@@ -354,9 +361,9 @@ impl App {
         of_cluster.into_iter().chain(of_actors).chain(of_document).flatten().collect()
     }
 
-    /// Returns the end of the validity of the TLS certificate that clients receive, if there is one.
+    /// Returns the end of the validity of the loaded `http.tls_certificate`, if there is one.
     pub fn certificate_expiry(&self) -> Option<Timestamp> {
-        *self.certificate_expiry.lock()
+        self.file_certificate.read().as_deref().and_then(x509::validity).map(|(_, end)| end)
     }
 
     /// Logs once that the header of a proxy has no effect.

@@ -25,8 +25,10 @@ pub struct Settings {
     pub separate_admin: bool,
     /// Proxies whose `X-Forwarded-For` is trusted.
     pub trusted_proxies: Vec<IpNet>,
-    /// Certificate and key; without them the listener uses plain HTTP.
+    /// Certificate and key; without them and ACME, the listener uses plain HTTP.
     pub tls: Option<TlsFiles>,
+    /// The setting `acme.enabled`.
+    pub uses_acme: bool,
     /// Rate limits.
     pub rates: Rates,
     /// Size limits of requests.
@@ -57,6 +59,7 @@ impl Default for Settings {
             separate_admin: false,
             trusted_proxies: Vec::new(),
             tls: None,
+            uses_acme: false,
             rates: Rates::default(),
             sizes: Sizes::default(),
             timeouts: Timeouts::default(),
@@ -73,7 +76,7 @@ impl Default for Settings {
 impl Settings {
     /// True if browsers reach this server through TLS, either directly or through a proxy.
     pub fn is_https(&self) -> bool {
-        self.tls.is_some() || self.public_url.starts_with("https://")
+        self.tls.is_some() || self.uses_acme || self.public_url.starts_with("https://")
     }
 
     /// Returns the base URL of the console.

@@ -8,6 +8,7 @@ mod audit;
 mod backups;
 mod break_ins;
 mod budgets;
+mod certificates;
 mod cluster;
 mod command_line;
 mod configuration;

@@ -3,6 +3,7 @@
 mod access_keys;
 mod administrators;
 mod backups;
+mod certificates;
 mod chaos;
 mod configuration;
 mod copies;

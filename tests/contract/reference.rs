@@ -110,6 +110,8 @@ const SERVED: &[(&str, &str)] = &[
     ("POST", "/admin/cluster/time"),
     ("GET", "/admin/cluster/metrics"),
     ("GET", "/admin/backups"),
+    ("GET", "/admin/certificates"),
+    ("POST", "/admin/certificates/{host}/renew"),
     ("GET", "/admin/mail"),
     ("POST", "/admin/mail/test"),
     ("GET", "/health/cluster"),

@@ -3,6 +3,7 @@
 //! No service reads or changes replicated state. Each has its own settings and its own error type.
 //! Services with limited capacity share it among parties through the pools in [`fair`].
 
+pub mod acme;
 pub mod backup_store;
 pub mod breaches;
 pub mod clock;
@@ -17,3 +18,4 @@ pub mod smtp;
 pub mod texts;
 pub mod trace;
 pub mod upstream;
+pub mod x509;

@@ -1,8 +1,9 @@
-//! Operation of the cluster: backups, restores, recovery, moves of tenants and their load.
+//! Operation of the cluster: backups, certificates, restores, recovery, moves of tenants and their load.
 //!
 //! This file has the changes by an operator. Each is proposed with its principal, for the audit log.
 
 pub mod backup;
+pub mod certificates;
 pub mod load;
 pub mod moves;
 pub mod recovery;

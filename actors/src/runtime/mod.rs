@@ -32,6 +32,7 @@ pub use self::options::Options;
 use crate::admission::{AdmissionOptions, Budgets};
 use crate::api_keys::KeyUses;
 use crate::cluster::backup::{ActiveBackups, Schedule};
+use crate::cluster::certificates::{AcmeOptions, CertificateState};
 use crate::cluster::load::Meters;
 use crate::cluster::moves::{ActiveMoves, Moves};
 use crate::cluster::recovery::require_not_lost;
@@ -84,6 +85,8 @@ pub struct LocalNode {
     pub(crate) catalogues: Catalogues,
     pub(crate) backup_schedule: Option<Schedule>,
     pub(crate) active_backups: ActiveBackups,
+    pub(crate) acme: Option<AcmeOptions>,
+    pub(crate) certificates: CertificateState,
     pub(crate) outbox_sender: RwLock<Option<ActorRef<OutboxSenderMessage>>>,
     pub(crate) cluster_key: Key,
     /// Maximum age of a login that permits changes of login methods without a password.
@@ -242,6 +245,8 @@ impl Runtime {
             catalogues: Catalogues::default(),
             backup_schedule: options.backups,
             active_backups: ActiveBackups::default(),
+            acme: options.acme,
+            certificates: CertificateState::default(),
             outbox_sender: RwLock::default(),
             cluster_key,
             sessions_per_user: options.sessions_per_user,

@@ -12,6 +12,7 @@ use janua_services::upstream::DeploymentProvider;
 
 use crate::admission::AdmissionOptions;
 use crate::cluster::backup::Schedule;
+use crate::cluster::certificates::AcmeOptions;
 use crate::extension::ExtensionFactory;
 use crate::mail::{self, MailLimits};
 use crate::settings::Settings;
@@ -68,6 +69,8 @@ pub struct Options {
     pub dns: Option<SocketAddr>,
     /// Scheduled backups, if they are configured.
     pub backups: Option<Schedule>,
+    /// Automatic certificates, if they are enabled.
+    pub acme: Option<AcmeOptions>,
     /// True for a command that opens a data directory. It runs no background job, and therefore sends nothing.
     pub is_offline: bool,
 }
@@ -100,6 +103,7 @@ impl Default for Options {
             geoip: None,
             dns: None,
             backups: None,
+            acme: None,
             is_offline: false,
         }
     }

@@ -19,7 +19,7 @@ use self::sweeper::Sweeper;
 use crate::api_keys::KeyUses;
 use crate::cluster::moves::Moves;
 use crate::cluster::recovery::RecoveryJobs;
-use crate::cluster::{backup, load};
+use crate::cluster::{backup, certificates, load};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::extension::Extension;
@@ -186,6 +186,7 @@ impl Actor for Supervisor {
                 });
                 ractor::concurrency::spawn(state.recovery.clone().run(state.node.clone()));
                 ractor::concurrency::spawn(backup::run_background_jobs(state.node.clone()));
+                ractor::concurrency::spawn(certificates::run_background_jobs(state.node.clone()));
                 let moves = Moves::of(&state.node);
                 moves.load_routes();
                 moves.resume();

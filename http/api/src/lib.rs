@@ -3,6 +3,7 @@
 mod api_keys;
 mod audit;
 mod backups;
+mod certificates;
 mod cluster;
 pub mod configuration;
 mod devices;
@@ -66,6 +67,7 @@ pub fn management_capabilities() -> Vec<Capability> {
         audit::capability(),
         events::capability(),
         backups::capability(),
+        certificates::capability(),
         cluster::capability(),
         service::capability(),
     ]

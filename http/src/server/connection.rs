@@ -18,7 +18,7 @@ use tokio::runtime::Handle;
 
 use super::activity::{Activity, CloseReason, TrackedStream};
 use super::detached::{self, Detached};
-use super::{Phase, Server};
+use super::{Phase, Server, redirect};
 use crate::app::Listener;
 use crate::pipeline;
 use crate::request::body::discard_rest;
@@ -105,6 +105,9 @@ where
         async move {
             let expects_continue = request.headers().contains_key(EXPECT);
             let (mut head, mut body) = request.into_parts();
+            if kind == Listener::Redirect {
+                return Ok(redirect::answer(&app, &head).await);
+            }
             if !allows_stream {
                 head.extensions.insert(event_stream::NoStream);
             }

@@ -5,7 +5,9 @@ mod activity;
 mod admission;
 mod connection;
 mod detached;
+mod handshake;
 mod mount;
+mod redirect;
 mod tls;
 
 use std::io;
@@ -13,10 +15,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper_util::server::conn::auto;
+use rustls::ServerConfig;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
-use tokio_rustls::TlsAcceptor;
 use tokio_util::task::TaskTracker;
 
 use crate::app::{App, Listener};
@@ -40,7 +42,7 @@ const TIDY_EVERY: Duration = Duration::from_secs(60);
 ///
 /// The same errors as [`RunningServer::start`].
 pub fn check_tls(files: &TlsFiles) -> io::Result<()> {
-    Certificate::load(files.clone())?.acceptor().map(drop)
+    Certificate::load(files.clone(), Arc::default()).map(drop)
 }
 
 /// Returns the end of a certificate's validity in seconds since 1970, if it can be read.
@@ -59,7 +61,7 @@ enum Phase {
 struct Server {
     app: Arc<App>,
     http: auto::Builder<Spawner>,
-    tls: Option<TlsAcceptor>,
+    tls: Option<Arc<ServerConfig>>,
     admission: Arc<Admission>,
     /// Separate limits for operators. Clients must not block them, nor the health checks.
     admin_admission: Arc<Admission>,
@@ -88,11 +90,12 @@ impl RunningServer {
         public: Option<TcpListener>,
         admin: Option<TcpListener>,
     ) -> io::Result<Self> {
-        let certificate = app.settings.tls.clone().map(Certificate::load).transpose()?;
+        let load = |files| Certificate::load(files, app.file_certificate.clone());
+        let certificate = app.settings.tls.clone().map(load).transpose()?;
         let (phase, serving) = watch::channel(Phase::Serving);
         let server = Arc::new(Server {
             http: connection::protocol(&app.settings),
-            tls: certificate.as_ref().map(Certificate::acceptor).transpose()?,
+            tls: handshake::configure(&app)?,
             admission: Arc::new(Admission::new(&app.settings)),
             admin_admission: Arc::new(Admission::new(&app.settings)),
             handle: Handle::current(),
@@ -108,7 +111,6 @@ impl RunningServer {
         }
         server.spawn(server.clone().tidy());
         if let Some(certificate) = certificate {
-            *server.app.certificate_expiry.lock() = certificate.expiry();
             server.spawn(server.clone().reload(certificate));
         }
         Ok(Self { server, phase })
@@ -179,7 +181,7 @@ impl Server {
 
     fn admission(&self, kind: Listener) -> &Arc<Admission> {
         match kind {
-            Listener::Public | Listener::Internal => &self.admission,
+            Listener::Public | Listener::Internal | Listener::Redirect => &self.admission,
             Listener::Admin | Listener::Bootstrap | Listener::Local => &self.admin_admission,
         }
     }
@@ -205,7 +207,7 @@ impl Server {
             match server.tls.as_ref().filter(|_| server.allows_tls(kind)) {
                 None => connection::run(&server, stream, peer, kind).await,
                 Some(tls) => {
-                    let handshake = tls.accept(stream);
+                    let handshake = Box::pin(handshake::accept(&server.app, tls.clone(), stream));
                     let limit = server.app.settings.timeouts.head;
                     match tokio::time::timeout(limit, handshake).await {
                         Ok(Ok(stream)) => connection::run(&server, stream, peer, kind).await,
@@ -223,11 +225,7 @@ impl Server {
 
     async fn reload(self: Arc<Self>, mut certificate: Certificate) {
         let every = self.app.settings.timeouts.tls_reload;
-        self.each(every, || {
-            certificate.reload_if_changed();
-            *self.app.certificate_expiry.lock() = certificate.expiry();
-        })
-        .await;
+        self.each(every, || certificate.reload_if_changed()).await;
     }
 
     /// Repeats a task at an interval until the server stops.

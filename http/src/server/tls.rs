@@ -6,16 +6,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use janua_base::timestamp::Timestamp;
-use janua_storage::certificate::expiry as expiry_of;
-use parking_lot::RwLock;
-use rustls::ServerConfig;
+use janua_services::x509::{self, FileCertificate};
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
-use tokio_rustls::TlsAcceptor;
 
 use crate::settings::TlsFiles;
 
@@ -23,46 +18,19 @@ use crate::settings::TlsFiles;
 pub struct Certificate {
     files: TlsFiles,
     seen: FileVersions,
-    current: Arc<Current>,
+    current: FileCertificate,
 }
 
 /// Modification times and lengths of the files, for change detection.
 type FileVersions = [Option<(SystemTime, u64)>; 2];
 
-#[derive(Debug)]
-struct Current(RwLock<Arc<CertifiedKey>>);
-
-impl ResolvesServerCert for Current {
-    fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(Arc::clone(&self.0.read()))
-    }
-}
-
 impl Certificate {
-    /// Loads the certificate and the key from their files.
-    pub fn load(files: TlsFiles) -> io::Result<Self> {
+    /// Loads the certificate and the key from their files into `current`.
+    pub fn load(files: TlsFiles, current: FileCertificate) -> io::Result<Self> {
         let seen = file_versions(&files);
         let key = read(&files)?;
-        let current = Arc::new(Current(RwLock::new(Arc::new(key))));
+        *current.write() = Some(Arc::new(key));
         Ok(Self { files, seen, current })
-    }
-
-    /// Creates an acceptor that always uses the current certificate.
-    pub fn acceptor(&self) -> io::Result<TlsAcceptor> {
-        let provider = Arc::new(aws_lc_rs::default_provider());
-        let mut config = ServerConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()
-            .map_err(io::Error::other)?
-            .with_no_client_auth()
-            .with_cert_resolver(Arc::clone(&self.current) as Arc<dyn ResolvesServerCert>);
-        config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        Ok(TlsAcceptor::from(Arc::new(config)))
-    }
-
-    /// Returns the end of the validity of the current certificate.
-    pub fn expiry(&self) -> Option<Timestamp> {
-        let seconds = expiry_of(self.current.0.read().cert.first()?)?;
-        Some(Timestamp::from_unix_ms(seconds * 1000))
     }
 
     /// Loads the files again if they have changed. An invalid pair is logged once. This state is
@@ -75,7 +43,7 @@ impl Certificate {
         self.seen = now;
         match read(&self.files) {
             Ok(key) => {
-                *self.current.0.write() = Arc::new(key);
+                *self.current.write() = Some(Arc::new(key));
                 tracing::info!(file = %self.files.certificate.display(), "the new certificate is in use");
             }
             Err(error) => {
@@ -87,8 +55,7 @@ impl Certificate {
 
 /// Returns the end of a certificate's validity in seconds since 1970.
 pub fn expiry(files: &TlsFiles) -> Option<u64> {
-    let chain = CertificateDer::pem_file_iter(&files.certificate).ok()?;
-    expiry_of(&chain.flatten().next()?)
+    Some(x509::validity(&read(files).ok()?)?.1.unix_seconds())
 }
 
 fn file_versions(files: &TlsFiles) -> FileVersions {
@@ -134,7 +101,7 @@ mod tests {
     }
 
     fn shown(certificate: &Certificate) -> Vec<u8> {
-        certificate.current.0.read().cert[0].to_vec()
+        certificate.current.read().as_ref().unwrap().cert[0].to_vec()
     }
 
     #[test]
@@ -144,7 +111,7 @@ mod tests {
         let files = TlsFiles { certificate: path("tls.crt"), key: path("tls.key") };
         let (old, new) = (issue(), issue());
         write(&files, &old, &old);
-        let mut certificate = Certificate::load(files.clone()).unwrap();
+        let mut certificate = Certificate::load(files.clone(), Arc::default()).unwrap();
 
         write(&files, &new, &old);
         certificate.reload_if_changed();

@@ -8,6 +8,7 @@ use janua_actors::redirect::is_listable;
 use janua_base::ids::TenantId;
 use janua_http::server::tls_expiry;
 use janua_http::settings::TlsFiles;
+use janua_services::acme::external_account;
 use janua_services::clock::{Clock, SystemClock};
 use janua_services::hashing::Cost;
 use janua_services::outbound::Proxy;
@@ -17,7 +18,7 @@ use tracing_subscriber::EnvFilter;
 use url::Url;
 
 use super::layers::Layers;
-use super::{Config, Input, Secret, WebUrl, backup};
+use super::{Acme, Config, Input, Secret, WebUrl, backup};
 use crate::serve::data_dir;
 
 /// Minimum length of a secret, in characters.
@@ -35,6 +36,7 @@ const DAY: u64 = 24 * 3600;
 /// Checks rules that concern several keys, and records every problem.
 pub fn combinations(config: &Config, layers: &mut Layers) {
     http(config, layers);
+    acme(&config.acme, layers);
     cluster(config, layers);
     backup::check(config, layers);
     secrets(config, layers);
@@ -67,6 +69,23 @@ fn http(config: &Config, layers: &mut Layers) {
     // Otherwise a late body could be reported as a slow server.
     let ordered = http.body_timeout < http.request_timeout;
     layers.require(ordered, "http.body_timeout", "must be shorter than http.request_timeout");
+}
+
+fn acme(acme: &Acme, layers: &mut Layers) {
+    let is_secure = acme.directory.as_str().starts_with("https://") || acme.directory.is_loopback();
+    layers.require(is_secure, "acme.directory", "must be https, or http for loopback");
+    let is_address =
+        acme.email.as_deref().is_none_or(|email| is_sender(email) && !email.contains('<'));
+    layers.require(is_address, "acme.email", "must be an email address, or empty");
+    let is_complete = match (&acme.eab_key_id, &acme.eab_key) {
+        (Some(id), Some(key)) => external_account(id, key.expose()).is_some(),
+        (id, key) => id.is_none() && key.is_none(),
+    };
+    layers.require(
+        is_complete,
+        "acme.eab_key",
+        "must be base64url, and given together with acme.eab_key_id",
+    );
 }
 
 fn cluster(config: &Config, layers: &mut Layers) {

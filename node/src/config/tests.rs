@@ -208,7 +208,10 @@ fn an_unknown_key_is_named_with_its_file_and_the_known_ones() {
     let text = problem("[http]\nlisten_on = \"127.0.0.1:1\"\n");
     assert!(text.starts_with("http.listen_on (/"), "{text}");
     assert!(text.contains("there is no such key; [http] has admin_listen,"), "{text}");
-    assert!(problem("[htp]\n").contains("the sections are admission, backup, bootstrap, cluster,"));
+    assert!(
+        problem("[htp]\n")
+            .contains("the sections are acme, admission, backup, bootstrap, cluster,")
+    );
     assert!(problem("[oauth.google]\nclient = \"x\"\n").contains("[oauth.NAME] has client_id,"));
 }
 
@@ -223,6 +226,8 @@ fn a_bad_value_is_named_with_what_is_allowed() {
             "a list, each a CIDR",
         ),
         ("[http]\nmax_body_bytes = 1", "http.max_body_bytes", "a whole number from 1024 to"),
+        ("[acme]\neab_key = 'a2V5'", "acme.eab_key", "together with acme.eab_key_id"),
+        ("[acme]\ndirectory = 'http://ca.example'", "acme.directory", "must be https"),
         ("[http]\ntls_key = \"key.pem\"", "http.tls_key", "must be given together"),
         (
             "[tokens]\naccess_ttl = \"soon\"",

@@ -3,6 +3,7 @@
 use std::fs;
 
 use janua_actors::cluster::backup::ClusterBackups;
+use janua_actors::cluster::certificates::Certificates;
 use janua_base::caches;
 use janua_base::ids::TenantNumber;
 use janua_base::space::SpaceState;
@@ -58,6 +59,8 @@ pub fn update_cluster(app: &App) {
     if let Ok(runtime) = app.runtime() {
         let is_paused = runtime.deliveries_paused_since().is_some();
         gauge!("janua_deliveries_paused").set(u8::from(is_paused));
+        let failed = Certificates::of(runtime.node()).map_or(0, |all| all.failed().len());
+        gauge!("janua_certificates_failed").set(failed as f64);
         if let Some(started) = ClusterBackups::of(runtime.node()).last_complete() {
             gauge!("janua_backup_age_seconds").set(runtime.clock().now().since(started));
         }

@@ -79,6 +79,9 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
     // The server reports liveness from here on.
     let server = RunningServer::start(app.clone(), public, admin)
         .map_err(|error| failed(format!("the listener cannot be served: {error}")))?;
+    if let Some(port) = ports.redirect {
+        server.listen(port.register()?, Listener::Redirect);
+    }
     let claim = claim(&config, &builder.inputs, builder.trial_token.is_some())?;
     let access = ports.local.as_ref().map(|port| LocalAccess { port: port.address.port(), token });
     if let Some(port) = ports.local {
@@ -182,7 +185,7 @@ impl Storage {
         clock: SharedClock,
         hooks: Handlers,
     ) -> Result<(Runtime, Option<ClusterSecrets>), Error> {
-        let error = match self.start_actors(config, &clock, hooks).await {
+        let error = match self.start_actors(config, app, &clock, hooks).await {
             Ok((runtime, key)) => match self.enter_cluster(config, app, &runtime, key, clock).await
             {
                 Ok(keys) => return Ok((runtime, keys)),
@@ -202,6 +205,7 @@ impl Storage {
     async fn start_actors(
         &self,
         config: &Config,
+        app: &App,
         clock: &SharedClock,
         hooks: Handlers,
     ) -> Result<(Runtime, Key), Error> {
@@ -220,7 +224,8 @@ impl Storage {
             }
             opened => opened.map_err(failed)?,
         };
-        let options = wiring::actor_options(config, hooks)?;
+        let mut options = wiring::actor_options(config, hooks)?;
+        options.acme = wiring::acme(config, app.file_certificate.clone())?;
         let runtime = Runtime::start(self.shards.clone(), key.clone(), clock.clone(), options);
         Ok((runtime.await.map_err(failed)?, key))
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use janua_actors::cluster::certificates::Certificates;
 use janua_actors::cluster::moves::Moves;
 use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
@@ -99,6 +100,7 @@ impl Monitoring {
             warnings.extend(app.warnings());
             if let Ok(runtime) = app.runtime() {
                 warnings.extend(Moves::of(runtime.node()).warnings());
+                warnings.extend(Certificates::of(runtime.node()).and_then(Certificates::warning));
             }
         }
         let (room, disk_state) = (shards.room(), shards.space().state());

@@ -1,9 +1,11 @@
 //! Conversion of the configuration into the options of the other crates.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use janua_actors::admission::AdmissionOptions;
 use janua_actors::cluster::backup::Schedule;
+use janua_actors::cluster::certificates::AcmeOptions;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Organizations, Settings, Tokens, Webauthn};
@@ -15,13 +17,15 @@ use janua_engine::Options as Storage;
 use janua_hooks_actors::Handlers;
 use janua_http::settings::{Connections, Rates, Settings as Http, Sizes, Timeouts, TlsFiles};
 use janua_openid_actors::ProviderOptions;
+use janua_services::acme::{Authority, external_account};
 use janua_services::backup_store::{
     BackupStore, Bucket as BucketClient, BucketCredentials, BucketSettings, WebIdentity,
 };
 use janua_services::hashing::Cost;
-use janua_services::outbound::{OutboundSettings, Proxy};
+use janua_services::outbound::{Outbound, OutboundSettings, Proxy};
 use janua_services::smtp::OauthClient;
 use janua_services::upstream::{DeploymentProvider, TokenPolicy};
+use janua_services::x509::FileCertificate;
 use janua_state::cluster::FOUNDER;
 use janua_state::frame::level::Bucket;
 use janua_state::frame::limits::ActionLimit;
@@ -124,6 +128,25 @@ pub fn actor_options(config: &Config, hooks: Handlers) -> Result<Actors, Error> 
         mail_limits: mail_limits(&config.limits),
         ..Actors::default()
     })
+}
+
+/// Returns the options of automatic certificates, if they are enabled.
+pub(super) fn acme(config: &Config, file: FileCertificate) -> Result<Option<AcmeOptions>, Error> {
+    let Config { acme, http, .. } = config;
+    if !acme.enabled {
+        return Ok(None);
+    }
+    let binding = acme.eab_key_id.as_ref().zip(acme.eab_key.as_ref());
+    let authority = Authority {
+        directory: acme.directory.as_str().parse::<url::Url>().map_err(failed)?,
+        email: acme.email.clone(),
+        external_account: binding.and_then(|(id, key)| external_account(id, key.expose())),
+        trust: acme.ca_file.as_deref().map(authority).transpose().map_err(failed)?,
+        outbound: Arc::new(Outbound::new(outbound(config)?).map_err(failed)?),
+    };
+    let urls =
+        http.admin_url.iter().chain([&http.public_url]).map(|url| url.as_str().into()).collect();
+    Ok(Some(AcmeOptions { authority, urls, file, prefers_http: http.redirect_listen.is_some() }))
 }
 
 fn backup_schedule(config: &Config) -> Result<Option<Schedule>, Error> {
@@ -324,6 +347,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
         separate_admin: http.admin_listen.is_some(),
         trusted_proxies: http.trusted_proxies.clone(),
         tls,
+        uses_acme: config.acme.enabled,
         rates: Rates {
             authentication: config.limits.authentication,
             api_per_user: saturate(config.limits.api_per_user),

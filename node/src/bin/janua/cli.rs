@@ -11,6 +11,7 @@ use crate::commands::administrators::AdminCommand;
 use crate::commands::apply::Apply;
 use crate::commands::audit_verify::AuditCommand;
 use crate::commands::backup::Backup;
+use crate::commands::certificate::CertificateCommand;
 use crate::commands::client::ClientCommand;
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::demo::Demo;
@@ -109,6 +110,9 @@ pub enum Command {
     /// Create and list the webhooks of a tenant
     #[command(subcommand)]
     Webhook(WebhookCommand),
+    /// List and renew automatic certificates
+    #[command(subcommand)]
+    Certificate(CertificateCommand),
     /// Manage the operator token
     #[command(subcommand)]
     OperatorToken(OperatorTokenCommand),

@@ -64,6 +64,7 @@ fn main() -> ExitCode {
         Command::Ldap(ldap) => commands::ldap::run(&ldap),
         Command::Hook(hook) => commands::hook::run(&hook),
         Command::Webhook(webhook) => commands::webhook::run(&webhook),
+        Command::Certificate(certificate) => commands::certificate::run(&certificate),
         Command::OperatorToken(token) => commands::operator_token::run(&token),
         Command::Audit(audit) => commands::audit_verify::run(&audit),
         Command::Cluster(command) => commands::cluster::run(&command),

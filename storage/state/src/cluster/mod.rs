@@ -5,6 +5,7 @@
 //! new number, because it has lost its votes.
 
 pub mod backups;
+pub mod certificates;
 pub mod copies;
 mod deliveries;
 mod disks;

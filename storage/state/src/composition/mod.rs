@@ -27,6 +27,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &api_keys::CAPABILITY,
     &audit::CAPABILITY,
     &backups::CAPABILITY,
+    &cluster::certificates::CAPABILITY,
     &cluster::CAPABILITY,
     &email_codes::CAPABILITY,
     &email_verification::CAPABILITY,

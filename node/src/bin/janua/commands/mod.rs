@@ -5,6 +5,7 @@ pub mod administrators;
 pub mod apply;
 pub mod audit_verify;
 pub mod backup;
+pub mod certificate;
 pub mod client;
 pub mod cluster;
 pub mod config_check;

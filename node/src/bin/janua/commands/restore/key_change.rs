@@ -247,6 +247,7 @@ fn damaged(error: impl ToString) -> StorageError {
 #[cfg(all(test, debug_assertions))]
 mod tests {
     use janua_base::ids::TenantNumber;
+    use janua_state::cluster::certificates::{AcmeAccount, HostCertificate};
     use janua_state::cluster::restores::restoration;
     use janua_state::cluster::tenant_registry::BackupRecipient;
     use janua_state::frame::capability::registry;
@@ -273,7 +274,8 @@ mod tests {
         for record_type in registry().records() {
             let (kind, count) = (record_type.kind, (record_type.encrypted_values)());
             let key = record::kind_range(TenantNumber::DEFAULT, kind);
-            let is_of_cluster = kind == BackupRecipient::KIND;
+            let is_of_cluster =
+                [BackupRecipient::KIND, AcmeAccount::KIND, HostCertificate::KIND].contains(&kind);
             if count == 0 || is_of_cluster || restoration(&key) == Restoration::Omitted {
                 continue;
             }

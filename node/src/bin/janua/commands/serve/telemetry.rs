@@ -125,6 +125,7 @@ const GAUGES: &[(&str, &str)] = &[
     ("janua_session_actors", "Running actors of sessions"),
     ("janua_shard_leader", "1 if the node leads the shard"),
     ("janua_storage_compaction_failing", "1 while deleted data cannot be purged, else 0"),
+    ("janua_certificates_failed", "Hosts whose automatic certificate has failed or expired"),
     ("janua_tls_certificate_expiry_seconds", "End of the certificate's validity, in Unix time"),
     ("janua_webhook_backlog_age_seconds", "Age of the oldest event in the backlog of a webhook"),
     (

@@ -2,6 +2,9 @@
 
 use super::*;
 use crate::cluster::backups::{BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup};
+use crate::cluster::certificates::{
+    AcmeAccount, HostCertificate, RenewCertificate, SaveAcmeAccount, SaveCertificate,
+};
 use crate::cluster::recovery::{BeginEpochChange, RecordRecovery};
 use crate::cluster::{
     self, AgreeOnVersion, Announce, CancelDrain, Cluster, CreateCluster, DeliveryPause, Drain,
@@ -154,6 +157,28 @@ fn a_leader_zone_needs_a_node_and_outdates_a_shard_map() {
     }
     assert_eq!(world.cluster_events("cluster."), ["placement_changed"]);
     assert_eq!(world.decide(map), Err(Rejection::Stale));
+}
+
+#[test]
+fn a_certificate_changes_only_from_its_present_revision() {
+    let mut world = World::new();
+    let credentials = janua_base::encryption::Key::new([1; 32]).encrypt([2; 12], b"", b"key");
+    let account = AcmeAccount(credentials.expect("no fault"));
+    assert_eq!(
+        world.decide(SaveAcmeAccount { directory: "https://ca.example".into(), account }),
+        Ok(())
+    );
+    let (host, due) = ("id.example.com", Timestamp::from_unix_ms(1 << 42));
+    let save = |revision| {
+        SaveCertificate(HostCertificate { host: host.into(), revision, due, ..Default::default() })
+    };
+    assert_eq!(world.decide(save(1)), Ok(()));
+    assert_eq!(world.decide(save(1)), Err(Rejection::Stale));
+    for _repetition in 0..2 {
+        assert_eq!(world.decide(RenewCertificate { host: host.into() }), Ok(()));
+    }
+    assert_eq!(world.decide(save(2)), Err(Rejection::Stale));
+    assert_eq!(world.decide(save(3)), Ok(()));
 }
 
 #[test]
