@@ -150,6 +150,21 @@ function tenantActions(tenant) {
         operation: 'PATCH /admin/tenants/{tenantId}',
         path: { tenantId },
         role: 'operator',
+        label: t('Set domain'),
+        description: t('Applications then need the new issuer, and identity providers the new callback URL.'),
+        current: tenant,
+        fields: [
+          { name: 'publicUrl', label: t('Public URL'), placeholder: 'https://login.example.com' },
+          { name: 'issuerPath', label: t('Issuer path of Keycloak'), placeholder: '/realms/example' },
+          { name: 'force', label: t('Change it even if passkeys or connections stop working'), type: 'checkbox' },
+        ],
+        success: t('Saved {name}.', { name }),
+      }),
+    !isLost &&
+      action({
+        operation: 'PATCH /admin/tenants/{tenantId}',
+        path: { tenantId },
+        role: 'operator',
         label: t('Set quota'),
         current: tenant,
         fields: [{ name: 'storageQuota', label: t('Storage quota'), type: 'bytes', placeholder: t('Unlimited') }],

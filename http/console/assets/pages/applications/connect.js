@@ -73,8 +73,8 @@ export function callbackOf({ sdk }) {
 }
 
 /** @param {Tenant} tenant */
-export function issuerOf({ publicUrl, id }) {
-  return `${publicUrl}/tenants/${id}`;
+export function issuerOf({ publicUrl, issuerPath, id }) {
+  return publicUrl + (issuerPath ?? `/tenants/${id}`);
 }
 
 /**

@@ -2,7 +2,6 @@
 
 import { Card, CodeBlock, CopyField, FormCard, SelectFilter } from '../../components/index.js';
 import { action, html, t } from '../../lib/index.js';
-import { issuerOf } from './connect.js';
 import { PROXIES, STANDARD_HEADERS } from './proxies.js';
 
 const CHOICES = PROXIES.map(({ label }, index) => ({ value: index ? label : '', label }));
@@ -20,7 +19,7 @@ export function ForwardAuth({ client, tenant, params }) {
   const code = PROXIES.find(({ label }) => label === (params.proxy || 'Caddy'))?.configure({
     name: client.clientId.replaceAll('.', '-'),
     origin: new URL(origin),
-    check: new URL(`${issuerOf(tenant)}/forward-auth/${client.clientId}`),
+    check: new URL(`${tenant.publicUrl}/tenants/${tenant.id}/forward-auth/${client.clientId}`),
     headers: [...STANDARD_HEADERS, ...Object.keys(own)],
   });
   const save = action({
