@@ -253,6 +253,8 @@ async fn the_events_of_a_tenant_contain_its_resources_without_secrets() {
             "storageUsed",
             "storageQuota",
             "storageState",
+            "publicUrl",
+            "issuerPath",
             "shard",
             "movingTo",
             "status",

@@ -53,6 +53,7 @@ mod single_sign_on;
 mod statistics;
 mod strangers;
 mod switches;
+mod tenant_domains;
 mod tenant_lifecycle;
 mod tenant_quota;
 mod tenant_restores;

@@ -29,6 +29,7 @@ mod scaling;
 mod scheduled_backups;
 mod signing_keys;
 mod slow_links;
+mod tenant_domains;
 mod traces;
 mod watchers;
 mod webhook_backlog;

@@ -120,12 +120,15 @@ async fn of_tenants() -> Vec<(u16, String)> {
     let default = node.api.request(Method::POST, "/admin/tenants").bearer_auth(&operator);
     let backup = node.api.request(Method::GET, "/admin/backup").bearer_auth(&operator);
     let outdated = node.server(Method::PATCH, "/tenant").header("If-Match", "\"outdated\"");
+    alice.session.register_passkey().await;
+    let domain = json!({ "publicUrl": "https://login.example" });
     node.configure(json!({ "requireVerifiedEmail": true })).await;
     let group = async || node.manage(Method::POST, "/groups", json!({ "name": "Staff" })).await;
     group().await.expect_ok(201);
     let apply = |document| node.manage(Method::PUT, "/tenant/configuration", document);
     apply(json!({ "revision": 2, "groups": { "admins": {} } })).await.expect_ok(200);
     vec![
+        met(node.operator(Method::PATCH, "/admin/tenants/default", Some(domain)).await),
         met(group().await),
         met(apply(json!({ "revision": 1 })).await),
         met(apply(json!({})).await),

@@ -19,3 +19,4 @@ mod records;
 mod reference;
 mod settings;
 mod tenants;
+mod urls;

@@ -218,6 +218,8 @@ async fn only_the_operator_configures_a_tenant() {
             "id",
             "name",
             "slug",
+            "publicUrl",
+            "issuerPath",
             "settings",
             "createdAt",
             "users",

@@ -199,6 +199,14 @@ impl Node {
         self.restart_with(&["--set", &format!("cluster.join={member}"), "--replace"]).await;
     }
 
+    /// Gives a tenant the host `acme.localhost`, and returns a client for it.
+    pub async fn give_domain(&self, tenant: &str) -> Api {
+        let url = self.api.base().replace("127.0.0.1", "acme.localhost");
+        let (path, body) = (format!("/admin/tenants/{tenant}"), json!({ "publicUrl": url }));
+        self.operator(Method::PATCH, &path, Some(body)).await.expect_ok(200);
+        Api::new(&url)
+    }
+
     /// Requests a change of the default tenant's settings.
     pub async fn try_configure(&self, settings: Value) -> Response {
         let request = self.api.request(Method::PATCH, "/admin/tenants/default");
@@ -240,6 +248,7 @@ fn text(value: &Value) -> String {
 pub fn client() -> reqwest::Client {
     let client = reqwest::Client::builder()
         .no_proxy()
+        .resolve("acme.localhost", ([127, 0, 0, 1], 0).into())
         .tls_danger_accept_invalid_certs(true)
         .redirect(reqwest::redirect::Policy::none())
         .timeout(Duration::from_secs(60))

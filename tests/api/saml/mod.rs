@@ -131,3 +131,16 @@ fn each<'a>(list: &'a Value, field: &str) -> Vec<&'a str> {
     let objects = list.as_array().unwrap_or_else(|| panic!("not a list: {list}"));
     objects.iter().map(|object| object[field].as_str().expect("a text")).collect()
 }
+
+#[tokio::test]
+#[ignore = "needs xmlsec1"]
+async fn a_connection_keeps_its_urls_and_logins_when_its_tenant_receives_a_domain() {
+    let scene = Scene::start().await;
+    let api = scene.node.give_domain("default").await;
+    assert_eq!(scene.shown().await["acsUrl"], scene.connection.0["acsUrl"]);
+    let started = Login::start(&api, &scene.connection).await;
+    let mut login = Login::at(started.url, &scene.node.api, &scene.connection);
+    login.browser = started.browser;
+    let response = scene.response(&login, ALICE);
+    login.finish(&response).await.unwrap().expect_active().await;
+}

@@ -57,7 +57,7 @@ pub async fn measure(table: &mut Table) {
 }
 
 /// Returns the checks with their names. Only the user of the last two is in an organization.
-async fn checks(node: &Node) -> [(&'static str, Repeat); 6] {
+async fn checks(node: &Node) -> [(&'static str, Repeat); 7] {
     node.configure(json!({ "accessKeys": { "enabled": true } })).await;
     let user = node.register("user").await;
     let mut browser = node.signed_in(&user).await;
@@ -78,8 +78,12 @@ async fn checks(node: &Node) -> [(&'static str, Repeat); 6] {
         json!({ "name": "CI", "organizationId": organization, "permissions": ["content:write"] });
     let key = owner.session.post("/users/me/access-keys", key).await.text_of("key");
     let verification = post("/access-keys/verify", json!({ "key": key }).to_string());
+    let host = node.give_domain("default").await.address();
+    let mut at_host = get("/users/me", &user.session.access_token);
+    at_host.headers_mut().insert("host", host.parse().expect("a header"));
     [
         ("session check", Repeat(get("/users/me", &user.session.access_token), "\"email\"")),
+        ("session check at the host of a tenant", Repeat(at_host, "\"email\"")),
         ("userinfo", userinfo),
         ("introspection", introspection),
         ("forward authentication", forward_auth::check(&site.path, &cookie)),
