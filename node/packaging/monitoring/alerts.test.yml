@@ -289,6 +289,16 @@ tests:
         eval_time: 15m
         exp_samples: [{ labels: '{alertname="JanuaCertificateExpiring"}', value: 1 }]
 
+  - name: the orders of a certificate fail
+    interval: 1m
+    input_series:
+      - { series: 'janua_certificates_failed{job="janua", instance="a"}', values: 0x4 1x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{alertname="JanuaCertificateFailing"}', value: 1 }]
+
   - name: requests fail
     interval: 1m
     input_series:
@@ -338,6 +348,7 @@ tests:
       - { series: 'janua_deliveries_paused{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_mail_failing{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_tls_certificate_expiry_seconds{job="janua", instance="a"}', values: 7776000x95 }
+      - { series: 'janua_certificates_failed{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_http_requests_total{job="janua", instance="a", route="/auth/login", status="200"}', values: 0+100x95 }
       - { series: 'janua_http_requests_total{job="janua", instance="a", route="/auth/login", status="503"}', values: 0+1x95 }
       - { series: 'janua_logins_total{job="janua", instance="a", outcome="success"}', values: 0+600x95 }

@@ -225,6 +225,14 @@ groups:
           summary: The certificate of {{ $labels.instance }} expires within 14 days
           description: Renew it. The node loads the new file without a restart.
 
+      - alert: JanuaCertificateFailing
+        expr: max by (job) (janua_certificates_failed) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: An automatic certificate cannot be obtained or renewed
+          description: Run janua certificate list for the host and the authority's error.
+
       - alert: JanuaServerErrors
         expr: |
           sum by (job) (rate(janua_http_requests_total{status=~"5..", route!~"/health.*"}[5m]))

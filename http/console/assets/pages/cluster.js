@@ -37,6 +37,12 @@ const VERDICTS = {
 
 const CAUSES = { start: t('Start'), failure: t('Failure of the leader'), transfer: t('Planned transfer') };
 
+const CERTIFICATE_STATUSES = {
+  pending: () => status('warn', t('Pending')),
+  valid: () => status('good', t('Valid')),
+  failed: () => status('bad', t('Failed')),
+};
+
 const resumeDeliveries = action({
   operation: 'POST /admin/cluster/resume',
   role: 'operator',
@@ -55,6 +61,7 @@ export function Cluster() {
         (cluster) => html`
           <${Verdict} cluster=${cluster} />
           <${Nodes} cluster=${cluster} />
+          <${Certificates} />
           <${Shards} cluster=${cluster} />
           ${loaded(metrics, (data) => graphs(data, cluster))}
           ${elections(cluster)}`,
@@ -124,6 +131,33 @@ function graphs({ stepSeconds, nodes }, cluster) {
       ${graph(t('Latency, 99th percentile (ms)'), (point) => point.p99Ms)}
       ${graph(t('Log sync, 99th percentile (ms)'), (point) => point.logSyncP99Ms)}
     </div>`;
+}
+
+function Certificates() {
+  const { data } = useQuery(request('GET /admin/certificates', {}), { pollMs: METRICS_MS });
+  if (!data?.certificates.length) return null;
+  return html`
+    <${Card} title=${t('Certificates')}>
+      ${plainTable(data.certificates, [
+        { label: t('Domain'), cell: ({ host }) => html`<span class="name">${host}</span>` },
+        { label: t('Status'), cell: (certificate) => CERTIFICATE_STATUSES[certificate.status]() },
+        { label: t('Expires'), cell: ({ expiresAt }) => (expiresAt ? time(expiresAt) : none()) },
+        { label: t('Error'), cell: ({ error }) => error ?? none() },
+        { label: t('Actions'), isActions: true, cell: ({ host }) => rowActions(renewCertificate(host)) },
+      ])}
+    <//>`;
+}
+
+/** @param {string} host */
+function renewCertificate(host) {
+  return action({
+    operation: 'POST /admin/certificates/{host}/renew',
+    path: { host },
+    role: 'operator',
+    label: t('Renew'),
+    description: t('Orders a new certificate for {host} now.', { host }),
+    success: t('Certificate requested.'),
+  });
 }
 
 /** @param {Api.Cluster} cluster */

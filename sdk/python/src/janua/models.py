@@ -2362,6 +2362,21 @@ class AuthenticatorSelection(Model):
     """Always `required`: the device must verify the user, for example by PIN or fingerprint."""
 
 
+class HostCertificate(Model):
+    """The automatic certificate of a host."""
+
+    error: str | None = Field(...)
+    expires_at: AwareDatetime | None = Field(..., alias="expiresAt")
+    host: str
+    status: str
+
+
+class HostCertificates(Model):
+    """The automatic certificates."""
+
+    certificates: list[HostCertificate]
+
+
 class Backup(Model):
     """A backup."""
 

@@ -24,6 +24,16 @@ export class Admin extends Resource {
     return this.items('GET /admin/backups', 'backups', { query }, options);
   }
 
+  /** Lists the automatic certificates. */
+  certificates(options?: CallOptions) {
+    return this.request('GET /admin/certificates', {}, options);
+  }
+
+  /** Orders the certificate of a host now. */
+  renewCertificate(host: string, options?: CallOptions) {
+    return this.request('POST /admin/certificates/{host}/renew', { path: { host } }, options);
+  }
+
   /** Returns the state of the mail server. */
   mailStatus(options?: CallOptions) {
     return this.request('GET /admin/mail', {}, options);

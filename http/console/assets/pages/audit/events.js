@@ -144,6 +144,7 @@ export const CONSOLE_EVENTS = {
   'cluster.rebalanced': t('The leaders were rebalanced'),
   'cluster.recovered': t('The cluster was recovered from a lost quorum'),
   'cluster.time_set': t('The time of the cluster was set'),
+  'cluster.certificate_requested': t('A certificate was requested'),
   'cluster.deliveries_paused': t('Webhooks and emails were paused'),
   'cluster.deliveries_resumed': t('Webhooks and emails were resumed'),
   'cluster.operator_token_reset': t('The operator token was replaced'),

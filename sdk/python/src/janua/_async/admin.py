@@ -29,6 +29,14 @@ class AsyncAdmin(AsyncResource):
         """List the last 50 backups, newest first."""
         return self._list(models.Backups, "backups", "/admin/backups", encode(params.BackupsQuery, query))
 
+    async def certificates(self) -> models.HostCertificates:
+        """List the automatic certificates."""
+        return await self._call(models.HostCertificates, "GET", "/admin/certificates")
+
+    async def renew_certificate(self, host: str) -> None:
+        """Order the certificate of a host now."""
+        await self._run("POST", f"/admin/certificates/{segment(host)}/renew")
+
     async def mail_status(self) -> models.MailDelivery:
         """Get the state of the mail server."""
         return await self._call(models.MailDelivery, "GET", "/admin/mail")

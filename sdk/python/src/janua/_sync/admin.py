@@ -29,6 +29,14 @@ class Admin(Resource):
         """List the last 50 backups, newest first."""
         return self._list(models.Backups, "backups", "/admin/backups", encode(params.BackupsQuery, query))
 
+    def certificates(self) -> models.HostCertificates:
+        """List the automatic certificates."""
+        return self._call(models.HostCertificates, "GET", "/admin/certificates")
+
+    def renew_certificate(self, host: str) -> None:
+        """Order the certificate of a host now."""
+        self._run("POST", f"/admin/certificates/{segment(host)}/renew")
+
     def mail_status(self) -> models.MailDelivery:
         """Get the state of the mail server."""
         return self._call(models.MailDelivery, "GET", "/admin/mail")
