@@ -27,6 +27,8 @@ jobs:
             command: tests/long/mutations
           - name: soak
             command: tests/long/soak
+          - name: certificates
+            command: tests/peers/provide pebble && tests/long/certificates
           - name: packages
             command: tests/long/packages
           - name: chart
