@@ -38,6 +38,11 @@ pub trait Source {
         false
     }
 
+    /// The domain of the passkeys, unless it is the host of the source.
+    fn relying_party(&self) -> Option<String> {
+        None
+    }
+
     /// Adds the values that other parts of the export have for a user.
     fn complete(&self, _: &mut ExportedUser) {}
 

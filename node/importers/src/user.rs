@@ -48,6 +48,7 @@ pub struct ImportLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ldap_id: Option<String>,
     pub totp_secret: Option<String>,
+    pub passkeys: Option<Vec<Value>>,
     pub suspended: Value,
     /// True if the user arrives suspended as a precaution. A repeated import does not undo the release.
     #[serde(rename = "suspendOnce")]

@@ -186,7 +186,8 @@ impl Passkeys<'_> {
         let handle = signed.user_handle.as_deref();
         let nameless =
             ceremony.purpose == CeremonyPurpose::LogIn(AllowedUser::Any) && handle.is_none();
-        if others || nameless || handle.is_some_and(|handle| handle != passkey.user.as_bytes()) {
+        let own = passkey.user_handle.as_deref().unwrap_or(passkey.user.as_bytes());
+        if others || nameless || handle.is_some_and(|handle| handle != own) {
             return Err(VerificationError::Rejected("other_user"));
         }
         if client.cross_origin {

@@ -1,11 +1,13 @@
 //! Passkeys: registration, login and management.
 
 mod authentication;
+mod foreign;
 mod registration;
 mod relying_party;
 
 pub use authentication::PasskeyOwner;
 pub(crate) use authentication::VerifiedAssertion;
+pub use foreign::ForeignPasskey;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;

@@ -152,6 +152,7 @@ impl Passkeys<'_> {
         let (ms, random) = self.tenant.node().clock.id_bits();
         let passkey = Passkey {
             needs_first_factor: false,
+            user_handle: None,
             id: CredentialId::new(ms, random),
             user,
             credential: attested.credential,

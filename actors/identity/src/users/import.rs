@@ -19,7 +19,7 @@ use janua_actors::proposal::{FirstAttempt, IdempotencyCheck, PreparedCommand};
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::encryption::mac;
-use janua_base::ids::{OrganizationId, UserId};
+use janua_base::ids::{CredentialId, OrganizationId, UserId};
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
@@ -33,6 +33,7 @@ use janua_state::identity::users::{Changes, RequiredAction};
 
 use super::Users;
 use crate::mfa::{Mfa, Seed};
+use crate::passkeys::ForeignPasskey;
 use crate::upstream::UpstreamLogins;
 
 /// Maximum number of users in one command.
@@ -58,6 +59,8 @@ pub struct ImportedUser {
     pub ldap_id: Option<String>,
     /// Seed of an authenticator app.
     pub totp_seed: Option<Seed>,
+    /// Passkeys with distinct credentials. They replace those of an earlier import.
+    pub passkeys: Option<Vec<ForeignPasskey>>,
     /// Subjects by the names of their providers.
     pub identities: Vec<(String, String)>,
     /// Organizations in which the user becomes a member.
@@ -251,8 +254,13 @@ impl RunningImport {
         let random = bits[..10].iter().fold(0_u128, |bits, byte| bits << 8 | u128::from(*byte));
         // Ids are in the order of creation, which searches rely on.
         let created = user.created.unwrap_or_else(|| self.tenant.node().clock.now());
+        let (id, clock) = (UserId::new(created.unix_ms(), random), &self.tenant.node().clock);
+        let to_record = |passkey: ForeignPasskey| {
+            let (ms, random) = clock.id_bits();
+            passkey.into_record(CredentialId::new(ms, random), id, clock.now())
+        };
         Ok(storage::ImportedUser {
-            id: UserId::new(created.unix_ms(), random),
+            id,
             kept_id: user.kept_id,
             former_id: user.former_id,
             external_id: user.external_id,
@@ -266,6 +274,7 @@ impl RunningImport {
             password: user.password.map(|ForeignHash(text)| text),
             ldap_id: user.ldap_id,
             totp_seed,
+            passkeys: user.passkeys.map(|all| all.into_iter().map(to_record).collect()),
             identities,
             organizations: user.organizations,
             groups: user.groups,

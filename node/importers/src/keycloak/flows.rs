@@ -51,6 +51,8 @@ pub struct Flow<'a> {
     pub unknown: BTreeSet<&'a str>,
     pub needs_factor: bool,
     pub needs_passkey: bool,
+    /// True if a user who has set up a passkey needs it beside the password.
+    pub has_optional_passkey_factor: bool,
     /// The roles whose holders need a second factor.
     pub factor_roles: RoleSet,
     /// The flows that are being read.
@@ -140,7 +142,7 @@ impl<'a> Flow<'a> {
                 self.needs_passkey |= is_required && name == "webauthn-authenticator";
             }
             Users::WithRole(role) => self.factor_roles.extend(is_factor.then_some(role)),
-            Users::WithFactor => {}
+            Users::WithFactor => self.has_optional_passkey_factor |= name == PASSKEY,
         }
     }
 }

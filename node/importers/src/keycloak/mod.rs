@@ -6,6 +6,7 @@ mod flows;
 mod ldap;
 mod mappers;
 mod nesting;
+mod passkeys;
 mod profile;
 mod realm;
 mod roles;
@@ -19,6 +20,7 @@ use janua_base::username::Username;
 use janua_identity::mfa::{InvalidSeed, Seed};
 use serde_json::{Value, json};
 
+use self::flows::Flow;
 use self::realm::{Realm, is_role_group, is_true, omissions, texts};
 use crate::export::{Configuration, ExportedOrganization, Notes, Sink, Source};
 use crate::input::{FileError, Input, Item, read_json};
@@ -46,6 +48,10 @@ pub struct Keycloak {
     notes: Notes,
     /// The email addresses of all users, and their usernames without `@` as they are written.
     login_names: HashSet<String>,
+    /// The credential ids of all passkeys.
+    passkey_ids: HashSet<Vec<u8>>,
+    /// True if a flow demands a passkey only of the users who have one. Janua has no such rule.
+    has_optional_passkey_factor: bool,
 }
 
 /// Reference to a member. A user can choose a username that equals the id of another user.
@@ -69,6 +75,13 @@ impl Source for Keycloak {
 
     fn finish(&mut self) -> Result<(), &'static str> {
         self.realm.resolve(&mut self.notes);
+        let fields = &self.realm.fields;
+        if self.realm.issuer_name.as_ref().is_some_and(|name| fields["realm"] != *name) {
+            return Err("--issuer must end with the name of the exported realm");
+        }
+        let mut clients = elements(&fields["clients"]).iter().chain([&Value::Null]);
+        self.has_optional_passkey_factor =
+            clients.any(|client| Flow::of_login(fields, client).has_optional_passkey_factor);
         if self.needs_users {
             self.notes.extend(omissions(&self.realm.fields));
         }
@@ -81,7 +94,14 @@ impl Source for Keycloak {
         users.has_invalid_email || (users.has_missing_email && !self.needs_users)
     }
 
+    fn relying_party(&self) -> Option<String> {
+        text(&self.realm.fields["webAuthnPolicyPasswordlessRpId"])
+    }
+
     fn complete(&self, user: &mut ExportedUser) {
+        if self.has_optional_passkey_factor && has_passkey(user) {
+            user.lose_factor("The passkey moves, but only `login.mfa` demands it after a password");
+        }
         let keys = user
             .username
             .clone()
@@ -147,13 +167,15 @@ impl Source for Keycloak {
 
 impl Keycloak {
     /// Creates a reader. With `needs_users`, it rejects an export that has only the configuration.
-    pub fn new(needs_users: bool) -> Self {
-        Self { needs_users, ..Self::default() }
+    /// `issuer_name` is the last segment of the realm's issuer, if the tenant takes that over.
+    pub fn new(needs_users: bool, issuer_name: Option<String>) -> Self {
+        Self { needs_users, realm: Realm { issuer_name, ..Realm::default() }, ..Self::default() }
     }
 
     /// Converts a user, and adds it to the facts of the realm.
     fn add_user(&mut self, record: Value) -> ExportedUser {
-        let (mut user, facts) = (user(&record), &mut self.realm.users);
+        let mut user = user(&record, self.realm.issuer_name.is_some(), &mut self.passkey_ids);
+        let facts = &mut self.realm.users;
         facts.roles.extend(roles::assigned(&record));
         facts.groups.extend(user.groups.iter().cloned());
         if user.line.ldap_id.is_some() {
@@ -255,7 +277,12 @@ fn is_protected(user: &ExportedUser, record: &Value) -> bool {
         || flag(&record["attributes"]["ENABLED"][0]) == false
         || line.totp_secret.is_some()
         || line.required_actions.contains("enroll_mfa")
+        || has_passkey(user)
         || user.has_lost_all_factors()
+}
+
+fn has_passkey(user: &ExportedUser) -> bool {
+    user.line.passkeys.as_ref().is_some_and(|all| !all.is_empty())
 }
 
 /// Reads a username with its outer spaces, which distinguish two users.
@@ -287,7 +314,7 @@ fn groups_of(record: &Value) -> impl Iterator<Item = &str> {
     texts(&record["groups"]).map(roles::group_name)
 }
 
-fn user(record: &Value) -> ExportedUser {
+fn user(record: &Value, moves_passkeys: bool, passkey_ids: &mut HashSet<Vec<u8>>) -> ExportedUser {
     let mut user = ExportedUser::from(ImportLine {
         external_id: text(&record["id"]).or_else(|| exact_username(record)).unwrap_or_default(),
         email: text(&record["email"]),
@@ -300,6 +327,7 @@ fn user(record: &Value) -> ExportedUser {
             other => other,
         },
         app_metadata: json!({}),
+        passkeys: moves_passkeys.then(Vec::new),
         ..ImportLine::default()
     });
     user.username = exact_username(record);
@@ -316,7 +344,11 @@ fn user(record: &Value) -> ExportedUser {
         user.add_problem(Code::FieldLost, "enabled: is missing, so the user is suspended");
     }
     for credential in elements(&record["credentials"]) {
-        add_credential(&mut user, &Credential::of(credential));
+        if credential["type"] == "webauthn-passwordless" {
+            passkeys::add(&mut user, credential, passkey_ids);
+        } else {
+            add_credential(&mut user, &Credential::of(credential));
+        }
     }
     if is_true(&record["totp"]) && user.line.totp_secret.is_none() && !user.has_lost_all_factors() {
         user.lose_factor("The export lacks the authenticator app");
@@ -397,7 +429,7 @@ fn add_credential(user: &mut ExportedUser, credential: &Credential<'_>) {
             user.add_totp(credential.seed())
         }
         "otp" | "totp" | "hotp" => user.lose_factor("The authenticator app uses HOTP"),
-        "webauthn" | "webauthn-passwordless" => user.lose_factor("Passkeys cannot be imported"),
+        "webauthn" => user.lose_factor("Security keys for the second step cannot be imported"),
         "recovery-authn-codes" => user.lose_factor("Recovery codes cannot be imported"),
         "" | "password-history" | "kerberos" => {}
         other => user.lose_factor(format!("A credential of the type {other} cannot be imported")),

@@ -45,8 +45,9 @@ const SETTINGS: [(&str, &str); 3] = [
 
 /// The differences that the tokens of all clients have.
 const TOKEN_NOTES: [&str; 3] = [
-    "all tokens: iss, jti, sid, acr and scope have other values; azp, typ, session_state and allowed-origins are \
-     missing; Janua adds client_id, amr, auth_time, nickname and updated_at, and a first value of aud; \
+    "all tokens: jti, sid, acr and scope have other values; session_state and allowed-origins are missing; \
+     without --issuer, iss changes, and azp and typ are missing; \
+     Janua adds client_id, amr, auth_time, nickname and updated_at, and a first value of aud; \
      without an email address, there is no email_verified",
     "tokens of service accounts: sub is the client id; email_verified, clientHost and clientAddress are missing; \
      the roles of a service account are constants in roleClaims.serviceRoles, and follow no group",
@@ -56,6 +57,8 @@ const TOKEN_NOTES: [&str; 3] = [
 /// A realm, with the facts about its users that the translation needs.
 #[derive(Default)]
 pub struct Realm {
+    /// The realm's name in its issuer, if the tenant takes that over.
+    pub issuer_name: Option<String>,
     /// The fields of all files, without the users.
     pub fields: Value,
     pub users: UserFacts,

@@ -9,13 +9,14 @@ use janua_http::error::{Detail, Error};
 use janua_http::request::lines::Line;
 use janua_http::request::{input, json};
 use janua_http::types::fields::{
-    Email, Field, FieldValue, HttpsUrl, Locale, Metadata, Name, Phone, Rule, Time, Username,
-    Violation, email_or_username, is_provider_name, string, string_or_integer,
+    Binary, Email, Field, FieldValue, HttpsUrl, Locale, Metadata, Name, Phone, Rule, Time,
+    Username, Violation, email_or_username, is_provider_name, string, string_or_integer,
 };
 use janua_identity::mfa::Seed;
+use janua_identity::passkeys::ForeignPasskey;
 use janua_identity::users::{ForeignHash, ImportedUser};
 use janua_state::identity::groups::{GroupId, MAX_GROUPS_OF_USER};
-use janua_state::identity::users::{Changes, RequiredAction, User};
+use janua_state::identity::users::{Changes, MAX_PASSKEYS, RequiredAction, User};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{Schema, SchemaType, Type};
@@ -31,8 +32,8 @@ const MAX_IDENTITIES: usize = 20;
 const MAX_ORGANIZATIONS: usize = 100;
 
 /// Fields whose loss would let the wrong person sign in. A line fails if one of them is invalid.
-const ESSENTIAL_FIELDS: [&str; 6] =
-    ["email", "formerId", "ldapId", "requiredActions", "suspended", "totpSecret"];
+const ESSENTIAL_FIELDS: [&str; 7] =
+    ["email", "formerId", "ldapId", "passkeys", "requiredActions", "suspended", "totpSecret"];
 
 /// Parses the user on a line. Invalid fields are left out and returned, unless they are essential.
 pub fn read(line: &Line) -> Result<(ImportedUser, Vec<Detail>), Error> {
@@ -134,6 +135,7 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
         password: body.password_hash.value()?,
         ldap_id: body.ldap_id,
         totp_seed: body.totp_secret.value()?,
+        passkeys: body.passkeys.as_deref().map(parse_passkeys).transpose()?,
         identities: identities.map(|identity| (identity.provider, identity.subject)).collect(),
         organizations: body.organization_ids.value()?.unwrap_or_default(),
         groups: body.group_ids.value()?.unwrap_or_default(),
@@ -145,6 +147,16 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
         kept_id,
         created: body.created_at.value()?,
     })
+}
+
+fn parse_passkeys(sent: &[ImportedPasskey]) -> Result<Vec<ForeignPasskey>, Error> {
+    let passkeys =
+        Vec::from_iter(sent.iter().take(MAX_PASSKEYS).filter_map(ImportedPasskey::parse));
+    if BTreeSet::from_iter(passkeys.iter().map(|it| &it.credential)).len() < sent.len() {
+        let rule = "must be at most 50 valid and distinct passkeys, with ES256, ES384 or RS256";
+        return Err(Error::invalid(vec![Detail::new("passkeys", rule)]));
+    }
+    Ok(passkeys)
 }
 
 /// A user to be imported. A line with an unknown field fails. An absent field removes nothing.
@@ -215,6 +227,10 @@ pub struct ImportLine {
     /// Other parameters need a URI, such as `otpauth://totp/?secret=…&algorithm=SHA256&digits=8&period=60`.
     #[garde(dive)]
     totp_secret: Option<TotpSecret>,
+    /// Passkeys that were registered for the tenant's `webauthn.rpId`. They replace those of an earlier import.
+    #[garde(dive)]
+    #[schema(max_items = 50)]
+    passkeys: Option<Vec<ImportedPasskey>>,
     /// Accounts at providers with which the user signs in; at most one for each provider.
     #[garde(dive, custom(distinct_providers))]
     #[schema(max_items = 20)]
@@ -242,6 +258,38 @@ pub struct ImportLine {
     /// Groups that the user joins. A secret key needs `groups:write` for them.
     #[garde(dive)]
     group_ids: Option<GroupIds>,
+}
+
+/// A passkey that was registered at another server.
+#[derive(Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ImportedPasskey {
+    /// Credential id, base64url.
+    #[garde(dive)]
+    credential_id: Binary,
+    /// Public key in the format of COSE, base64url.
+    #[garde(dive)]
+    public_key: Binary,
+    /// User handle that the other server has given to the authenticator, base64url.
+    #[garde(dive)]
+    user_handle: Binary,
+    /// Signature counter at the last use.
+    #[garde(skip)]
+    #[schema(example = 0)]
+    counter: Option<u32>,
+    /// Name that the user has given to the passkey.
+    #[garde(dive)]
+    name: Option<Name>,
+}
+
+impl ImportedPasskey {
+    fn parse(&self) -> Option<ForeignPasskey> {
+        let [id, key, handle] =
+            [&self.credential_id, &self.public_key, &self.user_handle].map(|it| it.value().ok());
+        let mut passkey = ForeignPasskey::new(id?, &key?, handle?)?;
+        (passkey.counter, passkey.name) = (self.counter.unwrap_or(0), self.name.value().ok()?);
+        Some(passkey)
+    }
 }
 
 /// An account at a provider.

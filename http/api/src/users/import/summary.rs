@@ -97,15 +97,18 @@ impl Imported {
                 let detail = Detail::new("externalId", "belongs to another account");
                 return self.add_failure(line, &Error::invalid(vec![detail]));
             }
+            ImportResult::PasskeyTaken => {
+                let detail = Detail::new("passkeys", "has a passkey of another account");
+                return self.add_failure(line, &Error::invalid(vec![detail]));
+            }
             ImportResult::Deleted => {
                 let message = "The user was deleted after an earlier import, and is not restored";
                 return self.add_failure(line, &Error::new(Code::ResourceNotFound, message));
             }
         };
-        if outcome.has_lost_totp {
-            let reason = "is not applied, because the account has changed since its import";
-            losses.push(Detail::new("totpSecret", reason));
-        }
+        let reason = "is not applied, because the account has changed since its import";
+        losses.extend(outcome.has_lost_totp.then(|| Detail::new("totpSecret", reason)));
+        losses.extend(outcome.has_lost_passkey.then(|| Detail::new("passkeys", reason)));
         losses.extend(outcome.lost_identities.iter().map(|provider| {
             let reason = "is not a provider of the tenant, or another user has the identity";
             Detail::new("identities", format!("{provider} {reason}"))

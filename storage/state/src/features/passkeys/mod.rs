@@ -168,6 +168,27 @@ pub(crate) fn remove_factors(
     Ok(!factors.is_empty())
 }
 
+/// Replaces the passkeys of an earlier import, without a mail. Returns true if they have changed.
+///
+/// The caller has checked that no other account has one of them.
+pub(crate) fn import(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+    passkeys: Vec<Passkey>,
+) -> Result<bool, StorageError> {
+    let before = context.list::<Passkey>(user)?;
+    before.iter().for_each(|passkey| passkey.delete(context));
+    for passkey in passkeys {
+        let first =
+            before.iter().find(|it| it.credential == passkey.credential).unwrap_or(&passkey);
+        let (id, created) = (first.id, first.created);
+        let credential = SecretHash::of_bytes(&passkey.credential);
+        context.put::<CredentialOwner>(credential, &CredentialOwner { user, id })?;
+        Passkey { id, user, created, ..passkey }.save(context)?;
+    }
+    Ok(context.list::<Passkey>(user)? != before)
+}
+
 impl Passkey {
     /// Adds the passkey to the account of its user, and uses its challenge up.
     pub fn register(

@@ -303,6 +303,8 @@ pub struct Passkey {
     pub user: UserId,
     /// The authenticator's credential id: at most 1023 bytes (WebAuthn §5.8.3).
     pub credential: Vec<u8>,
+    /// The user handle of an imported passkey. That of any other is the id of its owner.
+    pub user_handle: Option<Vec<u8>>,
     /// The display name that its owner chose.
     pub name: String,
     /// The public key and the other data that the verifier stores, as JSON.

@@ -347,6 +347,7 @@ impl State {
             backed_up: false,
             transports: Vec::new(),
             needs_first_factor: false,
+            user_handle: None,
             created: START,
             last_used: None,
         };

@@ -34,6 +34,7 @@ fn passkey(number: u8) -> Passkey {
         backed_up: false,
         transports: Vec::new(),
         needs_first_factor: false,
+        user_handle: None,
         created: START,
         last_used: None,
     }

@@ -147,6 +147,7 @@ pub(super) fn passkey() -> Passkey {
         backed_up: false,
         transports: Vec::new(),
         needs_first_factor: false,
+        user_handle: None,
         created: START,
         last_used: None,
     }

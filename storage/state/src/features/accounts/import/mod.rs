@@ -19,8 +19,8 @@ use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
 use super::UpdateAccount;
-use crate::features::mfa;
 use crate::features::mfa::Factors;
+use crate::features::{mfa, passkeys};
 use crate::frame::authorization::Authorization;
 use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -68,6 +68,8 @@ pub struct ImportedUser {
     pub ldap_id: Option<String>,
     /// Seed of an authenticator app. The same seed has the same ciphertext in each import.
     pub totp_seed: Option<Encrypted>,
+    /// Passkeys with distinct credentials. They replace those of an earlier import; `apply` sets their user.
+    pub passkeys: Option<Vec<Passkey>>,
     /// Accounts at providers. The issuer is empty if it is not known yet.
     pub identities: Vec<Account>,
     /// Organizations in which the user becomes a member.
@@ -104,6 +106,8 @@ pub enum ImportResult {
     EntryTaken,
     /// Another account has the external id. Nothing has changed.
     ExternalIdTaken,
+    /// Another account has one of the passkeys. Nothing has changed.
+    PasskeyTaken,
 }
 
 /// Reply for one account.
@@ -120,13 +124,23 @@ pub struct ImportOutcome {
     pub lost_groups: Vec<GroupId>,
     /// True if the account has no second factor, and has changed since the import before.
     pub has_lost_totp: bool,
+    /// True if the account lacks one of the passkeys, and has changed since the import before.
+    pub has_lost_passkey: bool,
 }
 
 impl ImportOutcome {
     /// An outcome without losses.
     pub fn new(result: ImportResult, user: Option<UserId>) -> Self {
         let (lost_identities, lost_memberships, lost_groups) = Default::default();
-        Self { result, user, lost_identities, lost_memberships, lost_groups, has_lost_totp: false }
+        Self {
+            result,
+            user,
+            lost_identities,
+            lost_memberships,
+            lost_groups,
+            has_lost_totp: false,
+            has_lost_passkey: false,
+        }
     }
 }
 
@@ -186,6 +200,7 @@ impl ImportedUser {
             password: None,
             ldap_id: None,
             totp_seed: None,
+            passkeys: None,
             identities: Vec::new(),
             organizations: Vec::new(),
             groups: Vec::new(),
@@ -200,7 +215,14 @@ impl ImportedUser {
         let by_email = self.email.as_ref().map_or(Ok(None), |email| view.user_by_email(email))?;
         let by_name =
             self.username.as_ref().map_or(Ok(None), |name| view.user_by_username(name))?;
+        let mut passkey_owners = Vec::new();
+        for passkey in self.passkeys.iter().flatten() {
+            passkey_owners.push(view.passkey_by_credential(&passkey.credential)?.map(|it| it.user));
+        }
         let conflict = |user: Option<UserId>| {
+            if passkey_owners.iter().any(|owner| owner.is_some() && *owner != user) {
+                return Some(ImportOutcome::new(ImportResult::PasskeyTaken, None));
+            }
             let holders =
                 [(&by_email, ImportResult::EmailTaken), (&by_name, ImportResult::UsernameTaken)];
             let other = holders
@@ -223,6 +245,7 @@ impl ImportedUser {
         if user.import_digest != Some(digest(&context.view(), &user)?) {
             let mut outcome = ImportOutcome::new(ImportResult::Unchanged, Some(id));
             outcome.has_lost_totp = self.totp_seed.is_some() && !user.profile.mfa_enabled;
+            outcome.has_lost_passkey = passkey_owners.iter().any(|owner| *owner != Some(id));
             if self.suspended == Some(true)
                 && !self.suspends_once
                 && !user.suspended_by.contains(&SuspendedBy::Server)
@@ -363,6 +386,9 @@ impl ImportedUser {
         {
             fields.push("totpSecret");
         }
+        if let Some(imported) = self.passkeys {
+            fields.extend(passkeys::import(context, id, imported)?.then_some("passkeys"));
+        }
         for account in self.identities {
             let provider = account.provider.clone();
             match Identity::import(context, id, account) {
@@ -421,7 +447,7 @@ fn digest(view: &View<'_>, user: &User) -> Result<SecretHash, StorageError> {
         user.password.as_ref().map(|password| &password.phc),
         view.get::<Factors>(*id)?.and_then(|factors| factors.totp).map(|app| app.generation),
         identities.iter().map(|identity| identity.account.digest()).collect::<Vec<_>>(),
-        view.list::<Passkey>(*id)?.is_empty(),
+        view.list::<Passkey>(*id)?,
     );
     let memberships = (view.organization_ids(*id)?, TenantGroupIds::read(view, *id)?);
     let usage = (user.devices.is_empty(), &user.suspended_by, &user.required_actions, memberships);

@@ -16,6 +16,7 @@ use clap::{Args, ValueEnum};
 use janua_importers::error::Error;
 use janua_importers::export::{Export, Source};
 use janua_importers::{auth0, clerk, firebase, keycloak, supabase};
+use url::Url;
 
 use self::summary::Summary;
 use self::upload::Upload;
@@ -44,6 +45,9 @@ pub struct Import {
     /// Also write Keycloak's settings, clients, roles and LDAP providers as a document for `janua apply`; it contains secrets
     #[arg(long, value_name = "FILE")]
     configuration: Option<PathBuf>,
+    /// Give the tenant the issuer of Keycloak's realm, such as `https://HOST/realms/NAME`, and import passkeys
+    #[arg(long, value_name = "URL", value_parser = realm_issuer)]
+    issuer: Option<Url>,
     /// The number of users that the source has reported; files with another number are rejected. Required for Firebase's CSV
     #[arg(long, value_name = "COUNT")]
     expect_users: Option<u64>,
@@ -95,6 +99,9 @@ pub fn run(command: &Import) -> Result<(), Failure> {
     };
     block_on(async {
         let tenant = upload.read_tenant().await?;
+        if let Some(issuer) = &command.issuer {
+            upload.set_issuer(&tenant, issuer, export.source.relying_party()).await?;
+        }
         if let Some(path) = &command.configuration
             && let Some(configuration) =
                 export.source.translate_configuration(&upload.enabled_providers(&tenant))
@@ -117,6 +124,9 @@ impl Import {
         if self.configuration.is_some() && self.from != SourceName::Keycloak {
             return Err(Failure::Usage("--configuration needs --from keycloak".into()));
         }
+        if self.issuer.is_some() && self.from != SourceName::Keycloak {
+            return Err(Failure::Usage("--issuer needs --from keycloak".into()));
+        }
         let resolve = |path: &PathBuf| path.canonicalize().ok();
         if let Some(output) = self.configuration.as_ref().and_then(resolve)
             && self.files.iter().filter_map(resolve).any(|input| input == output)
@@ -129,7 +139,10 @@ impl Import {
                 self.hash_config.as_deref(),
                 self.expect_users.is_some(),
             )?),
-            SourceName::Keycloak => Box::new(keycloak::Keycloak::new(self.configuration.is_none())),
+            SourceName::Keycloak => Box::new(keycloak::Keycloak::new(
+                self.configuration.is_none(),
+                self.issuer.as_ref().and_then(realm_name),
+            )),
             SourceName::Supabase => Box::new(supabase::Supabase::default()),
             SourceName::Clerk => Box::new(clerk::Clerk),
         })
@@ -143,6 +156,19 @@ impl From<Error> for Failure {
             Error::TemporaryFile(_) => failed(error),
         }
     }
+}
+
+/// The name of the realm in an issuer of Keycloak.
+fn realm_name(issuer: &Url) -> Option<String> {
+    let (prefix, name) = issuer.path().rsplit_once('/')?;
+    matches!(prefix, "/realms" | "/auth/realms").then(|| name.into())
+}
+
+fn realm_issuer(text: &str) -> Result<Url, &'static str> {
+    let is_plain = |url: &Url| url.as_str() == url.origin().ascii_serialization() + url.path();
+    let url = Url::parse(text.trim_end_matches('/')).ok().filter(is_plain);
+    url.filter(|url| realm_name(url).is_some())
+        .ok_or("must be https://HOST/realms/NAME or https://HOST/auth/realms/NAME")
 }
 
 fn old_and_new(text: &str) -> Result<(String, String), String> {

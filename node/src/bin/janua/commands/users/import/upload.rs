@@ -14,6 +14,7 @@ use janua_importers::user::{
 use janua_services::clock::{Clock, SystemClock};
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
+use url::Url;
 
 use super::summary::{Outcome, Summary};
 use super::{groups, organizations};
@@ -127,6 +128,30 @@ impl Upload {
         print_error(
             "Some users have no valid email address, so the import turns on usernames.emailOptional.",
         );
+        Ok(())
+    }
+
+    /// Gives the tenant the issuer of the source and the domain of its passkeys, and says so.
+    pub async fn set_issuer(
+        &self,
+        tenant: &Value,
+        issuer: &Url,
+        relying_party: Option<String>,
+    ) -> Result<(), Failure> {
+        let mut change = json!({
+            "issuerPath": issuer.path(),
+            "settings": { "webauthn": { "rpId": relying_party } },
+        });
+        // The default tenant needs no domain of its own to answer at the cluster's URL.
+        let origin = Value::from(issuer.origin().ascii_serialization());
+        if tenant["id"] != "default" || tenant["publicUrl"] != origin {
+            change["publicUrl"] = origin;
+        }
+        if !self.is_dry_run {
+            let path = format!("/admin/tenants/{}", tenant["id"].as_str().unwrap_or_default());
+            self.send(Method::PATCH, &path, |request| request.json(&change)).await?;
+        }
+        print_error(&format!("The import gives the tenant the issuer {issuer}."));
         Ok(())
     }
 
