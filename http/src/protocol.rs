@@ -5,8 +5,8 @@
 //! other bodies belong to the `Input` and `Output` types of the handler.
 
 use futures::future::BoxFuture;
-use http::HeaderMap;
 use http::request::Parts;
+use http::{HeaderMap, Method};
 use janua_base::ids::TenantId;
 use janua_base::secret::Secret;
 use utoipa::openapi::ResponseBuilder;
@@ -34,6 +34,11 @@ pub trait Protocol: Sync {
     /// True if a path belongs to the protocol, whether it has a route or not.
     fn contains_path(&self, path: &str) -> bool {
         self.prefix().is_some_and(|prefix| path.starts_with(prefix))
+    }
+
+    /// Returns the path below `/tenants/ID` for a path below a tenant's `issuerPath`, if they differ.
+    fn resolve_alias(&self, _method: &Method, _path: &str) -> Option<String> {
+        None
     }
 
     /// Returns the headers that pages of all origins may read, if the protocol is open to them regardless of the tenant.

@@ -197,6 +197,12 @@ impl Authenticator {
         })
     }
 
+    /// Returns the id and the public key of the passkey, as a relying party stores them.
+    pub fn public_parts(&self) -> [Vec<u8>; 2] {
+        let passkey = self.passkey.as_ref().expect("a passkey");
+        [passkey.id.clone(), passkey.attested(&[]).split_off(18)]
+    }
+
     /// Removes the user handle, like authenticators without discoverable credentials.
     pub fn remove_user_handle(&mut self) {
         self.passkey.as_mut().expect("a passkey").user_handle = Value::Null;

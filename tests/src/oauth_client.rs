@@ -39,7 +39,7 @@ pub fn path(endpoint: &str) -> String {
 }
 
 /// Encodes the fields of a form.
-pub(crate) fn encoded(fields: &[(&str, &str)]) -> String {
+pub fn encoded(fields: &[(&str, &str)]) -> String {
     let url = Url::parse_with_params(ISSUER, fields).expect("a URL");
     url.query().unwrap_or_default().to_owned()
 }

@@ -223,6 +223,7 @@ impl Provider {
         if scopes.is_empty() && !token.scope.is_empty() {
             return Ok(None);
         }
+        self.add_realm_claims(&mut claims, &token.client_id, "Bearer");
         claims
             .set("iss", token.iss)
             .set("sub", token.sub)

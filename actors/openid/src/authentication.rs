@@ -113,7 +113,8 @@ impl Provider {
         if client.settings.requires_par && claims.aud != self.issuer() {
             return Err(invalid("aud of the assertion must be the issuer, as a string"));
         }
-        let accepted = [self.issuer(), self.endpoint("token"), self.endpoint(endpoint)];
+        let mut accepted = ["token", endpoint].map(|name| self.endpoint_urls(name)).concat();
+        accepted.push(self.issuer());
         if !audiences(&claims.aud).iter().any(|audience| accepted.iter().any(|url| audience == url))
         {
             return Err(invalid("aud of the assertion must be the issuer"));

@@ -82,7 +82,8 @@ impl Provider {
         if claims.htm != proof.method {
             return Err(invalid("htm of the proof must be the method of the request"));
         }
-        if normalized(&claims.htu) != normalized(&self.endpoint(proof.endpoint)) {
+        let urls = self.endpoint_urls(proof.endpoint).map(|url| normalized(&url));
+        if !urls.contains(&normalized(&claims.htu)) {
             return Err(invalid("htu of the proof must be the published URL of the endpoint"));
         }
         let issued = jwt::time(claims.iat);

@@ -23,6 +23,7 @@ mod introspection;
 mod jwt;
 mod keys;
 mod logout;
+mod realm;
 mod redirect_patterns;
 mod resources;
 mod role_claims;
@@ -72,6 +73,7 @@ pub use self::error::{ErrorCode, OAuthError, shorten};
 pub use self::forward_auth::{IdentityHeaders, LoginState, ProxiedSite, VisitorCheck};
 pub use self::jwt::{CLIENT_ALGORITHMS, claimed_response_mode};
 use self::logout::{LogoutMessage, LogoutSender};
+pub use self::realm::REALM_PATHS;
 pub use self::resources::NewResourceServer;
 pub use self::sdk_rules::require_same_kind;
 pub use self::token::{TokenGrant, TokenRequest, Tokens};
@@ -157,7 +159,21 @@ impl Provider {
 
     /// The published URL of an endpoint, such as `token`.
     pub fn endpoint(&self, name: &str) -> String {
-        format!("{}/oauth/{name}", self.issuer())
+        match REALM_PATHS.iter().find(|(known, _)| *known == name).filter(|_| self.is_realm()) {
+            Some((_, path)) => format!("{}/{path}", self.issuer()),
+            None => format!("{}/oauth/{name}", self.issuer()),
+        }
+    }
+
+    /// The issuer that the tenant has without `issuerPath`. The endpoints always answer below it.
+    pub fn url_by_id(&self) -> String {
+        format!("{}/tenants/{}", self.tenant.urls().base, self.tenant.id())
+    }
+
+    /// The URLs by which a proof or an assertion may name an endpoint.
+    pub(crate) fn endpoint_urls(&self, name: &str) -> [String; 3] {
+        let below = |issuer: String| format!("{issuer}/oauth/{name}");
+        [self.endpoint(name), below(self.issuer()), below(self.url_by_id())]
     }
 
     /// The current time.

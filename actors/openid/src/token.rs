@@ -268,6 +268,7 @@ impl Provider {
             let (settings, issued) = (&request.client.settings, user.issued.unix_seconds());
             claims.add_profile(&user, &scopes, settings.username);
             claims.add_custom(&custom, ClaimTarget::IdToken);
+            self.add_realm_claims(&mut claims, &client.client_id(), "ID");
             claims
                 .set("iss", self.issuer())
                 .set("aud", request.client.client_id())
@@ -313,6 +314,7 @@ impl Provider {
         let id = [&client.id.as_bytes()[..], &owner[..], &random[..]].concat();
         let (issuer, client_id) = (self.issuer(), client.client_id());
         let own = client.settings.audience_includes_client.then(|| client_id.clone());
+        self.add_realm_claims(&mut claims, &client_id, "Bearer");
         claims.set_audiences([audience.unwrap_or_else(|| issuer.clone())].into_iter().chain(own));
         claims
             .set("iss", issuer)

@@ -40,7 +40,8 @@ async fn metadata(call: Call, _: Empty) -> Result<Raw, Error> {
     let provider = provider(&call)?;
     let issuer = provider.issuer();
     if let Some(inserted) = call.parameters.get("issuerPath")
-        && !Url::parse(&issuer).is_ok_and(|url| url.path().strip_prefix('/') == Some(inserted))
+        && !Url::parse(&provider.url_by_id())
+            .is_ok_and(|url| url.path().strip_prefix('/') == Some(inserted))
     {
         return Err(NOT_FOUND.into());
     }

@@ -8,6 +8,7 @@ mod management;
 mod par;
 mod parameters;
 mod protocol;
+mod realm;
 mod register;
 mod token;
 mod userinfo;
@@ -26,6 +27,7 @@ pub fn capabilities() -> Vec<Capability> {
         userinfo::endpoints(),
         par::endpoints(),
         register::endpoints(),
+        realm::endpoints(),
     ];
     let for_clients = for_clients.into_iter().flatten().map(protocol::endpoint).collect();
     vec![

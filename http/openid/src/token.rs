@@ -160,16 +160,27 @@ async fn introspect(call: Call, form: Parameters) -> Result<ForUser<Raw>, Error>
     respond_with_claims(&response)
 }
 
-async fn revoke(call: Call, form: Parameters) -> Result<Raw, Error> {
-    let provider = provider(&call)?;
+/// Authenticates a client that revokes a token. Beyond the rate limit, the revocation must have an effect.
+pub(crate) async fn authenticate_revocation(
+    call: &Call,
+    form: &Parameters,
+    token: Option<&str>,
+    endpoint: &str,
+) -> Result<Client, Error> {
+    let provider = provider(call)?;
     if let Err(exceeded) = call.require_within_limit() {
         // The authentication may fetch keys and spend an assertion, so this check comes first.
-        match client_of_form(&call.headers, &form).zip(form.get("token")) {
+        match client_of_form(&call.headers, form).zip(token) {
             Some((client, token)) if provider.can_revoke(&client, token).await? => {}
             _ => return Err(exceeded),
         }
     }
-    let client = authenticate(&call, &provider, &form, "revoke").await?;
+    authenticate(call, &provider, form, endpoint).await
+}
+
+async fn revoke(call: Call, form: Parameters) -> Result<Raw, Error> {
+    let provider = provider(&call)?;
+    let client = authenticate_revocation(&call, &form, form.get("token"), "revoke").await?;
     provider.revoke(&call.context(), &client, form.required("token").map_err(oauth_error)?).await?;
     respond(StatusCode::OK, &json!({}))
 }

@@ -8,6 +8,7 @@ use janua_http::request::body::has_media_type;
 use janua_http::request::input::{Empty, FORM, Input, JSON, Schemas};
 use janua_http::response::output::Raw;
 use janua_openid_actors::{ErrorCode, OAuthError, PresentedAccessToken};
+use serde_json::Value;
 use utoipa::openapi::request_body::RequestBody;
 
 use crate::parameters::Parameters;
@@ -15,12 +16,17 @@ use crate::protocol::{
     LIMIT, NO_TOKEN, authorization, dpop_proof, oauth_error, provider, respond_with_claims,
 };
 
-pub(crate) const PATH: &str = "/tenants/{tenantId}/oauth/userinfo";
+const PATH: &str = "/tenants/{tenantId}/oauth/userinfo";
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     let both =
         [get(PATH, Access::Client, LIMIT, by_get), post(PATH, Access::Client, LIMIT, by_post)];
     both.map(|endpoint| endpoint.describes("Get the claims about a user").token_check()).into()
+}
+
+/// True if the credential of an endpoint is an access token.
+pub(crate) fn takes_access_token(endpoint: &Endpoint) -> bool {
+    [PATH, crate::realm::ACCOUNT].contains(&endpoint.path)
 }
 
 /// The parameters of a `POST`. Some clients send an empty JSON object beside the header.
@@ -41,14 +47,24 @@ impl Input for OptionalForm {
 }
 
 async fn by_get(call: Call, _: Empty) -> Result<ForUser<Raw>, Error> {
-    userinfo(&call, if call.is_head { "HEAD" } else { "GET" }, None).await
+    respond_with_claims(&claims_by_header(&call, "userinfo").await?)
 }
 
 async fn by_post(call: Call, OptionalForm(form): OptionalForm) -> Result<ForUser<Raw>, Error> {
-    userinfo(&call, "POST", form.get("access_token")).await
+    respond_with_claims(&claims(&call, "POST", "userinfo", form.get("access_token")).await?)
 }
 
-async fn userinfo(call: &Call, method: &str, in_form: Option<&str>) -> Result<ForUser<Raw>, Error> {
+/// Returns the claims about the user of a `GET` to an endpoint.
+pub(crate) async fn claims_by_header(call: &Call, endpoint: &str) -> Result<Value, Error> {
+    claims(call, if call.is_head { "HEAD" } else { "GET" }, endpoint, None).await
+}
+
+async fn claims(
+    call: &Call,
+    method: &str,
+    endpoint: &str,
+    in_form: Option<&str>,
+) -> Result<Value, Error> {
     let invalid = |code, description: &'static str| oauth_error(OAuthError::new(code, description));
     let [bearer, bound] = ["Bearer", "DPoP"].map(|scheme| authorization(&call.headers, scheme));
     let presented = match (bearer, bound, in_form) {
@@ -57,12 +73,11 @@ async fn userinfo(call: &Call, method: &str, in_form: Option<&str>) -> Result<Fo
             PresentedAccessToken { token, proof: None }
         }
         (None, Some(token), None) => {
-            let proof = dpop_proof(call, method, "userinfo").map_err(oauth_error)?;
+            let proof = dpop_proof(call, method, endpoint).map_err(oauth_error)?;
             let missing = || invalid(ErrorCode::InvalidDpopProof, "Send the header DPoP");
             PresentedAccessToken { token, proof: Some(proof.ok_or_else(missing)?) }
         }
         _ => return Err(invalid(ErrorCode::InvalidRequest, "Send the access token only once")),
     };
-    let claims = provider(call)?.userinfo(&call.context(), presented).await;
-    respond_with_claims(&claims.map_err(oauth_error)?)
+    provider(call)?.userinfo(&call.context(), presented).await.map_err(oauth_error)
 }

@@ -55,6 +55,7 @@ fn is_read_by_checks(name: &str) -> bool {
             | "x-api-key"
             | "x-forwarded-for"
             | "x-janua-console"
+            | "x-janua-issuer-path"
             | "x-organization-id"
             | "x-tenant-id"
     )

@@ -6,6 +6,7 @@ pub mod base_path;
 mod context;
 pub(crate) mod head_checks;
 pub(crate) mod identification;
+mod issuer_path;
 pub mod router;
 mod steps;
 mod tenant_host;
@@ -70,6 +71,7 @@ where
     if host.is_none() {
         app.base_path.strip(&mut head.uri, exists);
     }
+    issuer_path::rewrite(app, host.as_deref(), &mut head);
     let find = |method: &Method| Some(app.find(listener, method, head.uri.path()).ok()?.0);
     let endpoint =
         find(&head.method).or_else(|| find(&Method::GET).filter(|it| it.protocol.serves_proxies()));

@@ -10,7 +10,7 @@ use janua_base::dependencies;
 use janua_base::ids::TenantNumber;
 use parking_lot::Mutex;
 
-use super::{RequestContext, anonymous, tenant_host};
+use super::{RequestContext, anonymous, issuer_path, tenant_host};
 use crate::app::App;
 use crate::browser::same_origin::{is_foreign_simple_request, is_same_origin};
 use crate::call::Call;
@@ -53,6 +53,7 @@ pub(super) async fn run<B: Stream>(
             dependencies::forbid_reuse();
         }
     }
+    issuer_path::check(&request.headers, &caller).await?;
     if tenant_host::is_navigation(endpoint)
         && let Some(redirect) =
             Box::pin(tenant_host::redirect(app, request, &caller, context)).await?

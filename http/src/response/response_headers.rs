@@ -26,11 +26,16 @@ pub fn rate_limit(headers: &mut HeaderMap, limit_status: Option<RateLimitStatus>
 }
 
 /// Adds security headers against caching, framing, referrers and content sniffing. A response may
-/// set its own `X-Frame-Options`, `Cache-Control` and `Content-Security-Policy`.
+/// set its own `X-Frame-Options`, `Cache-Control` and `Content-Security-Policy`. An empty
+/// `X-Frame-Options` is removed, because no value allows every page.
 pub fn secure(headers: &mut HeaderMap, https: bool) {
     headers.insert(X_CONTENT_TYPE_OPTIONS, const { HeaderValue::from_static("nosniff") });
     headers.insert(REFERRER_POLICY, const { HeaderValue::from_static("no-referrer") });
-    headers.entry(X_FRAME_OPTIONS).or_insert(const { HeaderValue::from_static("DENY") });
+    let framing =
+        headers.entry(X_FRAME_OPTIONS).or_insert(const { HeaderValue::from_static("DENY") });
+    if framing.is_empty() {
+        headers.remove(X_FRAME_OPTIONS);
+    }
     headers.entry(CACHE_CONTROL).or_insert(const { HeaderValue::from_static("no-store") });
     headers.entry(CONTENT_SECURITY_POLICY).or_insert(
         const { HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'") },

@@ -51,3 +51,15 @@ def test_a_token_of_the_provider_is_verified_for_its_resource_server(janua: Janu
             janua.verify_oauth_token(invalid, issuer=its_issuer, audience=its_audience)
     with pytest.raises(InvalidTokenError, match="verify_oauth_token"):
         janua.verify_access_token(token)
+
+
+def test_the_issuer_may_be_that_of_a_realm(operator: JanuaClient) -> None:
+    audience, origin = "https://api.example", f"https://{uuid4()}.example.com"
+    tenant = operator.admin.tenants.create(slug=f"realm-{uuid4().hex[:8]}")
+    operator.admin.tenants.update(tenant.id, public_url=origin, issuer_path="/realms/shop")
+    with JanuaClient(api_key=tenant.secret_key, base_url=URLS) as janua:
+        janua.resource_servers.create(name="API", identifier=audience)
+        job = janua.clients.create(name="Job", grant_types=["client_credentials"], resources=[{"identifier": audience}])
+        form = {"grant_type": "client_credentials", "client_id": job.id, "client_secret": job.secret}
+        token = httpx.post(f"{URLS[0]}/tenants/{tenant.id}/oauth/token", data=form).json()["access_token"]
+        assert janua.verify_oauth_token(token, issuer=f"{origin}/realms/shop", audience=audience).client_id == job.id

@@ -212,7 +212,8 @@ export class JanuaClient {
 
   /**
    * Verifies a bearer token that the OpenID provider has issued for a resource server. `issuer` has the form
-   * `https://id.example.com/tenants/default`, and `audience` is the identifier of the resource server.
+   * `https://id.example.com/tenants/default`, or ends with the tenant's `issuerPath`. `audience` is the identifier of
+   * the resource server.
    *
    * Check `scope` afterwards. A revoked token stays valid here until it expires; introspection rejects it at once.
    */
@@ -220,9 +221,14 @@ export class JanuaClient {
     token: string,
     expected: ExpectedClaims & { issuer: string; audience: string },
   ): Promise<OAuthTokenClaims> {
-    const path = /\/tenants\/[\w-]+$/.exec(expected.issuer)?.[0];
-    if (!path || !expected.audience) throw new TypeError('Pass the audience, and an issuer that ends with /tenants/ID');
-    return verifyToken(this.#keysAt(`${path}/oauth/jwks`), 'provider', token, expected);
+    const path = /\/(tenants|(auth\/)?realms)\/[\w.~%-]+$/.exec(expected.issuer)?.[0];
+    if (!path || !expected.audience) {
+      throw new TypeError('Pass the audience, and an issuer that ends with /tenants/ID or /realms/NAME');
+    }
+    const keys = path.startsWith('/tenants/')
+      ? 'oauth/jwks'
+      : `protocol/openid-connect/certs?host=${new URL(expected.issuer).hostname}`;
+    return verifyToken(this.#keysAt(`${path}/${keys}`), 'provider', token, expected);
   }
 
   /** Sends a request to any operation of the API, such as `GET /users/{userId}`. */

@@ -6,7 +6,7 @@ import test from 'node:test';
 
 import { JanuaClient, verifyWebhook } from '@janua/sdk';
 
-import { baseUrl, createTenant, newEmail, password, server } from './support/node.js';
+import { baseUrl, createTenant, newEmail, operator, password, server } from './support/node.js';
 
 for (const signingAlgorithm of ['ES256', 'EdDSA', 'RS256']) {
   test(`an access token with ${signingAlgorithm} is verified with cached keys`, async () => {
@@ -167,4 +167,9 @@ test('a token of the OpenID provider is verified for its resource server', async
   }
   await assert.rejects(janua.verifyOAuthToken(token, { issuer }), TypeError);
   await assert.rejects(janua.verifyAccessToken(token), /verifyOAuthToken/);
+
+  const realm = { publicUrl: `https://realm-${process.pid}.example.com`, issuerPath: '/auth/realms/shop' };
+  await operator.admin.tenants.update(id, realm);
+  const ofRealm = await janua.verifyOAuthToken(await issue(), { issuer: realm.publicUrl + realm.issuerPath, audience });
+  assert.equal(ofRealm.azp, clientId);
 });

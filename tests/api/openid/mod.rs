@@ -10,6 +10,7 @@ mod groups;
 mod management;
 mod metadata;
 mod options;
+mod realm;
 mod rights;
 mod strangers;
 mod tokens;

@@ -19,6 +19,7 @@ use crate::parameters::check_length;
 use crate::protocol;
 
 const PATH: &str = "/tenants/{tenantId}/oauth/authorize";
+const REGISTRATIONS: &str = "/tenants/{tenantId}/oauth/registrations";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -26,15 +27,27 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         post(PATH, Access::Public, Limit::Api, by_form)
             .with_impersonation(true)
             .describes("Start an authorization request with a form"),
+        get(REGISTRATIONS, Access::Public, Limit::Api, register_by_query)
+            .describes("Start an authorization request with a sign-up"),
+        post(REGISTRATIONS, Access::Public, Limit::Api, register_by_form)
+            .describes("Start an authorization request with a form and a sign-up"),
     ]
 }
 
 async fn by_query(call: Call, _: Empty) -> Result<Raw, Error> {
-    start(&call, &call.query, Arrival::Navigation).await
+    start(&call, &call.query, Arrival::Navigation, false).await
 }
 
 async fn by_form(call: Call, FormText(text): FormText) -> Result<Raw, Error> {
-    start(&call, &text, Arrival::ForeignForm).await
+    start(&call, &text, Arrival::ForeignForm, false).await
+}
+
+async fn register_by_query(call: Call, _: Empty) -> Result<Raw, Error> {
+    start(&call, &call.query, Arrival::Navigation, true).await
+}
+
+async fn register_by_form(call: Call, FormText(text): FormText) -> Result<Raw, Error> {
+    start(&call, &text, Arrival::ForeignForm, true).await
 }
 
 /// The parameters of a request: those that the browser has sent, or those of a pushed request.
@@ -43,7 +56,7 @@ struct Source {
     pushed: Option<String>,
 }
 
-async fn start(call: &Call, sent: &str, arrival: Arrival) -> Result<Raw, Error> {
+async fn start(call: &Call, sent: &str, arrival: Arrival, is_sign_up: bool) -> Result<Raw, Error> {
     let provider = protocol::provider(call)?;
     let mut subject = Subject {
         client_name: None,
@@ -73,7 +86,11 @@ async fn start(call: &Call, sent: &str, arrival: Arrival) -> Result<Raw, Error> 
         Ok(_) if lacks_push => {
             invalid("This client must push its requests; send the request_uri from /par")
         }
-        Ok(request) => {
+        Ok(request) if is_sign_up && request.prompt.none => {
+            invalid("prompt=none allows no sign-up")
+        }
+        Ok(mut request) => {
+            request.prompt.create |= is_sign_up;
             let caller = page.visit(call).await?;
             let interaction =
                 Interaction { call, provider, page, client, request, caller, arrival };

@@ -107,7 +107,8 @@ async fn by_form(call: Call, FormText(text): FormText) -> Result<Raw, Error> {
     start(&call, &text, true).await
 }
 
-async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw, Error> {
+/// Starts a logout with the parameters of a query or a form.
+pub(crate) async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw, Error> {
     // A form may come from a browser with a session, whose cookie follows after the redirect.
     if !is_form {
         limit_without_session(call)?;

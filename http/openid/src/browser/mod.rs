@@ -8,7 +8,7 @@ mod authorize;
 mod departure;
 mod device;
 mod interaction;
-mod logout;
+pub(crate) mod logout;
 mod views;
 
 use garde::Validate;
@@ -59,7 +59,10 @@ impl Protocol for IssuerPages {
 
     fn contains_path(&self, path: &str) -> bool {
         let below_issuer = path.strip_prefix("/tenants/").and_then(|rest| rest.split_once('/'));
-        matches!(below_issuer, Some((_, "oauth/authorize" | "oauth/device" | "oauth/logout")))
+        matches!(
+            below_issuer,
+            Some((_, "oauth/authorize" | "oauth/device" | "oauth/logout" | "oauth/registrations"))
+        )
     }
 
     fn allows_cross_origin(&self) -> bool {
@@ -104,7 +107,7 @@ struct DecisionForm {
 }
 
 /// The body of a form from another site. The handler parses it like a query.
-struct FormText(String);
+pub(crate) struct FormText(pub String);
 
 impl Input for FormText {
     const TAKES_BODY: bool = true;
@@ -120,7 +123,7 @@ impl Input for FormText {
 }
 
 /// Creates the first page of a request from its parameters. Only those for the language and the address apply to it.
-async fn first_page(call: &Call, parameters: &str) -> Result<Page, Error> {
+pub(crate) async fn first_page(call: &Call, parameters: &str) -> Result<Page, Error> {
     let tags = parameter(parameters, "ui_locales").or_else(|| parameter(parameters, "lang"));
     let flow = HostedFlow {
         language: tags,

@@ -46,7 +46,7 @@ pub(super) fn claimed_client(
     headers: &HeaderMap,
     body: &[u8],
 ) -> Option<String> {
-    if endpoint.path == userinfo::PATH {
+    if userinfo::takes_access_token(endpoint) {
         return match authorization(headers, "Bearer").or_else(|| authorization(headers, "DPoP")) {
             Some(token) => janua_openid_actors::claimed_client(token),
             None => janua_openid_actors::claimed_client(

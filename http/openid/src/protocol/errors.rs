@@ -70,7 +70,7 @@ pub(super) fn response(
     };
     let is_allowed = |letter: &char| matches!(letter, ' '..='~') && !matches!(letter, '"' | '\\');
     let description: String = error.in_one_line().chars().filter(is_allowed).collect();
-    let is_userinfo = endpoint.is_some_and(|endpoint| endpoint.path == userinfo::PATH);
+    let is_userinfo = endpoint.is_some_and(userinfo::takes_access_token);
     let status = match code {
         Code::UnsupportedMediaType => StatusCode::BAD_REQUEST,
         _ if is_userinfo && name == ErrorCode::InvalidDpopProof.as_str() => {

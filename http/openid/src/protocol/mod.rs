@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use http::header::{CACHE_CONTROL, PRAGMA};
 use http::request::Parts;
-use http::{HeaderName, HeaderValue, StatusCode};
+use http::{HeaderName, HeaderValue, Method, StatusCode};
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_http::app::App;
 use janua_http::browser::same_origin::is_foreign_simple_request;
@@ -28,7 +28,7 @@ use janua_http::limits::{Bucket, RateLimitSubject};
 use janua_http::protocol::Protocol;
 use janua_http::request::request_head::RequestHead;
 use janua_http::response::output::{self, Raw, Response};
-use janua_openid_actors::Provider;
+use janua_openid_actors::{Provider, REALM_PATHS};
 use janua_openid_state::ClientId;
 use janua_state::frame::authorization::Principal;
 use serde::Serialize;
@@ -46,7 +46,7 @@ pub static BUCKET: Bucket =
 pub(crate) const LIMIT: Limit = Limit::Clients(&BUCKET);
 
 /// The endpoints for clients below `<issuer>/oauth/`.
-const CLIENT_ENDPOINTS: [&str; 8] = [
+const CLIENT_ENDPOINTS: [&str; 10] = [
     "token",
     "userinfo",
     "introspect",
@@ -55,6 +55,8 @@ const CLIENT_ENDPOINTS: [&str; 8] = [
     "device_authorization",
     "register",
     "jwks",
+    "account",
+    "end_session",
 ];
 
 /// The documents below `.well-known/`.
@@ -83,6 +85,12 @@ impl Protocol for OAuthProtocol {
         }
     }
 
+    fn resolve_alias(&self, method: &Method, path: &str) -> Option<String> {
+        let (name, _) = REALM_PATHS.into_iter().find(|(_, known)| *known == path)?;
+        let may_be_of_client = name == "logout" && !matches!(*method, Method::GET | Method::HEAD);
+        Some(format!("oauth/{}", if may_be_of_client { "end_session" } else { name }))
+    }
+
     fn exposed_to_all_origins(&self) -> Option<&'static str> {
         Some("WWW-Authenticate, DPoP-Nonce, Retry-After, X-Request-ID")
     }
@@ -96,7 +104,10 @@ impl Protocol for OAuthProtocol {
     ) -> BoxFuture<'a, Result<bool, Error>> {
         Box::pin(async move {
             let parts = path.strip_prefix("/tenants/").and_then(|it| it.split_once("/oauth/"));
-            let Some((id, "token" | "userinfo" | "revoke")) = parts else { return Ok(false) };
+            let Some((id, "token" | "userinfo" | "revoke" | "account" | "end_session")) = parts
+            else {
+                return Ok(false);
+            };
             let Ok(id) = id.parse() else { return Ok(false) };
             let Some(tenant) = app.runtime()?.tenant_by_id(&id).await? else { return Ok(false) };
             Ok(Provider::of(&tenant)?.has_redirect_origin(origin).await?)

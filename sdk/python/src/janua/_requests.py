@@ -72,7 +72,7 @@ class Request:
         read_timeout = max(options.timeout, STREAM_TIMEOUT) if self.is_stream else options.timeout
         key = {"Idempotency-Key": self.idempotency_key} if self.method == "POST" else {}
         return {
-            "params": {name: value for name, value in (self.query or {}).items() if value is not None},
+            "params": {name: value for name, value in (self.query or {}).items() if value is not None} or None,
             "json": self.json,
             "content": self.content,
             "headers": {**key, **options.headers(token), **self.headers},

@@ -171,17 +171,20 @@ class AsyncJanuaClient:
     ) -> OAuthToken:
         """Verifies a bearer token that the OpenID provider has issued for a resource server.
 
-        `issuer` has the form `https://id.example.com/tenants/default`, and `audience` is the identifier of the server.
+        `issuer` has the form `https://id.example.com/tenants/default`, or ends with the tenant's `issuerPath`.
+        `audience` is the identifier of the server.
         Check `scopes` afterwards. A revoked token stays valid until it expires; introspection rejects it at once.
         """
-        path = re.search(r"/tenants/[\w-]+$", issuer)
+        path = re.search(r"/(tenants|(auth/)?realms)/[\w.~%-]+$", issuer)
         if not path or not audience:
-            raise ValueError("pass the audience, and an issuer that ends with /tenants/ID")
+            raise ValueError("pass the audience, and an issuer that ends with /tenants/ID or /realms/NAME")
         if not allow_restricted:
             reject_restricted(token)
         reject_other_client(token, client_id)
         if issuer not in self._issuer_keys:
-            self._issuer_keys[issuer] = AsyncKeys(self._transport, f"{path[0]}/oauth/jwks")
+            of_realm = f"protocol/openid-connect/certs?host={httpx.URL(issuer).host}"
+            keys = "oauth/jwks" if path[1] == "tenants" else of_realm
+            self._issuer_keys[issuer] = AsyncKeys(self._transport, f"{path[0]}/{keys}")
         return await self._issuer_keys[issuer].verify(token, OAuthToken, audience, issuer)
 
     async def access_token(self) -> str | None:
