@@ -24,13 +24,13 @@ fn sample(name: &str) -> PathBuf {
     workspace().join("tests/api/users/exports").join(name)
 }
 
-/// The first import of a guide, with the sample files.
+/// The first line of a guide's import, with the sample files. The tenant keeps its issuer.
 fn command_of_guide(node: &Node, source: &str) -> Janua {
     let guide =
         fs::read_to_string(workspace().join(format!("docs/guides/import-from-{source}.md")))
             .unwrap();
     let line = guide.lines().find_map(|line| line.strip_prefix("janua users import")).unwrap();
-    let arguments = line.split_whitespace().map(|word| {
+    let arguments = line.trim_end_matches('\\').split_whitespace().map(|word| {
         if word.ends_with(".yaml") {
             node.directory().join(word)
         } else if word.contains('.') {
