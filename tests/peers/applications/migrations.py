@@ -11,6 +11,7 @@ from pathlib import Path
 
 import realms
 from browser import PASSWORD, Browser
+from names import Record
 from run import run
 from site_under_test import REPOSITORY, free_port, responds, running, shell
 
@@ -56,8 +57,14 @@ def submit(browser, page, **fields):
 
 
 def keycloak(site):
-    program, port = install_keycloak(), free_port()
-    url = f"https://localhost:{port}"
+    record = Record(target=free_port())
+    with realms.Applications(f"{record.url}/realms/works") as applications:
+        move_realm(site, record, applications)
+
+
+def move_realm(site, record, applications):
+    program, port = install_keycloak(), record.target
+    python, url = install_python("'flask-appbuilder==5.*' authlib requests"), record.url
     os.environ.update(KC_BOOTSTRAP_ADMIN_USERNAME="admin", KC_BOOTSTRAP_ADMIN_PASSWORD=PASSWORD)
 
     @cache
@@ -84,23 +91,29 @@ def keycloak(site):
         administer("/works/users", person("former", email="former@works.example", enabled=False))
         administer("", {"realm": "customer", "enabled": True, "users": [person("kim", email="kim@customer.example")]})
         sign_in_by_saml(site, url, administer)
+        applications.start(site, administer, python)
+        applications.check("keycloak")
 
-    export, import_realm, apply, *_ = site.guide("import-from-keycloak", {"kc.sh export --realm NAME": f"{program} export --realm works"})
+    local = {"kc.sh": program, "NAME": "works", "https://sso.example.com": url}
+    export, import_realm, apply, *_ = site.guide("import-from-keycloak", local)
     shell(export)
     report = shell(import_realm)
     assert "https://app.example/*" in report and realms.SECRET not in report, report
     shell(apply)
+    record.target, site.issuer = site.port, applications.issuer
     assert [login_status(site, username=name) for name in ("kim", "shift-7", "former")] == [200, 200, 403]
     assert login_status(site, email="max@works.example") == 403
     shell("janua users reactivate max@works.example")
     assert login_status(site, email="max@works.example") == 200
     realms.allow(site, "shop", realms.CALLBACK)
-    realms.allow(site, "page", "http://localhost:1/")
+    realms.allow(site, "page", f"{applications.urls['page']}/")
+    applications.check("janua")
+    applications.close()
     realms.compare(site, expected, report)
+    url = f"https://localhost:{port}"
     token.cache_clear()
     with running("keycloak", start, responds(f"{url}/realms/master")):
         realms.second_day(site, administer)
-    realms.check_applications(site)
 
 
 def sign_in_by_saml(site, url, administer):

@@ -4,12 +4,14 @@ import base64
 import json
 import re
 import shutil
+from contextlib import ExitStack
 from itertools import product
 from pathlib import Path
 from urllib.parse import urlencode
 
 from browser import PASSWORD, Browser
-from site_under_test import REPOSITORY, free_port, responds, running, shell
+from names import HOST
+from site_under_test import REPOSITORY, free_port, running, shell
 
 CALLBACK = "https://app.example/callback"
 SECRET = "Zk3mP9aQEAGUZ8KqW2xv7NdR5tYb1LcH"
@@ -100,6 +102,7 @@ def compare(site, expected, report):
         of_subject = f"field_lost: {theirs.get('sub')}" if username else "tokens of service accounts:"
         starts = "all tokens:", f"clients: {client}:", of_subject
         notes = " ".join(line for line in map(str.strip, report.splitlines()) if line.startswith(starts))
+        notes = re.sub("without --issuer.*?;", "", notes)
         # In a sentence, these words would excuse the claim of the same name.
         notes = notes.replace("email address", "")
         for name in (set(ours) | set(theirs)) - OF_ONE_TOKEN:
@@ -176,24 +179,56 @@ def second_day(site, administer):
     expect_equal("a new user")
 
 
-def check_api(site, name, start):
-    """Runs an API that was written for Keycloak. Only its issuer changes."""
-    port = free_port()
-    shutil.copytree(PROJECTS / name, name)
-    shell(f"cd {name}; mvn --quiet --batch-mode package")
-    java = f"exec $JAVA_HOME/bin/java -Djavax.net.ssl.trustStore=trusted.p12 -Djavax.net.ssl.trustStorePassword=trusted"
+class Applications(ExitStack):
+    """Applications that were written for Keycloak. They keep running while the server behind their issuer changes."""
 
-    def status(token):
-        return Browser().request(f"http://127.0.0.1:{port}/admin", headers={"Authorization": f"Bearer {token}"}).status
+    def __init__(self, issuer):
+        super().__init__()
+        self.issuer = issuer
+        self.ports = {name: free_port() for name in ("quarkus", "spring", "flask", "page")}
+        self.urls = {name: f"http://localhost:{port}" for name, port in self.ports.items()}
 
-    with running(name, f"PORT={port} ISSUER={site.issuer} {java} -jar {name}/target/{start}", lambda: status("none") == 401):
-        assert [status(tokens(site, "shop", user, "openid")["access_token"]) for user in ("admin", "kim")] == [200, 403]
-    print(f"PASS {name}", flush=True)
+    def start(self, site, administer, python):
+        callback = f"{self.urls['flask']}/oauth-authorized/keycloak"
+        administer("/works/clients", {"clientId": "dashboards", "secret": SECRET, "redirectUris": [callback]})
+        policy = {"RpEntityName": "Works", "PasskeysEnabled": True, "ResidentKey": "required"}
+        administer("/works", {f"webAuthnPolicyPasswordless{name}": value for name, value in policy.items()}, "PUT")
+        shutil.copytree(PROJECTS, ".", dirs_exist_ok=True)
+        shell("cd page; npm install --ignore-scripts --silent")
+        shell(f"$JAVA_HOME/bin/keytool -importcert -noprompt -file {site.certificate} -keystore trusted.p12 -storepass trusted")
+        Path("hosts").write_text(f"127.0.0.1 localhost {HOST}\n")
+        java = "exec $JAVA_HOME/bin/java -Djdk.net.hosts.file=hosts -Dvertx.disableDnsResolver=true"
+        java += " -Djavax.net.ssl.trustStore=trusted.p12 -Djavax.net.ssl.trustStorePassword=trusted"
+        for name, jar in ("quarkus", "quarkus-app/quarkus-run.jar"), ("spring", "api.jar"):
+            shell(f"cd {name}; mvn --quiet --batch-mode package")
+            self.run(name, f"{java} -jar {name}/target/{jar}")
+        variables = f"PYTHONPATH='{PROJECTS.parent}' REQUESTS_CA_BUNDLE={site.certificate} SECRET={SECRET}"
+        self.run("flask", f"{python}cd flask; {variables} exec python -B -m flask run --port $PORT")
 
+    def run(self, name, script):
+        script = f"export PORT={self.ports[name]} ISSUER={self.issuer}\n{script}"
+        self.enter_context(running(name, script, lambda: Browser().request(self.urls[name])))
 
-def check_applications(site):
-    shell(f"$JAVA_HOME/bin/keytool -importcert -noprompt -file {site.certificate} -keystore trusted.p12 -storepass trusted")
-    check_api(site, "quarkus", "quarkus-app/quarkus-run.jar")
-    check_api(site, "spring", "api.jar")
-    shutil.copytree(PROJECTS / "page", "page")
-    print(shell(f"cd page; npm install --ignore-scripts --silent; node page.mjs {site.issuer} kim '{PASSWORD}'"), end="")
+    def check(self, server):
+        """Uses each application. Only the sign-in page depends on the server."""
+        protocol = f"{self.issuer}/protocol/openid-connect"
+
+        def sign_in(browser, url, user):
+            name = {"username" if server == "keycloak" else "email": user}
+            return browser.submit(browser.open(url), CALLBACK, **name, password=PASSWORD)
+
+        for user, status in ("admin", 200), ("kim", 403):
+            client = {"client_id": "shop", "redirect_uri": CALLBACK}
+            code = sign_in(Browser(), f"{protocol}/auth?response_type=code&scope=openid&{urlencode(client)}", user).query()["code"]
+            client["client_secret"] = SECRET
+            issued = Browser().request(f"{protocol}/token", dict(client, grant_type="authorization_code", code=code)).json()
+            for name in "quarkus", "spring":
+                page = Browser().request(f"{self.urls[name]}/admin", headers={"Authorization": f"Bearer {issued['access_token']}"})
+                assert page.status == status, (name, page)
+            assert Browser().request(f"{protocol}/logout", dict(client, refresh_token=issued["refresh_token"])).status == 204
+
+        browser = Browser()
+        sign_in(browser, f"{self.urls['flask']}/login/keycloak", "kim")
+        assert "kim@works.example" in browser.request(f"{self.urls['flask']}/users/userinfo/").text
+        shell(f"cd page; node page.mjs {server} {self.issuer} {self.ports['page']} kim '{PASSWORD}'")
+        print(f"PASS Quarkus, Spring, Flask-AppBuilder, keycloak-js and a passkey with {server}", flush=True)

@@ -22,7 +22,7 @@ def free_port():
 
 
 def wait_until(condition, description):
-    deadline = time.monotonic() + 180
+    deadline = time.monotonic() + 600
     while time.monotonic() < deadline:
         with suppress(OSError):
             if condition():
@@ -77,7 +77,7 @@ class Site:
         """Creates and trusts a certificate. Returns the node's settings for it."""
         shell(
             "openssl req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out certificate.pem "
-            "-subj /CN=localhost -addext subjectAltName=DNS:localhost -addext basicConstraints=critical,CA:FALSE"
+            "-subj /CN=localhost -addext subjectAltName=DNS:localhost,DNS:sso.localhost -addext basicConstraints=critical,CA:FALSE"
         )
         os.environ.update(SSL_CERT_FILE=str(self.certificate), CURL_CA_BUNDLE=str(self.certificate))
         return 'http.tls_certificate = "certificate.pem"\nhttp.tls_key = "key.pem"'
