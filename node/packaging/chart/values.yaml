@@ -18,6 +18,11 @@ nodeSettings:
     # The addresses of your ingress. Without them, all clients share its address and its rate limits.
     # trusted_proxies: [10.0.8.0/24]
 
+# The keys of [acme] in cluster.toml. If it is enabled, the service is a load balancer for the ports 443 and 80.
+acme:
+  enabled: false
+  # email: you@example.com
+
 # The configuration document of a tenant. Each pod applies it at its start.
 configuration: {}
 
@@ -59,6 +64,7 @@ resources:
   limits: { memory: 2Gi }
 
 serviceAccountName: ""
+serviceAnnotations: {} # of the service for clients, such as the options of a load balancer
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

@@ -8,7 +8,7 @@ spec:
     matchLabels: {{ include "janua.selector" . }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: http }]
+    - ports: [{ port: http }{{ if .Values.acme.enabled }}, { port: redirect }{{ end }}]
     - ports: [{ port: cluster }, { port: admin }]
       from:
         - podSelector:

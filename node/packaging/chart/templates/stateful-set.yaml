@@ -3,6 +3,9 @@
 {{- if and $backup.interval (eq (empty $backup.bucket) (empty $backup.existingClaim)) }}
   {{- fail "backup.interval needs either backup.bucket or backup.existingClaim" }}
 {{- end }}
+{{- if and .Values.acme.enabled (not (dig "http" "admin_url" "" .Values.nodeSettings | hasPrefix "http://")) }}
+  {{- fail "acme.enabled needs an http:// URL in nodeSettings.http.admin_url, because the probes use no TLS" }}
+{{- end }}
 {{- $files := .Values.filesFrom }}
 {{- if .Values.configuration }}
   {{- $files = append $files (dict "secret" (dict "name" (print .Release.Name "-configuration"))) }}
@@ -69,6 +72,9 @@ spec:
             - { name: http, containerPort: 3000 }
             - { name: admin, containerPort: 3001 }
             - { name: cluster, containerPort: 7000 }
+            {{- if .Values.acme.enabled }}
+            - { name: redirect, containerPort: 3080 }
+            {{- end }}
           env:
             - name: JANUA_NODE__NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -90,6 +96,10 @@ spec:
             - { name: JANUA_URL, value: "http://127.0.0.1:3001" }
             {{- if .Values.configuration }}
             - { name: JANUA_BOOTSTRAP__CONFIGURATION, value: /config/tenant.yaml }
+            {{- end }}
+            {{- if .Values.acme.enabled }}
+            - { name: JANUA_HTTP__REDIRECT_LISTEN, value: "0.0.0.0:3080" }
+            {{- include "janua.variables" (list "JANUA_ACME__" .Values.acme) | trim | nindent 12 }}
             {{- end }}
             {{- if $backup.existingClaim }}
             - { name: JANUA_BACKUP__DIRECTORY, value: /backups }
