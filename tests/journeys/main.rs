@@ -3,4 +3,5 @@
 mod api_reference;
 mod b2b_application;
 mod employee;
+mod production;
 mod stolen_disk;

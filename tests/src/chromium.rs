@@ -61,10 +61,17 @@ impl Browser {
 
     /// Starts a browser in another language.
     pub async fn speaking(language: &str, node: &Node) -> Self {
+        // Passkeys need a domain name, and do not work with an IP address.
+        let port = node.api.address().rsplit_once(':').expect("a port").1.to_owned();
+        Self::start(format!("http://localhost:{port}"), language, Vec::new()).await
+    }
+
+    /// Starts a browser for the pages of an origin, with further arguments of Chromium.
+    pub async fn start(base: String, language: &str, mut arguments: Vec<String>) -> Self {
         require(Requirement::Chromium);
         let profile = tempfile::tempdir().expect("a temporary directory");
         let mut driver = Driver::start();
-        let mut arguments: Vec<String> = ARGUMENTS.map(str::to_owned).into();
+        arguments.extend(ARGUMENTS.map(str::to_owned));
         arguments.push(format!("--user-data-dir={}", profile.path().display()));
         arguments.push(format!("--accept-lang={language}"));
         let capabilities = json!({
@@ -81,9 +88,7 @@ impl Browser {
         let client = connecting.await.expect("Chromium starts");
         let id = client.session_id().await.expect("a session").expect("its id");
         driver.session = id;
-        // Passkeys need a domain name, and do not work with an IP address.
-        let port = node.api.address().rsplit_once(':').expect("a port").1.to_owned();
-        Self { client, driver, base: format!("http://localhost:{port}"), _profile: profile }
+        Self { client, driver, base, _profile: profile }
     }
 
     /// Returns the origin of the node's pages.

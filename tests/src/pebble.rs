@@ -1,12 +1,19 @@
 //! The ACME authority Pebble, with a DNS server that resolves every name to 127.0.0.1.
 
 use std::fs;
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 use tempfile::TempDir;
+use tokio_rustls::rustls::pki_types::CertificateDer;
+use tokio_rustls::rustls::pki_types::pem::PemObject;
+use tokio_rustls::rustls::server::ParsedCertificate;
 
 use crate::node::client;
 use crate::ports::free_port;
@@ -127,16 +134,30 @@ impl Pebble {
     /// Returns a client that reaches `host` at 127.0.0.1, and trusts only this authority. Each
     /// request has its own handshake.
     pub fn client(&self, host: &str) -> reqwest::Client {
+        self.client_at(host, Ipv4Addr::LOCALHOST)
+    }
+
+    /// Returns such a client for another IP address.
+    pub fn client_at(&self, host: &str, ip_address: Ipv4Addr) -> reqwest::Client {
         let root = fs::read(&self.root_file).expect("the root is readable");
         let builder = reqwest::Client::builder()
             .no_proxy()
             .tls_certs_only([reqwest::Certificate::from_pem(&root).expect("a certificate")])
             .tls_info(true)
-            .resolve(host, ([127, 0, 0, 1], 0).into())
+            .resolve(host, (ip_address, 0).into())
             .pool_max_idle_per_host(0)
             .redirect(reqwest::redirect::Policy::none())
             .timeout(wait::TIMEOUT);
         builder.build().expect("a client")
+    }
+
+    /// Returns the hash of the issuing key, by which Chromium accepts the certificates.
+    pub async fn key_hash(&self) -> String {
+        let sent = client().get(format!("{}/intermediates/0", self.management_url)).send().await;
+        let pem = sent.expect("Pebble answers").text().await.expect("a text");
+        let der = CertificateDer::from_pem_slice(pem.as_bytes()).expect("PEM");
+        let issuer = ParsedCertificate::try_from(&der).expect("a certificate");
+        BASE64_STANDARD.encode(Sha256::digest(issuer.subject_public_key_info()))
     }
 
     /// Counts the orders that were placed.
