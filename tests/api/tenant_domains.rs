@@ -6,7 +6,7 @@ use janua_tests::command::{Backup, Janua};
 use janua_tests::customers::Customer;
 use janua_tests::issuer::Issuer;
 use janua_tests::node::{Api, answer};
-use janua_tests::oauth_client::{OAuthClient, part};
+use janua_tests::oauth_client::{ClientKey, OAuthClient, part};
 use janua_tests::users::{PASSWORD, User};
 use janua_tests::visitor::Visitor;
 use janua_tests::{Browser, Node, Response, endpoints};
@@ -115,6 +115,8 @@ async fn a_crawl_finds_no_url_of_the_cluster_or_of_a_header() {
         .start()
         .await;
     let (api, key) = acme(&node).await;
+    let branding = json!({ "logoUrl": api.base() + "/tenants/acme/logos/light" });
+    change(&node, "acme", json!({ "settings": { "branding": branding } })).await.expect_ok(200);
     let alice = User::register(api.clone(), "alice").await;
     let organization = alice.session.creates_organization("Acme").await;
     // These requests arrive at the host of the console.
@@ -176,7 +178,10 @@ async fn earlier_tokens_stay_valid_and_new_ones_have_the_new_issuer() {
     api.refresh(&alice.session.refresh_token).await.expect_ok(200);
     run(&node, "tenant set default issuerPath=/realms/acme").await;
     client.userinfo(tokens.member("access_token")).await.expect_http(200);
-    let refreshed = client.refresh(tokens.member("refresh_token")).await;
+    // This proof names the endpoint at the cluster's host.
+    let proof = ClientKey::generate("key").proof("POST", "token", &json!({}));
+    let form = [("grant_type", "refresh_token"), ("refresh_token", tokens.member("refresh_token"))];
+    let refreshed = answer(client.request("token", &form).header("DPoP", proof)).await;
     assert_eq!(part(refreshed.member("access_token"), 1)["iss"], api.base() + "/realms/acme");
 
     let later = alice.log_in().await;

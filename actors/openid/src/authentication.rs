@@ -114,7 +114,7 @@ impl Provider {
             return Err(invalid("aud of the assertion must be the issuer, as a string"));
         }
         let mut accepted = ["token", endpoint].map(|name| self.endpoint_urls(name)).concat();
-        accepted.push(self.issuer());
+        accepted.extend([self.issuer(), self.url_at_cluster()]);
         if !audiences(&claims.aud).iter().any(|audience| accepted.iter().any(|url| audience == url))
         {
             return Err(invalid("aud of the assertion must be the issuer"));

@@ -170,10 +170,20 @@ impl Provider {
         format!("{}/tenants/{}", self.tenant.urls().base, self.tenant.id())
     }
 
+    /// The issuer that the tenant has without a domain. The endpoints answer below it too.
+    pub(crate) fn url_at_cluster(&self) -> String {
+        format!("{}/tenants/{}", self.tenant.urls().base_at(None), self.tenant.id())
+    }
+
     /// The URLs by which a proof or an assertion may name an endpoint.
-    pub(crate) fn endpoint_urls(&self, name: &str) -> [String; 3] {
+    pub(crate) fn endpoint_urls(&self, name: &str) -> [String; 4] {
         let below = |issuer: String| format!("{issuer}/oauth/{name}");
-        [self.endpoint(name), below(self.issuer()), below(self.url_by_id())]
+        [
+            self.endpoint(name),
+            below(self.issuer()),
+            below(self.url_by_id()),
+            below(self.url_at_cluster()),
+        ]
     }
 
     /// The current time.

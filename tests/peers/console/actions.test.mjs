@@ -543,6 +543,8 @@ test('tenants, cluster and mail', async () => {
   await page.getByRole('link', { name: 'Tenants' }).click();
   await act('Rename', { Name: 'Old staging' }, visitor.row('Staging'));
   const staging = () => node.api('GET /admin/tenants/staging');
+  await act('Set domain', { 'Public URL': 'https://login.staging.example' }, visitor.row('Old staging'));
+  assert.equal((await staging()).publicUrl, 'https://login.staging.example');
   await act('Suspend', {}, visitor.row('Old staging'));
   assert.equal((await staging()).status, 'suspended');
   await act('Reactivate', {}, visitor.row('Old staging'));
