@@ -17,6 +17,7 @@ test('the console shows one lost node, names two, and recovers without a reload'
   const { page } = visitor;
   await visitor.open('default/cluster');
   await visitor.see('Healthy: tolerates 1 failure');
+  await visitor.see('No backups are scheduled');
   await visitor.check('healthy');
   page.on('load', () => assert.fail('the page has reloaded'));
 

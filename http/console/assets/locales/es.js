@@ -215,6 +215,7 @@ export default {
   'Admitted by an organization': 'Admitido por una organización',
   'Admitted like every user': 'Admitido como todos los usuarios',
   'Admitted users see this link in their account.': 'Los usuarios admitidos ven este enlace en su cuenta.',
+  'Advice for production': 'Consejos para producción',
   'After a change, copy the configuration to the proxy again.': 'Tras un cambio, hay que copiar de nuevo la configuración al proxy.',
   'After a change, enter the client secret again.': 'Tras un cambio, vuelve a escribir el secreto del cliente.',
   'After a change, every entry counts as another person.': 'Tras un cambio, cada entrada cuenta como otra persona.',

@@ -63,6 +63,7 @@ export function Cluster() {
           <${Nodes} cluster=${cluster} />
           <${Certificates} />
           <${Shards} cluster=${cluster} />
+          <${Advice} cluster=${cluster} />
           ${loaded(metrics, (data) => graphs(data, cluster))}
           ${elections(cluster)}`,
       )}
@@ -75,6 +76,13 @@ export function Cluster() {
  */
 function nodeName({ nodes }, id) {
   return nodes.find((node) => node.id === id)?.name ?? `#${id}`;
+}
+
+/** @param {{ cluster: Api.Cluster }} props */
+function Advice({ cluster: { advice } }) {
+  if (advice.length === 0) return null;
+  const line = (/** @type {string} */ text) => html`<p>${text[0]?.toUpperCase()}${text.slice(1)}.</p>`;
+  return html`<${Notice} tone="neutral"><strong>${t('Advice for production')}</strong>${advice.map(line)}<//>`;
 }
 
 /** @param {{ cluster: Api.Cluster }} props */

@@ -1544,6 +1544,10 @@ export type Cluster = {
      * Problems that the operator has to correct.
      */
     warnings: Array<string>;
+    /**
+     * Steps that remain before production, by the settings of the answering node. They do not affect `health`.
+     */
+    advice: Array<string>;
 };
 
 /**
