@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import { launch, Visitor } from './browser.mjs';
-import { Node, until } from './server.mjs';
+import { freePort, Node, until } from './server.mjs';
 
 const WITHIN_5_SECONDS = { timeout: 5000 };
 const BANNER = 'The cluster has no quorum. Unreachable: node-2 and node-3.';
@@ -76,4 +76,25 @@ test('the removal of one of two nodes needs a second confirmation', async (conte
   await visitor.fill(dialog, { 'to confirm': 'node-2' });
   await visitor.button('Remove anyway', dialog).click();
   await until('the node has left', async () => (await states()) === 'member');
+});
+
+test('the console shows a failed certificate, and renews it', async (context) => {
+  const port = await freePort();
+  const node = await Node.start({
+    'acme.enabled': true,
+    'acme.directory': 'https://127.0.0.1:1/directory',
+    'http.public_url': 'https://id.example.com',
+    'http.admin_listen': `127.0.0.1:${port}`,
+    'http.admin_url': `http://localhost:${port}`,
+  }, { url: `http://localhost:${port}` });
+  const browser = await launch();
+  context.after(() => browser.close());
+  const visitor = await Visitor.signIn(browser, node);
+  await visitor.open('default/cluster');
+  await visitor.see('the certificate of id.example.com has failed');
+  await visitor.see('no answer from 127.0.0.1');
+  await visitor.check('failed certificate');
+  await visitor.button('Renew').click();
+  await visitor.button('Renew', visitor.dialog).click();
+  await visitor.see('Certificate requested.');
 });

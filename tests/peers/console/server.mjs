@@ -81,11 +81,11 @@ export class Node {
   #process;
 
   /** Starts a node on an empty directory. With `isShipped`, only its addresses differ from the defaults. */
-  static async start(settings = {}, { isShipped = false, env = {} } = {}) {
+  static async start(settings = {}, { isShipped = false, env = {}, url } = {}) {
     const node = new Node();
     node.env = env;
     const port = await freePort();
-    node.url = `http://localhost:${port}`;
+    node.url = url ?? `http://localhost:${port}`;
     node.directory = mkdtempSync(join(tmpdir(), 'janua-console-'));
     node.settings = {
       'http.listen': `127.0.0.1:${port}`,
