@@ -18,6 +18,7 @@ pub(super) const OF_CLUSTER: &[&str] = &[
     "openid",
     "limits",
     "http.public_url",
+    "http.admin_url",
     "acme.enabled",
     "acme.email",
     "acme.directory",
