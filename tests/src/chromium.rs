@@ -352,7 +352,8 @@ impl Driver {
         let path = format!("/session/{}", self.session);
         let head = format!("DELETE {path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n");
         stream.write_all(head.as_bytes())?;
-        stream.read_to_end(&mut Vec::new()).map(drop)
+        // The driver answers after Chromium has ended, but keeps the connection open.
+        stream.read_exact(&mut [0])
     }
 }
 
