@@ -561,7 +561,7 @@ test('tenants, cluster and mail', async () => {
   await act('Set replicas', { 'Repair after': '' });
   assert.equal((await node.api('GET /admin/cluster')).repairAfter, null);
   await visitor.button('Add node').click();
-  await visitor.see(`cluster.join=${node.settings['cluster.listen']}`);
+  await visitor.see('janua cluster invite');
   await page.keyboard.press('Escape');
 
   await open('email/outbox');

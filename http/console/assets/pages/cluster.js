@@ -190,7 +190,7 @@ function elections(cluster) {
 /** @param {{ cluster: Api.Cluster }} props */
 function Nodes({ cluster }) {
   const add = html`
-    <button class="plain" onClick=${() => showDialog(joinDialog(cluster))}><${Icon} name="plus" />${t('Add node')}</button>`;
+    <button class="plain" onClick=${() => showDialog(joinDialog())}><${Icon} name="plus" />${t('Add node')}</button>`;
   const hasZones = cluster.nodes.some((node) => node.zone);
   const hasCertificates = cluster.nodes.some((node) => node.certificateExpiresAt);
   /** @type {Column<Api.ClusterNode>} */
@@ -278,26 +278,17 @@ function cancelRemoval({ id, name }) {
   });
 }
 
-/** @param {Api.Cluster} cluster */
-function joinDialog({ nodes }) {
-  const members = nodes.filter((node) => node.reachable).map((node) => node.clusterAddress);
-  const command = [
-    'JANUA_CLUSTER__SECRET="$SECRET" janua serve',
-    `--set node.name=node-${Math.max(...nodes.map(({ id }) => id)) + 1}`,
-    '--set cluster.listen=0.0.0.0:7000',
-    '--set cluster.advertise="$HOST:7000"',
-    `--set cluster.join=${members.join(',')}`,
-  ].join(' \\\n  ');
+function joinDialog() {
   return html`
     <${Dialog} title=${t('Add node')} description=${t('The cluster keeps serving while a node joins.')}>
       <ol class="numbered">
         <li class="ways">
-          <p>${t('Print the secret of the cluster on a running node.')}</p>
-          <${CodeBlock} code="janua cluster secret" />
+          <p>${t('Print the setup command on a running node. It contains secrets.')}</p>
+          <${CodeBlock} code="janua cluster invite" />
         </li>
         <li class="ways">
-          <p>${t('Start the new node with this secret and its own address.')}</p>
-          <${CodeBlock} code=${command} />
+          <p>${t('Start the new node, after you have run that command on its machine.')}</p>
+          <${CodeBlock} code="sudo janua serve" />
         </li>
       </ol>
     <//>`;
