@@ -2,12 +2,14 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::Write;
+use std::sync::OnceLock;
 
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use http::header::{
-    ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE, ETAG, IF_NONE_MATCH, VARY,
+    ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, ETAG,
+    IF_NONE_MATCH, VARY,
 };
 use http::{HeaderMap, HeaderValue, StatusCode};
 
@@ -20,6 +22,8 @@ pub struct Document {
     content_type: &'static str,
     plain: Bytes,
     gzip: Bytes,
+    /// The content, split at the cluster's URL.
+    around_url: OnceLock<Vec<Bytes>>,
     tag: String,
     caching: &'static str,
 }
@@ -31,7 +35,8 @@ impl Document {
         plain.hash(&mut hasher);
         let tag = format!("{:016x}", hasher.finish());
         let gzip = compressed(&plain).map(Bytes::from).unwrap_or_else(|_| plain.clone());
-        Self { content_type, plain, gzip, tag, caching: "public, max-age=300" }
+        let around_url = OnceLock::new();
+        Self { content_type, plain, gzip, around_url, tag, caching: "public, max-age=300" }
     }
 
     /// Marks the document as immutable (RFC 8246), for URLs that change with the content.
@@ -48,15 +53,35 @@ impl Document {
     /// Creates the response with a document that contains the cluster's URL. At a tenant's host, it has the tenant's.
     pub fn respond_at_host(&self, call: &Call) -> Response {
         let Some(host) = &call.host else { return self.respond(&call.headers) };
-        let text = std::str::from_utf8(&self.plain).unwrap_or_default();
-        let plain = Bytes::from(text.replace(call.app.base_url_at(None), &host.url));
-        Self { gzip: plain.clone(), plain, tag: self.tag.clone(), ..*self }.respond(&call.headers)
+        let parts = self.replace(call.app.base_url_at(None), &host.url);
+        let mut response = self.respond_as(&call.headers, false);
+        if response.status() == StatusCode::OK {
+            let length: usize = parts.iter().map(Bytes::len).sum();
+            response.headers_mut().insert(CONTENT_LENGTH, HeaderValue::from(length));
+            *response.body_mut() = Body::stream(futures::stream::iter(parts.into_iter().map(Ok)));
+        }
+        response
+    }
+
+    /// Returns the parts of the content, with another URL in place of the cluster's.
+    ///
+    /// Invariant: they share the document's memory, because anybody may request it without a limit, and never read it.
+    fn replace(&self, cluster_url: &str, url: &str) -> Vec<Bytes> {
+        let parts = self.around_url.get_or_init(|| {
+            let text = std::str::from_utf8(&self.plain).unwrap_or_default();
+            text.split(cluster_url).map(|part| self.plain.slice_ref(part.as_bytes())).collect()
+        });
+        let url = Bytes::from(url.to_owned());
+        parts.iter().flat_map(|part| [url.clone(), part.clone()]).skip(1).collect()
     }
 
     /// Creates the response for a client: compressed, plain, or 304 if the client has the current
     /// version.
     pub fn respond(&self, request: &HeaderMap) -> Response {
-        let gzip = accepts_gzip(request) && self.gzip.len() < self.plain.len();
+        self.respond_as(request, accepts_gzip(request) && self.gzip.len() < self.plain.len())
+    }
+
+    fn respond_as(&self, request: &HeaderMap, gzip: bool) -> Response {
         let etag =
             if gzip { format!("\"{}-gzip\"", self.tag) } else { format!("\"{}\"", self.tag) };
         let mut response = if is_cached(request, &etag) {
@@ -120,6 +145,16 @@ mod tests {
 
     fn headers_with(name: http::HeaderName, value: &str) -> HeaderMap {
         HeaderMap::from_iter([(name, HeaderValue::from_str(value).unwrap())])
+    }
+
+    #[test]
+    fn another_url_needs_no_copy_of_the_document() {
+        let document = Document::new("text/plain", "at cluster, or cluster".into());
+        for url in ["acme", "globex"] {
+            let parts = document.replace("cluster", url);
+            assert_eq!(parts.concat(), format!("at {url}, or {url}").into_bytes());
+            assert_eq!(parts[0].as_ptr(), document.plain.as_ptr());
+        }
     }
 
     #[tokio::test]
