@@ -108,6 +108,18 @@ async fn the_host_selects_its_tenant_and_serves_nothing_else() {
 }
 
 #[tokio::test]
+async fn an_absolute_target_replaces_the_host_header() {
+    let node = Node::start().await;
+    acme(&node).await;
+    let proxy = reqwest::Proxy::http(node.api.base()).unwrap();
+    let client = reqwest::Client::builder().proxy(proxy).build().unwrap();
+    for (target, status) in [("acme.localhost", 404), ("localhost", 401)] {
+        let request = client.get(format!("http://{target}/admin/tenants"));
+        answer(request.header("Host", "localhost")).await.expect_http(status);
+    }
+}
+
+#[tokio::test]
 async fn a_crawl_finds_no_url_of_the_cluster_or_of_a_header() {
     let node = Node::with("http.public_url", "http://cluster.localhost/prefix")
         .with("mail.from", "no-reply@example.com")

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use http::header::{HOST, LOCATION, SET_COOKIE};
 use http::request::Parts;
-use http::{HeaderMap, HeaderValue, StatusCode};
+use http::{HeaderMap, HeaderValue, StatusCode, Uri};
 use janua_actors::hosts::Hosts;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantId;
@@ -35,8 +35,7 @@ const IN_QUERY: [Purpose; 5] = [
 
 /// Returns the tenant of a request's host, if it has one.
 pub(super) async fn find(app: &App, head: &Parts, arrival: Instant) -> Option<Arc<TenantHost>> {
-    let (name, path) =
-        (name_in(&head.headers).or_else(|| head.uri.host().map(host_of))?, head.uri.path());
+    let (name, path) = (name_in(&head.uri, &head.headers)?, head.uri.path());
     let is_address =
         name.starts_with('[') || name.bytes().all(|it| it.is_ascii_digit() || it == b'.');
     if is_address || app.is_cluster_host(name) || matches!(path, "/health/live" | "/health/ready") {
@@ -58,8 +57,9 @@ pub(super) async fn find(app: &App, head: &Parts, arrival: Instant) -> Option<Ar
     }
 }
 
-fn name_in(headers: &HeaderMap) -> Option<&str> {
-    headers.get(HOST)?.to_str().ok().map(host_of)
+/// Returns the host of a request. That of an absolute target replaces the header (RFC 9112 §3.2.2).
+fn name_in<'a>(target: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
+    target.host().or_else(|| headers.get(HOST)?.to_str().ok()).map(host_of)
 }
 
 /// Names the tenant of the host in a request. The error is for a request that this host does not serve.
@@ -114,7 +114,7 @@ pub(super) async fn redirect(
         return Ok(None);
     };
     let cached = tenant.cached().await?;
-    let name = name_in(&request.headers).or(request.uri.host()).unwrap_or_default();
+    let name = name_in(&request.uri, &request.headers).unwrap_or_default();
     let elsewhere =
         cached.urls.own.url.as_ref().filter(|url| !host_of(url).eq_ignore_ascii_case(name));
     let Some((url, target)) = elsewhere.zip(request.uri.path_and_query()) else { return Ok(None) };
