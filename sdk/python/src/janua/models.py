@@ -852,6 +852,26 @@ class HookTest(Model):
     """True if the response was valid."""
 
 
+class HostCertificate(Model):
+    """The automatic certificate of a host."""
+
+    error: str | None = Field(...)
+    """Last error of the authority; `null` after a success."""
+    expires_at: AwareDatetime | None = Field(..., alias="expiresAt")
+    """End of the validity; `null` before the first certificate."""
+    host: str
+    """DNS name of the cluster or of a tenant."""
+    status: Literal["pending", "valid", "failed"] | str
+    """`pending`, `valid` or `failed`. After a failed renewal, the former certificate stays in use."""
+
+
+class HostCertificates(Model):
+    """The automatic certificates."""
+
+    certificates: list[HostCertificate]
+    """One entry for each host; none without `acme.enabled`."""
+
+
 class ImpersonationLink(Model):
     """A link that works once, within 60 seconds."""
 
@@ -2362,21 +2382,6 @@ class AuthenticatorSelection(Model):
     """Always `required`: the device must verify the user, for example by PIN or fingerprint."""
 
 
-class HostCertificate(Model):
-    """The automatic certificate of a host."""
-
-    error: str | None = Field(...)
-    expires_at: AwareDatetime | None = Field(..., alias="expiresAt")
-    host: str
-    status: str
-
-
-class HostCertificates(Model):
-    """The automatic certificates."""
-
-    certificates: list[HostCertificate]
-
-
 class Backup(Model):
     """A backup."""
 
@@ -3292,6 +3297,8 @@ class Tenant(Model):
     """Version of name and settings, as in the header `ETag`. With it as `If-Match`, an update overwrites no other one."""
     id: str
     """Unique id of the tenant."""
+    issuer_path: str | None = Field(..., alias="issuerPath")
+    """Path that replaces `/tenants/ID` in the OpenID issuer; `null` for none."""
     managed_by: dict[str, str] | None = Field(None, alias="managedBy")
     """The sources of the documents that manage settings."""
     moved_bytes: int | None = Field(None, alias="movedBytes")
@@ -3302,6 +3309,8 @@ class Tenant(Model):
     """Display name of the tenant."""
     paused: bool | None = None
     """True for a restored copy that calls no receiver or directory until it is resumed. Otherwise absent."""
+    public_url: str | None = Field(..., alias="publicUrl")
+    """Origin of the tenant's own domain. Without one it is `null`, and at `/tenant` the URL of the cluster."""
     purge_at: AwareDatetime | None = Field(..., alias="purgeAt")
     """Time at which a deleted tenant is erased. Until then it can be reactivated."""
     requests_per_second: float | None = Field(None, alias="requestsPerSecond")
@@ -3416,6 +3425,8 @@ class Clients(PageInfo):
 class Cluster(Model):
     """The cluster."""
 
+    advice: list[str]
+    """Steps that remain before production, by the settings of the answering node. They do not affect `health`."""
     agreed_version: int = Field(..., alias="agreedVersion")
     """Version of commands and records that all nodes have agreed on."""
     balanced: bool
@@ -3476,8 +3487,6 @@ class CurrentTenant(Tenant):
     """Paths of the settings that the tenant has set, including secrets. All others have their default."""
     providers: list[TenantProvider]
     """Identity providers that the tenant can use, enabled or not."""
-    public_url: str = Field(..., alias="publicUrl")
-    """Base URL of the API and of the hosted pages."""
     smtp_server: str | None = Field(..., alias="smtpServer")
     """The setting `mail.smtpUrl` without its password; `null` if the tenant has none."""
 

@@ -886,6 +886,21 @@ class ImportedIdentity(TypedDict):
     """The permanent id of the account at the provider (`sub`)."""
 
 
+class ImportedPasskey(TypedDict):
+    """A passkey that was registered at another server."""
+
+    counter: NotRequired[int | None]
+    """Signature counter at the last use."""
+    credential_id: str
+    """Credential id, base64url."""
+    name: NotRequired[str | None]
+    """Name that the user has given to the passkey."""
+    public_key: str
+    """Public key in the format of COSE, base64url."""
+    user_handle: str
+    """User handle that the other server has given to the authenticator, base64url."""
+
+
 class InviteAdministratorRequest(TypedDict):
     """Request to invite an administrator."""
 
@@ -2921,8 +2936,17 @@ class ClientRequest(TypedDict):
 class ConfigureRequest(TypedDict):
     """Changes to a tenant."""
 
+    force: NotRequired[bool | None]
+    """True to change `publicUrl` even if passkeys or connections stop working."""
+    issuer_path: NotRequired[str | None]
+    """
+    `/realms/NAME` or `/auth/realms/NAME`, which replaces `/tenants/ID` in the OpenID issuer; `null` removes it.
+    Only an operator sets it.
+    """
     name: NotRequired[str | None]
     """New display name of the tenant."""
+    public_url: NotRequired[str | None]
+    """Origin of the tenant's own domain; `null` removes it. Only an operator sets it."""
     settings: NotRequired[TenantSettingsRequest | None]
     storage_quota: NotRequired[int | None]
     """
@@ -3040,6 +3064,8 @@ class ImportLine(TypedDict):
     """Custom data that the user can read and change; at most 16 KiB as JSON."""
     organization_ids: NotRequired[list[str] | None]
     """Organizations in which the user becomes a `member`. A secret key needs `members:write` for them."""
+    passkeys: NotRequired[list[ImportedPasskey] | None]
+    """Passkeys that were registered for the tenant's `webauthn.rpId`. They replace those of an earlier import."""
     password_hash: NotRequired[str | None]
     """
     Password hash: bcrypt, scrypt, PBKDF2, Argon2 or SHA-crypt. Accepted formats are PHC, modular

@@ -59,6 +59,7 @@ export interface Operations {
   'GET /admin/backup': { input: types.GetAdminBackupData; output: types.GetAdminBackupResponse };
   'GET /admin/backup/recovery-key': { input: types.GetAdminBackupRecoveryKeyData; output: types.GetAdminBackupRecoveryKeyResponse };
   'GET /admin/backups': { input: types.GetAdminBackupsData; output: types.GetAdminBackupsResponse };
+  'GET /admin/certificates': { input: types.GetAdminCertificatesData; output: types.GetAdminCertificatesResponse };
   'GET /admin/cluster': { input: types.GetAdminClusterData; output: types.GetAdminClusterResponse };
   'GET /admin/cluster/metrics': { input: types.GetAdminClusterMetricsData; output: types.GetAdminClusterMetricsResponse };
   'GET /admin/mail': { input: types.GetAdminMailData; output: types.GetAdminMailResponse };
@@ -193,6 +194,7 @@ export interface Operations {
   'POST /admin/administrators': { input: types.PostAdminAdministratorsData; output: types.PostAdminAdministratorsResponse };
   'POST /admin/administrators/{administratorId}/link': { input: types.PostAdminAdministratorsAdministratorIdLinkData; output: types.PostAdminAdministratorsAdministratorIdLinkResponse };
   'POST /admin/audit/events': { input: types.PostAdminAuditEventsData; output: types.PostAdminAuditEventsResponse };
+  'POST /admin/certificates/{host}/renew': { input: types.PostAdminCertificatesHostRenewData; output: types.PostAdminCertificatesHostRenewResponse };
   'POST /admin/cluster/rebalance': { input: types.PostAdminClusterRebalanceData; output: types.PostAdminClusterRebalanceResponse };
   'POST /admin/cluster/repair': { input: types.PostAdminClusterRepairData; output: types.PostAdminClusterRepairResponse };
   'POST /admin/cluster/resume': { input: types.PostAdminClusterResumeData; output: types.PostAdminClusterResumeResponse };
@@ -336,6 +338,7 @@ export type ErrorCode =
   | 'challenge_required'
   | 'deletion_not_allowed'
   | 'denied_by_hook'
+  | 'domain_in_use'
   | 'domain_not_verified'
   | 'domain_taken'
   | 'email_already_exists'

@@ -813,6 +813,11 @@ export type CallbackRequest = {
 };
 
 /**
+ * State of an automatic certificate.
+ */
+export type CertificateStatus = 'pending' | 'valid' | 'failed';
+
+/**
  * Changes to the cluster. A field that is absent keeps its value.
  */
 export type ChangeClusterRequest = {
@@ -1479,6 +1484,10 @@ export type Clients = PageInfo & {
  */
 export type Cluster = {
     /**
+     * Steps that remain before production, by the settings of the answering node. They do not affect `health`.
+     */
+    advice: Array<string>;
+    /**
      * Version of commands and records that all nodes have agreed on.
      */
     agreedVersion: number;
@@ -1544,10 +1553,6 @@ export type Cluster = {
      * Problems that the operator has to correct.
      */
     warnings: Array<string>;
-    /**
-     * Steps that remain before production, by the settings of the answering node. They do not affect `health`.
-     */
-    advice: Array<string>;
 };
 
 /**
@@ -1905,9 +1910,22 @@ export type ConfigurationPlan = {
  */
 export type ConfigureRequest = {
     /**
+     * True to change `publicUrl` even if passkeys or connections stop working.
+     */
+    force?: boolean | null;
+    /**
+     * `/realms/NAME` or `/auth/realms/NAME`, which replaces `/tenants/ID` in the OpenID issuer; `null` removes it.
+     * Only an operator sets it.
+     */
+    issuerPath?: string | null;
+    /**
      * New display name of the tenant.
      */
     name?: string | null;
+    /**
+     * Origin of the tenant's own domain; `null` removes it. Only an operator sets it.
+     */
+    publicUrl?: string | null;
     /**
      * Settings to change, as a JSON merge patch (RFC 7396). Absent settings stay unchanged, and `null` restores a default.
      */
@@ -3951,10 +3969,6 @@ export type CurrentTenant = Tenant & {
      */
     providers: Array<TenantProvider>;
     /**
-     * Base URL of the API and of the hosted pages.
-     */
-    publicUrl: string;
-    /**
      * The setting `mail.smtpUrl` without its password; `null` if the tenant has none.
      */
     smtpServer: string | null;
@@ -5081,6 +5095,38 @@ export type Hooks = PageInfo & {
 };
 
 /**
+ * The automatic certificate of a host.
+ */
+export type HostCertificate = {
+    /**
+     * Last error of the authority; `null` after a success.
+     */
+    error: string | null;
+    /**
+     * End of the validity; `null` before the first certificate.
+     */
+    expiresAt: string | null;
+    /**
+     * DNS name of the cluster or of a tenant.
+     */
+    host: string;
+    /**
+     * `pending`, `valid` or `failed`. After a failed renewal, the former certificate stays in use.
+     */
+    status: CertificateStatus;
+};
+
+/**
+ * The automatic certificates.
+ */
+export type HostCertificates = {
+    /**
+     * One entry for each host; none without `acme.enabled`.
+     */
+    certificates: Array<HostCertificate>;
+};
+
+/**
  * The identities of the user.
  */
 export type IdentityList = {
@@ -5212,6 +5258,10 @@ export type ImportLine = {
      */
     organizationIds?: Array<string> | null;
     /**
+     * Passkeys that were registered for the tenant's `webauthn.rpId`. They replace those of an earlier import.
+     */
+    passkeys?: Array<ImportedPasskey> | null;
+    /**
      * Password hash: bcrypt, scrypt, PBKDF2, Argon2 or SHA-crypt. Accepted formats are PHC, modular
      * crypt, Django, passlib, Werkzeug, WordPress, ASP.NET Identity, and Firebase as
      * `$fbscrypt$v=1,n=14,r=8,p=1,ss=…,sk=…$salt$hash`. The first login with the password replaces
@@ -5308,6 +5358,32 @@ export type ImportedLine = {
      * Effect of a line on its user: `created`, `updated`, `unchanged`, or `failed` if not imported.
      */
     result: 'created' | 'updated' | 'unchanged' | 'failed';
+};
+
+/**
+ * A passkey that was registered at another server.
+ */
+export type ImportedPasskey = {
+    /**
+     * Signature counter at the last use.
+     */
+    counter?: number | null;
+    /**
+     * Credential id, base64url.
+     */
+    credentialId: string;
+    /**
+     * Name that the user has given to the passkey.
+     */
+    name?: string | null;
+    /**
+     * Public key in the format of COSE, base64url.
+     */
+    publicKey: string;
+    /**
+     * User handle that the other server has given to the authenticator, base64url.
+     */
+    userHandle: string;
 };
 
 /**
@@ -8893,6 +8969,10 @@ export type Tenant = {
      */
     id: string;
     /**
+     * Path that replaces `/tenants/ID` in the OpenID issuer; `null` for none.
+     */
+    issuerPath: string | null;
+    /**
      * The sources of the documents that manage settings.
      */
     managedBy?: {
@@ -8914,6 +8994,10 @@ export type Tenant = {
      * True for a restored copy that calls no receiver or directory until it is resumed. Otherwise absent.
      */
     paused?: boolean;
+    /**
+     * Origin of the tenant's own domain. Without one it is `null`, and at `/tenant` the URL of the cluster.
+     */
+    publicUrl: string | null;
     /**
      * Time at which a deleted tenant is erased. Until then it can be reactivated.
      */
@@ -10841,9 +10925,22 @@ export type Webhooks = PageInfo & {
  */
 export type ConfigureRequestWritable = {
     /**
+     * True to change `publicUrl` even if passkeys or connections stop working.
+     */
+    force?: boolean | null;
+    /**
+     * `/realms/NAME` or `/auth/realms/NAME`, which replaces `/tenants/ID` in the OpenID issuer; `null` removes it.
+     * Only an operator sets it.
+     */
+    issuerPath?: string | null;
+    /**
      * New display name of the tenant.
      */
     name?: string | null;
+    /**
+     * Origin of the tenant's own domain; `null` removes it. Only an operator sets it.
+     */
+    publicUrl?: string | null;
     /**
      * Settings to change, as a JSON merge patch (RFC 7396). Absent settings stay unchanged, and `null` restores a default.
      */
@@ -12016,6 +12113,55 @@ export type GetAdminBackupsResponses = {
 };
 
 export type GetAdminBackupsResponse = GetAdminBackupsResponses[keyof GetAdminBackupsResponses];
+
+export type GetAdminCertificatesData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/admin/certificates';
+};
+
+export type GetAdminCertificatesResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: HostCertificates;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type GetAdminCertificatesResponse = GetAdminCertificatesResponses[keyof GetAdminCertificatesResponses];
+
+export type PostAdminCertificatesHostRenewData = {
+    body?: never;
+    path: {
+        host: string;
+    };
+    query?: never;
+    url: '/admin/certificates/{host}/renew';
+};
+
+export type PostAdminCertificatesHostRenewResponses = {
+    /**
+     * Success
+     */
+    200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
+        message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAdminCertificatesHostRenewResponse = PostAdminCertificatesHostRenewResponses[keyof PostAdminCertificatesHostRenewResponses];
 
 export type GetAdminClusterData = {
     body?: never;
