@@ -210,6 +210,24 @@ async fn the_file_of_another_user_is_read_only_on_request() {
 
 #[tokio::test]
 #[ignore = "needs root"]
+async fn a_relative_directory_of_another_user_is_used_only_on_request() {
+    require(Requirement::Chown);
+    let home = tempdir().unwrap();
+    init(home.path(), "").await;
+    let _node = serve(home.path(), "").await;
+    let file = format!("[http]\nlisten = '127.0.0.1:{}'", free_port());
+    fs::write(home.path().join("janua.toml"), file).unwrap();
+    succeed(home.path(), "tenant create acme").await;
+    chown(home.path().join("data"), Some(USER), None).unwrap();
+    for (flag, is_used) in [("", false), ("--config janua.toml", false), ("--data-dir data", true)]
+    {
+        let listed = janua(home.path(), &format!("tenant list {flag}")).run().await;
+        assert_eq!(listed.stdout.contains("acme"), is_used, "{flag}: {}", listed.stderr);
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs root"]
 async fn root_opens_a_privileged_port_and_continues_as_the_owner() {
     require(Requirement::Chown);
     let home = tempdir().unwrap();

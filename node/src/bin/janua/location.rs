@@ -57,7 +57,6 @@ impl Location {
             Input::Value(Source::Flag("--data-dir".into()), "node.data_dir".into(), path.into())
         };
         let open = |default: Option<&str>, file: Option<PathBuf>| -> Result<_, Failure> {
-            let is_named = file.is_some() || self.is_given();
             let given = self.data_dir.as_deref().map(directory);
             let inputs =
                 [default.map(directory), file.map(Input::File), Some(Input::environment()), given];
@@ -65,7 +64,7 @@ impl Location {
             let config = config::load(&inputs).map_err(Failure::Configuration)?;
             let path = &config.node.data_dir;
             // In a shared working directory, another user could pose as the node and receive secrets.
-            let is_trusted = is_named || path.is_absolute() || is_of_caller(path);
+            let is_trusted = self.data_dir.is_some() || path.is_absolute() || is_of_caller(path);
             let access = if is_trusted { LocalAccess::read(path) } else { None };
             Ok((config, access))
         };
