@@ -107,7 +107,7 @@ async fn the_data_directory_replaces_the_token_only_at_the_local_port_of_a_runni
     let named = format!("cluster status --config {}/janua.toml", home.path().display());
     let status = succeed(elsewhere.path(), &named).await.stdout;
     let advice: String = status.lines().filter(|line| line.starts_with("advice: ")).collect();
-    for words in ["mail.smtp_url", "backup.interval", "no failure"] {
+    for words in ["mail.smtp_url", "backup.interval", "http.admin_listen", "no failure"] {
         assert!(advice.contains(words), "{status}");
     }
     assert!(!status.contains("key_file") && !status.contains("warning"), "{status}");
@@ -191,6 +191,7 @@ async fn an_admin_listener_with_an_http_url_has_no_tls() {
     let public = format!("http://{}/health/ready", listening["address"].as_str().unwrap());
     assert!(client().get(public).send().await.is_err());
     succeed(home.path(), "users list").await;
+    assert!(!succeed(home.path(), "cluster status").await.stdout.contains("http.admin_listen"));
 }
 
 #[tokio::test]

@@ -354,6 +354,10 @@ pub fn advice(config: &Config) -> Vec<String> {
             "no backups are scheduled: set backup.interval, and backup.bucket or backup.directory",
         ),
         (lacks_key, "no key file encrypts the secrets of this node: set storage.key_file"),
+        (
+            config.http.admin_listen.is_none() && !config.http.public_url.is_loopback(),
+            "/metrics and the console answer at the public URL: set http.admin_listen",
+        ),
     ];
     all.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.into()).collect()
 }
