@@ -1,5 +1,6 @@
 //! A tenant with its own domain.
 
+use janua_tests::administrators::Administrator;
 use janua_tests::authenticator::Authenticator;
 use janua_tests::browser::{location, parameter};
 use janua_tests::command::{Backup, Janua};
@@ -105,6 +106,16 @@ async fn the_host_selects_its_tenant_and_serves_nothing_else() {
             .await
             .expect_http(404);
     }
+}
+
+#[tokio::test]
+async fn the_cookie_of_the_console_is_no_credential_at_the_host_of_a_tenant() {
+    let node = Node::start().await;
+    let mut administrator = Administrator::with_role(&node, "admin").await;
+    let api = node.give_domain("default").await;
+    administrator.get("/users").await.expect_http(200);
+    administrator.switch_to(&api);
+    administrator.get("/users").await.expect_error(401, "authentication_required");
 }
 
 #[tokio::test]

@@ -16,7 +16,7 @@ use crate::endpoint::Endpoint;
 use crate::error::{Code, Error};
 
 /// Header that makes the API accept the cookie.
-const CONSOLE: HeaderName = HeaderName::from_static("x-janua-console");
+pub(crate) const CONSOLE: HeaderName = HeaderName::from_static("x-janua-console");
 
 /// Header of a request that is no activity of the session.
 const POLL: HeaderName = HeaderName::from_static("x-janua-poll");

@@ -8,7 +8,7 @@
 mod browser;
 mod claims;
 mod client;
-mod console;
+pub(crate) mod console;
 mod operator;
 
 use std::sync::Arc;

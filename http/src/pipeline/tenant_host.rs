@@ -18,6 +18,7 @@ use tokio::time::Instant;
 
 use super::RequestContext;
 use crate::app::{App, Listener};
+use crate::caller::console::CONSOLE;
 use crate::caller::{Caller, TENANT_ID};
 use crate::endpoint::{Access, Endpoint, is_administrative};
 use crate::error::{Code, Error};
@@ -76,6 +77,8 @@ pub(super) fn select(
         || head.headers.get_all(TENANT_ID).iter().any(|name| is_other(name.as_bytes()));
     let value = |text: &str| HeaderValue::from_str(text).map_err(|_| Code::ResourceNotFound);
     head.headers.insert(TENANT_ID, value(host.id.as_str())?);
+    // This host has no console, so its cookie is no credential here.
+    head.headers.remove(CONSOLE);
     if let Some(authority) = head.uri.authority().filter(|_| endpoint.is_some_and(is_navigation)) {
         // A forwarded request has no authority in its target.
         head.headers.entry(HOST).or_insert(value(authority.as_str())?);
