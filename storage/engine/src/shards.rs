@@ -39,6 +39,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(50);
 const SIMILAR_SPEED: Duration = Duration::from_millis(50);
 /// Time limit for the shards to get a leader during opening; after it, `health` reports the others.
 const LEAD_DEADLINE: Duration = Duration::from_secs(10);
+/// The same for a node with others. It may lack a quorum, and must then serve its certificates.
+const MEMBER_LEAD_DEADLINE: Duration = Duration::from_secs(1);
 
 /// Shards of a node with an open data directory.
 pub struct Shards {
@@ -288,7 +290,9 @@ impl Shards {
         let log = self.log.progress();
         let work = || log.writes() + self.iter().map(|shard| shard.next_index()).sum::<u64>();
         let mut before = work();
-        while timeout(LEAD_DEADLINE, self.all_have_leaders()).await.is_err()
+        let has_others = self.iter().any(|shard| shard.is_member() && !shard.is_alone());
+        let deadline = if has_others { MEMBER_LEAD_DEADLINE } else { LEAD_DEADLINE };
+        while timeout(deadline, self.all_have_leaders()).await.is_err()
             && self.iter().all(|shard| shard.is_alone())
             && (work() != before || log.stalled_for().is_some())
         {
