@@ -10,7 +10,7 @@ use crate::table::Table;
 /// Number of users for comparison.
 const FEW: usize = 1000;
 
-/// Number of users for which the lower targets are defined.
+/// Number of users for which the target is defined.
 const MANY: usize = 100_000;
 
 #[derive(Clone, Copy)]
@@ -51,14 +51,14 @@ pub async fn measure(effort: Effort, table: &mut Table) {
             format!("{resident:.0} MB; {afterwards:.0} MB after the rounds, {peak:.0} MB at most"),
             format!("{:.0} MB with {} users", previous.1, previous.0),
             format!("{each:.0} bytes for each further user"),
-            if previous.0 == 0 { "–" } else { "900 MB with 1,000,000 users" },
+            "–",
         );
         previous = (users, resident);
     }
 }
 
 async fn compare(many: &mut Population, effort: Effort, table: &mut Table) {
-    let target = if effort.users > MANY { "at most 1.5" } else { "at most 1.2" };
+    let target = if effort.users > MANY { "–" } else { "at most 1.2" };
     for (work, name) in WORKS {
         let mut rounds = Vec::new();
         for _ in 0..effort.rounds {

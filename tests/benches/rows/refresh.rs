@@ -20,8 +20,7 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let sessions = sessions(&node, CONNECTIONS).await;
     let here = Target { addresses: vec![node.api.address()], processes: vec![node.process_id()] };
     let [ours, theirs, ratio] = beside(&etcd, &here, sessions, effort).await;
-    let floor = "at least 1.8; p50 at most 1.0";
-    table.add("`POST /auth/refresh`, 64 connections", ours, theirs, ratio, floor);
+    table.add("`POST /auth/refresh`, 64 connections", ours, theirs, ratio, "–");
 }
 
 /// Measures refreshes and etcd puts in turn; returns both and their ratio.

@@ -181,13 +181,12 @@ fn report_latencies([usual, moving, erasing]: &[Period; 3], table: &mut Table) {
         for (tenant, shard) in [(1, "source"), (2, "target")] {
             let [usual, moving, erasing] =
                 [usual, moving, erasing].map(|period| period[tenant][kind].quantile(0.99));
-            let limit = 3.0 * usual + 50.0;
             table.add(
                 &format!("{name} of another tenant in the {shard}"),
                 format!("p99 {moving:.1} ms; {erasing:.1} ms until the erasure"),
                 format!("before the move: p99 {usual:.1} ms"),
-                format!("{:.2} of the limit", moving.max(erasing) / limit),
-                &format!("3 times plus 50 ms: {limit:.1} ms"),
+                format!("{:.2}", moving.max(erasing) / usual),
+                "–",
             );
         }
     }

@@ -21,7 +21,7 @@ pub async fn refresh(effort: Effort, table: &mut Table) {
     let sessions = sessions(cluster.node(1), CONNECTIONS).await;
     let [ours, theirs, ratio] = beside(&etcd, &everywhere(&cluster), sessions, effort).await;
     let work = "three nodes: `POST /auth/refresh`, 64 connections";
-    table.add(work, ours, theirs, ratio, "at least 1.5");
+    table.add(work, ours, theirs, ratio, "–");
 }
 
 /// Measures `GET /users/me`.

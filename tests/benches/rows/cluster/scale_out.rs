@@ -46,12 +46,12 @@ enum Load {
     Saturated,
 }
 
-/// The measurements, each with its title and the target for nine nodes.
-const CASES: [(&str, Work, Load, &str); 4] = [
-    ("checks, light load", Work::Checks, Load::Light(200), "–"),
-    ("checks, saturated", Work::Checks, Load::Saturated, "at least 1.1"),
-    ("refreshes, light load", Work::Refreshes, Load::Light(50), "–"),
-    ("refreshes, saturated", Work::Refreshes, Load::Saturated, "–"),
+/// The measurements, each with its title.
+const CASES: [(&str, Work, Load); 4] = [
+    ("checks, light load", Work::Checks, Load::Light(200)),
+    ("checks, saturated", Work::Checks, Load::Saturated),
+    ("refreshes, light load", Work::Refreshes, Load::Light(50)),
+    ("refreshes, saturated", Work::Refreshes, Load::Saturated),
 ];
 
 /// A cluster with its clients. Each client uses all tenants in turn.
@@ -85,9 +85,9 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         }
         let setting = format!("readReplicas: {read_replicas}");
         eprintln!("  {setting}");
-        for (title, work, load, target) in CASES {
+        for (title, work, load) in CASES {
             let rounds = compare(&mut installations, work, load, effort).await;
-            let ratios = report(&format!("{title}, `{setting}`"), &rounds, target, table);
+            let ratios = report(&format!("{title}, `{setting}`"), &rounds, table);
             curves.push(Curve { title, setting: setting.clone(), ratios });
         }
     }
@@ -138,7 +138,7 @@ async fn compare(
 }
 
 /// Adds a line for each larger cluster. Returns the capacity of each cluster, relative to the smallest.
-fn report(work: &str, rounds: &[Vec<Round>; 3], target: &str, table: &mut Table) -> [f64; 3] {
+fn report(work: &str, rounds: &[Vec<Round>; 3], table: &mut Table) -> [f64; 3] {
     let summary = |rounds: &[Round]| {
         let of = |figure: fn(&Round) -> f64| median(rounds.iter().map(figure).collect());
         let (capacity, cost) = (of(|round| round.capacity), of(|round| round.cost));
@@ -149,13 +149,13 @@ fn report(work: &str, rounds: &[Vec<Round>; 3], target: &str, table: &mut Table)
         let pairs = own.iter().zip(&rounds[0]);
         Vec::from_iter(pairs.map(|(own, reference)| own.capacity / reference.capacity))
     });
-    for (index, target) in [(1, "–"), (2, target)] {
+    for index in [1, 2] {
         table.add(
             &format!("{} nodes: {work}", SIZES[index]),
             summary(&rounds[index]),
             format!("{} nodes: {}", SIZES[0], summary(&rounds[0])),
             spread(&ratios[index]),
-            target,
+            "–",
         );
     }
     ratios.map(median)

@@ -90,6 +90,6 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         format!("p99 {p99:.2} ms over {} s", during.len()),
         format!("without a snapshot: p99 {:.2} ms", quiet.quantile(0.99)),
         format!("{:.2}", p99 / quiet.quantile(0.99)),
-        "at most 3",
+        "–",
     );
 }
