@@ -4,6 +4,7 @@
 //! The same holds for the users of a tenant. A hash assigns each to a bucket, and the largest bucket loses the entry.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::hash::BuildHasher;
 use std::sync::Arc;
 
 use janua_base::caches::Size;
@@ -59,6 +60,8 @@ struct Shares {
     /// The bytes and the number of each tenant.
     by_size: BTreeSet<(usize, u32)>,
     bytes: usize,
+    /// Number of evictions. Its hash selects the next entry.
+    evictions: u64,
 }
 
 #[derive(Default)]
@@ -99,7 +102,7 @@ impl<V> FairCache<V> {
         }
         entries.insert(key, entry);
         while shares.bytes > self.max_part_bytes
-            && let Some(evicted) = shares.take_key(key.1).and_then(|key| entries.remove(&key))
+            && let Some(evicted) = shares.take_key().and_then(|key| entries.remove(&key))
         {
             shares.resize(evicted.owner, evicted.bytes, 0);
         }
@@ -144,8 +147,10 @@ impl Shares {
         bucket
     }
 
-    /// Removes one key of the largest tenant's largest bucket.
-    fn take_key(&mut self, random: u64) -> Option<CheckKey> {
+    /// Removes a random key of the largest tenant's largest bucket.
+    fn take_key(&mut self) -> Option<CheckKey> {
+        self.evictions += 1;
+        let random = self.by_tenant.hasher().hash_one(self.evictions);
         let buckets = self.by_tenant.get_mut(&self.by_size.last()?.1)?.buckets.values_mut();
         let keys = &mut buckets.max_by_key(|bucket| bucket.bytes)?.keys;
         let index = (random as usize).checked_rem(keys.len())?;
@@ -188,6 +193,16 @@ mod tests {
         });
         fill(&cache, 1, 1000..20_000);
         assert_eq!(count(&cache, 0..600), 600);
+    }
+
+    #[test]
+    fn a_full_cache_admits_each_repeated_key() {
+        let cache = FairCache::new(MAX_BYTES);
+        fill(&cache, 1, 0..2000);
+        for key in 2000..4000 {
+            (0..10).for_each(|_| fill(&cache, 1, key..key + 1));
+            assert_eq!(count(&cache, key..key + 1), 1, "{key}");
+        }
     }
 
     #[test]
