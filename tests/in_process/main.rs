@@ -2,6 +2,7 @@
 //! the endpoints with real actors and storage.
 #![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
+mod activity;
 mod administrators;
 mod applications;
 mod authorization_times;

@@ -11,6 +11,7 @@ use janua_http::response::output::Response;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
+use crate::activity::stored_sessions;
 use crate::clock::Machine;
 use crate::support::{TestResponse, complete, send};
 use crate::test_server::{TestServer, bearing, token};
@@ -40,7 +41,7 @@ async fn expect_end(stream: Response, reason: &str) {
     assert_eq!(body.unwrap().unwrap().to_bytes(), expected);
 }
 
-async fn set_tokens(server: &TestServer, tokens: Value) {
+pub async fn set_tokens(server: &TestServer, tokens: Value) {
     let request = bearing(Request::patch("/admin/tenants/default"), &server.operator);
     let answer = server.send(request, &json!({ "settings": { "tokens": tokens } })).await;
     assert_eq!(answer.status, 200, "{answer:?}");
@@ -114,22 +115,20 @@ async fn the_stream_of_a_session_outlives_its_access_token_and_reports_the_expir
 async fn the_stream_of_a_session_is_no_activity_and_their_number_is_limited() {
     let machine = Machine::default();
     let server = machine.server().await;
+    set_tokens(&server, json!({ "accessTtl": 7200 })).await;
     let (watched, used) = (server.register(EMAIL).await, server.log_in(EMAIL).await);
-    machine.pass(600_000);
+    machine.pass(3_600_000);
     let mut streams = Vec::new();
     for _ in 0..10 {
         streams.push(watch(&server, &watched).await);
     }
     TestResponse::of(watch(&server, &watched).await).await.expect_error(429, "rate_limit_exceeded");
     // Activity is written in the order of the requests.
-    let sessions = janua_tests::wait::until("the activity is written", async || {
-        let sessions =
-            server.get("/sessions", &token(&used)).await.json()["data"]["sessions"].clone();
-        let is_active = |session: &Value| session["lastActiveAt"] != session["createdAt"];
-        let active: Vec<_> =
-            sessions.as_array()?.iter().filter(|one| is_active(one)).cloned().collect();
-        (!active.is_empty()).then_some(active)
+    assert_eq!(server.get("/users/me", &token(&used)).await.status, 200);
+    let active = janua_tests::wait::until("the activity is written", async || {
+        let sessions = stored_sessions(&server);
+        let active = sessions.iter().filter(|one| one.last_active != one.created).count();
+        (active > 0).then_some(active)
     });
-    let sessions = sessions.await;
-    assert_eq!((sessions.len(), &sessions[0]["isCurrent"]), (1, &json!(true)));
+    assert_eq!(active.await, 1);
 }

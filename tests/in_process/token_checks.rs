@@ -16,7 +16,9 @@ use janua_state::frame::view::View;
 use janua_state::identity::users::User;
 use serde_json::{Value, json};
 
+use crate::activity::stored_user;
 use crate::clock::Machine;
+use crate::sessions::set_tokens;
 use crate::support::{TestResponse, complete, send};
 use crate::test_server::{TestServer, bearing, token};
 
@@ -409,7 +411,6 @@ async fn a_cached_check_ends_in_the_millisecond_of_the_expiry() {
     let mut elapsed = 1000;
     for seconds in BTreeSet::from(all.map(|(seconds, _)| seconds)) {
         let ending = || all.iter().filter(|(end, _)| *end == seconds).map(|(_, check)| check);
-        // The first step records the activity.
         for step in [seconds * 1000 - elapsed - 2000, 1000, 999] {
             machine.pass(step);
             for check in ending() {
@@ -422,6 +423,21 @@ async fn a_cached_check_ends_in_the_millisecond_of_the_expiry() {
             assert!(!check.is_accepted(&server).await, "{check:?}");
         }
     }
+}
+
+#[tokio::test]
+async fn forward_authentication_records_the_activity_of_a_user_with_a_sliding_session() {
+    let Scene { machine, server, checks: [.., forward, _], .. } = Scene::new().await;
+    set_tokens(&server, json!({ "slidingSession": true })).await;
+    let before = stored_user(&server).profile.last_active;
+    for _ in 0..2 {
+        machine.pass(1_800_000);
+        assert!(forward.is_accepted(&server).await);
+    }
+    janua_tests::wait::until("the activity is written", async || {
+        (stored_user(&server).profile.last_active > before).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test]

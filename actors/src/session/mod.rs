@@ -12,10 +12,8 @@ mod tokens;
 mod watch;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use janua_base::ids::{OrganizationId, SessionId, UserId};
-use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::{Timeouts, access};
 use janua_state::identity::sessions::{Expire, Session};
@@ -49,14 +47,6 @@ pub struct ActiveSession {
     timeouts: Timeouts,
 }
 
-impl ActiveSession {
-    /// True if the recorded activity is too old.
-    fn needs_activity(&self, now: Timestamp) -> bool {
-        let recorded = self.session.last_active.min(self.user.profile.last_active);
-        recorded.after(Duration::from_millis(self.timeouts.resolution())) <= now
-    }
-}
-
 impl TenantRef {
     /// Returns the session and its user, if the session is valid now.
     ///
@@ -84,7 +74,9 @@ impl TenantRef {
         if !active.timeouts.allows_lost_activity(&active.session, now) {
             return Box::pin(self.commit_activity(activity)).await.map(Arc::new);
         }
-        if active.needs_activity(now) && self.report_activity(activity) {
+        if active.timeouts.needs_activity(&active.session, &active.user, now)
+            && self.report_activity(activity)
+        {
             (active.session.last_active, active.user.profile.last_active) = (now, now);
         }
         Ok(Arc::new(active))

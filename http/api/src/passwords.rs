@@ -264,7 +264,7 @@ pub struct NewUser {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
-    /// Time of the user's last activity, accurate to five minutes.
+    /// Time of the user's last activity, accurate to one hour.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,

@@ -26,7 +26,7 @@ pub struct LiveFamily {
     pub grant: Grant,
     pub session: Session,
     /// The account, without its metadata.
-    pub(crate) user: User,
+    pub user: User,
     pub(crate) has_memberships: bool,
     pub timeouts: Timeouts,
     /// The time at which the session ends without further activity.

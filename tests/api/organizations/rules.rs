@@ -165,8 +165,10 @@ async fn activity_that_a_timeout_depends_on_is_written_before_the_response() {
     // The recorded activity covers a tenth of the timeout and two seconds. The test needs a longer pause, and
     // cannot poll for its end, because each request is an activity.
     tokio::time::sleep(Duration::from_millis(3200)).await;
-    let listed = alice.session.list().await;
-    assert_ne!(listed[0]["lastActiveAt"], listed[0]["createdAt"]);
+    alice.session.get("/users/me").await.expect_ok(200);
+    let listed = alice.log_in().await.list().await;
+    let first = listed.iter().find(|session| session["isCurrent"] == false).unwrap();
+    assert_ne!(first["lastActiveAt"], first["createdAt"]);
 }
 
 #[tokio::test]

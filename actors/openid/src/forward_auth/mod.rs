@@ -8,7 +8,6 @@ pub(crate) mod rules;
 
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::Duration;
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
@@ -88,10 +87,13 @@ impl ProxiedSite {
                 } else {
                     live.groups(view, GroupLimits::TOKEN, now)?.values
                 };
-                Ok((live.timeouts, live.session, user, groups))
+                let is_outdated = live.timeouts.needs_activity(&live.session, &live.user, now);
+                Ok((live.timeouts, live.session, is_outdated, user, groups))
             });
-            if let Verdict::Accepted((timeouts, session, user, groups)) = checked.await? {
-                return match self.record_activity(&session, &timeouts).await {
+            if let Verdict::Accepted((timeouts, session, is_outdated, user, groups)) =
+                checked.await?
+            {
+                return match self.record_activity(&session, &timeouts, is_outdated).await {
                     Ok(()) => self.headers(&user, &groups).await.map(VisitorCheck::Accepted),
                     Err(RequestError::Rejected(..)) => Ok(VisitorCheck::Ended),
                     Err(error) => Err(error),
@@ -133,11 +135,10 @@ impl ProxiedSite {
         &self,
         session: &Session,
         timeouts: &Timeouts,
+        is_outdated: bool,
     ) -> Result<(), RequestError> {
         let (tenant, now) = (&self.provider.tenant, self.provider.now());
-        if session.last_active.after(Duration::from_millis(timeouts.resolution())) <= now
-            || !timeouts.allows_lost_activity(session, now)
-        {
+        if is_outdated || !timeouts.allows_lost_activity(session, now) {
             Box::pin(tenant.check(session.user, session.id, Usage::Activity)).await?;
         }
         let tokens = &tenant.settings().await?.tokens;

@@ -287,7 +287,7 @@ pub struct LoggedInUser {
     email_verified: bool,
     /// True if the user has an authenticator app, so that logins need a second factor.
     mfa_enabled: bool,
-    /// Time of the user's last activity, accurate to five minutes.
+    /// Time of the user's last activity, accurate to one hour.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,

@@ -184,7 +184,7 @@ pub struct Member {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     joined_at: Timestamp,
-    /// Time of the user's last activity, accurate to five minutes.
+    /// Time of the user's last activity, accurate to one hour.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,

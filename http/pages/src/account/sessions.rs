@@ -36,7 +36,11 @@ pub(super) async fn list(caller: &SessionCaller, t: &Texts) -> Result<Vec<Sessio
     for login in sessions.iter().filter(|one| !one.browser_session().is_some_and(is_listed)) {
         let derived = sessions.iter().filter(|other| other.browser_session() == Some(login.id));
         let is_current = derived.chain([login]).any(|session| session.id == caller.session());
-        rows.push(SessionRow::of(login, is_current, t));
+        let mut row = SessionRow::of(login, is_current, t);
+        if is_current {
+            row.last_active = Time(caller.tenant.node().clock.now());
+        }
+        rows.push(row);
     }
     rows.sort_by_key(|row| (!row.is_current, Reverse(row.last_active)));
     Ok(rows)

@@ -51,7 +51,7 @@ pub struct Session {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
-    /// Time of the session's last activity, accurate to five minutes.
+    /// Time of the session's last activity, accurate to one hour.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
@@ -62,7 +62,7 @@ pub struct Session {
 }
 
 impl Session {
-    /// Converts a session. `current` is the session of the caller.
+    /// Converts a session. `current` is the session of the caller, which is active now.
     pub fn of(
         call: &Call,
         session: sessions::Session,
@@ -73,8 +73,9 @@ impl Session {
         let client_id = session.client_id().or(application).map(String::from);
         let address = session.origin.ip_address;
         let runtime = call.app.runtime()?;
+        let is_current = Some(session.id) == current;
         Ok(Self {
-            is_current: Some(session.id) == current,
+            is_current,
             browser_session_id,
             client_id,
             actor: session.impersonator,
@@ -84,7 +85,11 @@ impl Session {
             location: address.as_deref().and_then(|it| runtime.locate(it)).map(Location::from),
             ip_address: address,
             created_at: session.created,
-            last_active_at: session.last_active,
+            last_active_at: if is_current {
+                runtime.clock().now().max(session.last_active)
+            } else {
+                session.last_active
+            },
             expires_at: session.expires,
         })
     }

@@ -1106,7 +1106,7 @@ class LoggedInUser(Model):
     id: str
     """Unique id of the user."""
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
-    """Time of the user's last activity, accurate to five minutes."""
+    """Time of the user's last activity, accurate to one hour."""
     last_name: str | None = Field(..., alias="lastName")
     """Family name of the user; `null` if none is set."""
     mfa_enabled: bool = Field(..., alias="mfaEnabled")
@@ -1187,7 +1187,7 @@ class Member(Model):
     joined_at: AwareDatetime = Field(..., alias="joinedAt")
     """Time at which the user joined the organization."""
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
-    """Time of the user's last activity, accurate to five minutes."""
+    """Time of the user's last activity, accurate to one hour."""
     last_name: str | None = Field(..., alias="lastName")
     """Family name of the user; `null` if none is set."""
     permissions: list[str]
@@ -1409,7 +1409,7 @@ class Profile(Model):
     id: str
     """Unique id of the user."""
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
-    """Time of the user's last activity, accurate to five minutes."""
+    """Time of the user's last activity, accurate to one hour."""
     last_name: str | None = Field(..., alias="lastName")
     """Family name of the user; `null` if none is set."""
     locale: str | None = None
@@ -1684,7 +1684,7 @@ class Session(Model):
     sessions.
     """
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
-    """Time of the session's last activity, accurate to five minutes."""
+    """Time of the session's last activity, accurate to one hour."""
     location: Location | None = Field(...)
     user_agent: str | None = Field(..., alias="userAgent")
     """User agent of the login; `null` if it is unknown."""
@@ -3026,7 +3026,7 @@ class NewUser(Model):
     id: str
     """Unique id of the user."""
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
-    """Time of the user's last activity, accurate to five minutes."""
+    """Time of the user's last activity, accurate to one hour."""
     last_name: str | None = Field(..., alias="lastName")
     """Family name of the user; `null` if none is set."""
     status: Literal["active", "suspended", "pending"] | str | None = None

@@ -34,7 +34,7 @@ class Member(TypedDict):
     joinedAt: str
     """Time at which the user joined the organization."""
     lastActiveAt: str
-    """Time of the user's last activity, accurate to five minutes."""
+    """Time of the user's last activity, accurate to one hour."""
     lastName: str | None
     """Family name of the user; `null` if none is set."""
     permissions: list[str]
@@ -85,7 +85,7 @@ class Profile(TypedDict):
     id: str
     """Unique id of the user."""
     lastActiveAt: str
-    """Time of the user's last activity, accurate to five minutes."""
+    """Time of the user's last activity, accurate to one hour."""
     lastName: str | None
     """Family name of the user; `null` if none is set."""
     locale: NotRequired[str]

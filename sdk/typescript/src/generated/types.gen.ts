@@ -6233,7 +6233,7 @@ export type LoggedInUser = {
      */
     id: string;
     /**
-     * Time of the user's last activity, accurate to five minutes.
+     * Time of the user's last activity, accurate to one hour.
      */
     lastActiveAt: string;
     /**
@@ -6437,7 +6437,7 @@ export type Member = {
      */
     joinedAt: string;
     /**
-     * Time of the user's last activity, accurate to five minutes.
+     * Time of the user's last activity, accurate to one hour.
      */
     lastActiveAt: string;
     /**
@@ -6583,7 +6583,7 @@ export type NewUser = {
      */
     id: string;
     /**
-     * Time of the user's last activity, accurate to five minutes.
+     * Time of the user's last activity, accurate to one hour.
      */
     lastActiveAt: string;
     /**
@@ -7339,7 +7339,7 @@ export type Profile = {
      */
     id: string;
     /**
-     * Time of the user's last activity, accurate to five minutes.
+     * Time of the user's last activity, accurate to one hour.
      */
     lastActiveAt: string;
     /**
@@ -8596,7 +8596,7 @@ export type Session = {
      */
     isCurrent: boolean;
     /**
-     * Time of the session's last activity, accurate to five minutes.
+     * Time of the session's last activity, accurate to one hour.
      */
     lastActiveAt: string;
     /**

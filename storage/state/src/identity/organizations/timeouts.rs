@@ -3,6 +3,8 @@
 //!
 //! Invariant: an elapsed timeout stays elapsed after a change of the setting, also if no request has noticed it.
 
+use std::time::Duration;
+
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
@@ -14,15 +16,23 @@ use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::sessions::Session;
+use crate::identity::users::User;
 
 /// Maximum age of the recorded activity of a session in use, in milliseconds.
-const MAX_RESOLUTION: u64 = 5 * 60 * 1000;
+const MAX_RESOLUTION: u64 = 60 * 60 * 1000;
+
+/// Maximum age of the recorded activity under a timeout, in milliseconds.
+const MAX_TIMEOUT_RESOLUTION: u64 = 5 * 60 * 1000;
 
 /// Time until the leader has recorded an activity, in milliseconds.
 const RECORDING_DELAY: u64 = 2_000;
 
 fn resolution_of(duration_ms: u64) -> u64 {
-    MAX_RESOLUTION.min(duration_ms / 10)
+    match duration_ms {
+        // The timeout was removed.
+        u64::MAX => MAX_RESOLUTION,
+        _ => MAX_TIMEOUT_RESOLUTION.min(duration_ms / 10),
+    }
 }
 
 /// The time from the recorded activity until a timeout elapses, in milliseconds.
@@ -205,8 +215,14 @@ impl Timeouts {
     }
 
     /// Maximum age of the recorded last activity, in milliseconds.
-    pub fn resolution(&self) -> u64 {
+    pub(crate) fn resolution(&self) -> u64 {
         self.0.iter().map(Timeout::resolution).min().unwrap_or(MAX_RESOLUTION)
+    }
+
+    /// True if the recorded activity of the session or of its user is too old. A refresh records only the former.
+    pub fn needs_activity(&self, session: &Session, user: &User, now: Timestamp) -> bool {
+        let recorded = session.last_active.min(user.profile.last_active);
+        recorded.after(Duration::from_millis(self.resolution())) <= now
     }
 
     /// The time at which the session ends without further activity: by its expiry, or by the timeout of the tenant or

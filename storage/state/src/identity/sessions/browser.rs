@@ -25,6 +25,9 @@ const PREVIOUS_COOKIE_GRACE: Duration = Duration::from_secs(60);
 /// Minimum time between two recorded visits, in milliseconds. A visit rewrites the sessions of all applications.
 const MIN_VISIT_INTERVAL: u64 = 1000;
 
+/// Maximum time until a visit is recorded and checked against the rules of a login, in milliseconds.
+const MAX_VISIT_INTERVAL: u64 = 5 * 60 * 1000;
+
 /// Maximum number of new cookies after one login; then the browser must sign in again. No rate limit bounds them.
 const MAX_REPLACEMENTS: u8 = 10;
 
@@ -184,7 +187,8 @@ impl RecordVisit {
     pub fn is_outdated(&self, session: &Session, timeouts: &Timeouts, now: Timestamp) -> bool {
         let resolution = timeouts.resolution();
         let resolution = self.sliding_ttl_ms.map_or(resolution, |ttl| resolution.min(ttl / 10));
-        let interval = Duration::from_millis(resolution.max(MIN_VISIT_INTERVAL));
+        let interval =
+            Duration::from_millis(resolution.clamp(MIN_VISIT_INTERVAL, MAX_VISIT_INTERVAL));
         session.as_browser().is_some_and(|browser| browser.visited.after(interval) <= now)
     }
 

@@ -50,7 +50,7 @@ pub struct Profile {
     pub mfa_enabled: bool,
     /// Time of creation.
     pub created: Timestamp,
-    /// Time of the last activity, with a resolution of some minutes.
+    /// Time of the last activity, with a resolution of one hour.
     pub last_active: Timestamp,
     /// A JSON object in text form.
     pub metadata: String,

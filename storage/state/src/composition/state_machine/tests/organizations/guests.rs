@@ -76,7 +76,7 @@ fn an_inactive_session_of_a_guest_loses_the_organization_until_the_next_login() 
 #[test]
 fn a_new_timeout_does_not_count_the_time_in_which_activity_was_not_recorded() {
     let mut world = World::with_organization(&[]);
-    world.pass(Duration::from_secs(240));
+    world.pass(Duration::from_secs(3540));
     configure(&mut world, |settings| settings.session_timeout = Some(Some(60)));
     assert_eq!(world.enter_organization(acting(1)), Ok(()));
 }
