@@ -1,4 +1,4 @@
-# Runs the long tests each night. RELIABILITY.md and docs/install.md describe them.
+# Runs the long tests each night. docs/internals/long-runs.md and docs/install.md describe them.
 name: Long runs
 
 on:

@@ -1,4 +1,4 @@
-//! Operations that run during each other. RELIABILITY.md has the table of all pairs.
+//! Operations that run during each other. docs/internals/long-runs.md has the table of all pairs.
 
 use std::cell::Cell;
 
