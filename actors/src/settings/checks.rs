@@ -1,6 +1,7 @@
 //! Validation of a tenant's settings.
 
 use janua_services::outbound::is_web_url;
+use janua_services::upstream::APPLE;
 use janua_state::identity::users::AccountField;
 use janua_state::space::MAX_QUOTA;
 use url::Url;
@@ -56,6 +57,7 @@ impl Settings {
             return Err(RequestError::field("settings.redirectUrls", redirect::RULE));
         }
         for (name, provider @ UpstreamProvider { issuer, .. }) in &self.oauth {
+            provider.check_key(name)?;
             provider.check_groups(name)?;
             if matches!(provider.registration, Some(Registration::Approval | Registration::Invite))
             {
@@ -69,6 +71,24 @@ impl Settings {
         }
         check_link("settings.applicationUrl", &self.application_url)?;
         self.branding.check()
+    }
+}
+
+impl UpstreamProvider {
+    /// Rejects a private key without its ids, and each of the three for another provider than Apple.
+    fn check_key(&self, name: &str) -> Result<(), RequestError> {
+        let has_key = self.private_key.is_some();
+        let ids = [("teamId", !self.team_id.is_empty()), ("keyId", !self.key_id.is_empty())];
+        for (field, is_set) in [("privateKey", has_key)].into_iter().chain(ids) {
+            let field = format!("settings.oauth.{name}.{field}");
+            if is_set && name != APPLE {
+                return Err(RequestError::field(&field, "is only for the provider apple"));
+            }
+            if has_key && !is_set {
+                return Err(RequestError::missing(&field));
+            }
+        }
+        Ok(())
     }
 }
 

@@ -28,7 +28,7 @@ pub use self::catalogues::own_catalogue;
 pub use self::group_mapping::GroupMapping;
 pub use self::mail::Mail;
 pub use self::policy::{BotProtection, MAX_REMEMBER_DAYS, MAX_TERMS_VERSION, RegistrationDomains};
-pub use self::secrets::{decrypt_setting, decrypt_settings, encrypt_settings};
+pub use self::secrets::{PROVIDER_SECRETS, decrypt_setting, decrypt_settings, encrypt_settings};
 pub use self::sections::Sections;
 pub use self::webauthn::Webauthn;
 use crate::error::{Detail, RequestError};
@@ -200,6 +200,13 @@ pub struct UpstreamProvider {
     /// Client secret at the provider, encrypted. It is never returned.
     #[serde(skip_serializing)]
     pub client_secret: Option<String>,
+    /// Id of the Apple developer team.
+    pub team_id: String,
+    /// Id of the private key at Apple.
+    pub key_id: String,
+    /// Key that signs Apple's client secrets, encrypted. It is never returned.
+    #[serde(skip_serializing)]
+    pub private_key: Option<String>,
     /// Issuer URL for OpenID Connect discovery.
     pub issuer: String,
     /// True if users can choose the provider.
@@ -225,6 +232,9 @@ impl Default for UpstreamProvider {
         Self {
             client_id: String::new(),
             client_secret: None,
+            team_id: String::new(),
+            key_id: String::new(),
+            private_key: None,
             issuer: String::new(),
             enabled: false,
             registration: None,

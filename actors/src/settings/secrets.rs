@@ -15,6 +15,9 @@ use crate::tenant::CachedTenant;
 /// Context under which secrets in the settings are encrypted.
 const SETTING: &[u8] = b"setting";
 
+/// The secrets of a provider, which has at most one of them.
+pub const PROVIDER_SECRETS: [&str; 2] = ["clientSecret", "privateKey"];
+
 /// Decrypts a secret in the settings.
 pub fn decrypt_setting(cached: &CachedTenant, encrypted: &str) -> Result<Secret, RequestError> {
     decrypt(&cached.key, encrypted)
@@ -51,32 +54,27 @@ pub(super) fn replace_secrets(
     patch: &mut Value,
     replace: impl Fn(&str) -> Result<String, RequestError>,
 ) -> Result<(), RequestError> {
-    let mut secrets = Vec::new();
     if let Some(Value::Object(providers)) = patch.get_mut("oauth") {
-        secrets.extend(providers.values_mut().filter_map(|one| one.get_mut("clientSecret")));
-    }
-    for secret in secrets {
-        replace_text(secret, &replace)?;
-    }
-    for path in ["/mail/smtpUrl", "/mail/secret"] {
-        match patch.pointer_mut(path) {
-            Some(secret) if secret.as_str() == Some("") => *secret = Value::Null,
-            Some(secret) => replace_text(secret, &replace)?,
-            None => {}
+        let fields = providers.values_mut().filter_map(Value::as_object_mut).flatten();
+        for (_, secret) in fields.filter(|(name, _)| PROVIDER_SECRETS.contains(&name.as_str())) {
+            replace_or_clear(secret, &replace)?;
         }
     }
-    match patch.get_mut("sms").and_then(|sms| sms.get_mut("secret")) {
-        Some(secret) => replace_text(secret, &replace),
-        None => Ok(()),
+    for path in ["/mail/smtpUrl", "/mail/secret", "/sms/secret"] {
+        if let Some(secret) = patch.pointer_mut(path) {
+            replace_or_clear(secret, &replace)?;
+        }
     }
+    Ok(())
 }
 
-fn replace_text(
+/// Replaces one secret. An empty text removes it.
+fn replace_or_clear(
     secret: &mut Value,
     replace: &impl Fn(&str) -> Result<String, RequestError>,
 ) -> Result<(), RequestError> {
     if let Value::String(text) = secret {
-        *text = replace(text)?;
+        *secret = if text.is_empty() { Value::Null } else { replace(text)?.into() };
     }
     Ok(())
 }

@@ -4,10 +4,11 @@
 //! constraints that a type does not express.
 
 use janua_actors::settings::{
-    GroupMapping, MAX_ACCESS_TTL, MAX_REMEMBER_DAYS, Settings, UpstreamProvider,
+    GroupMapping, MAX_ACCESS_TTL, MAX_REMEMBER_DAYS, PROVIDER_SECRETS, Settings, UpstreamProvider,
 };
 use janua_http::error::{Detail, Error};
 use janua_http::types::fields;
+use janua_services::upstream::APPLE;
 use janua_state::frame::capability::registry;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::login_policy::LoginMethod;
@@ -48,6 +49,11 @@ pub fn check(patch: &Map<String, Value>) -> Result<(), Error> {
     if let Some((name, _)) = providers.find(|(name, value)| is_lost(name, value)) {
         let rule = "the name must be at most 64 letters, digits, dashes and underscores";
         return Err(Error::invalid(vec![Detail::new(format!("settings.oauth.{name}"), rule)]));
+    }
+    let apple = patch.get("oauth").map_or(&Value::Null, |providers| &providers[APPLE]);
+    if PROVIDER_SECRETS.iter().all(|name| apple[*name].as_str().is_some_and(|it| !it.is_empty())) {
+        let rule = "must not be given together with privateKey";
+        return Err(Error::invalid(vec![Detail::new("settings.oauth.apple.clientSecret", rule)]));
     }
     let mut pages = given("redirectUrls").filter_map(Value::as_array).flatten();
     if pages.any(|page| page.as_str().is_some_and(|page| page.contains('*'))) {
@@ -142,6 +148,7 @@ fn example(at: &str) -> Option<&'static str> {
         "terms.version" => "2027-01",
         "webauthn.rpName" | "mail.brand" => "Acme",
         "oauth.*.clientId" | "oauth.*.trustedAudiences" => "0oa8f3k2m9XyZ1bQ75d7",
+        "oauth.*.teamId" | "oauth.*.keyId" => "A1B2C3D4E5",
         "oauth.*.issuer" => "https://login.acme.example",
         "oauth.*.groupsClaim" => "groups",
         "oauth.*.groupMapping.group" => "Engineering",
@@ -284,11 +291,17 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
          `roles`.",
     ),
     ("oauth.*.issuer", "Issuer URL for OpenID Connect discovery. A built-in provider needs none."),
+    ("oauth.*.keyId", "Only for `apple`: id of `privateKey`."),
+    (
+        "oauth.*.privateKey",
+        "Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned.",
+    ),
     (
         "oauth.*.registration",
         "Rule for new accounts through the provider; `null` for the tenant's.",
     ),
     ("oauth.*.requireNonce", "True if ID tokens must contain `nonce`; true by default."),
+    ("oauth.*.teamId", "Only for `apple`: id of the developer team that owns `privateKey`."),
     (
         "oauth.*.trustEmail",
         "True if an email address without a verification status counts as verified; false by \
@@ -426,7 +439,7 @@ fn described(mut schema: Schema, text: Option<&str>) -> Schema {
 /// Returns the write-only fields of an object, which responses never contain.
 fn secrets(at: &str) -> impl Iterator<Item = &'static str> {
     let names: &[&str] = match at {
-        "oauth.*" => &["clientSecret"],
+        "oauth.*" => &PROVIDER_SECRETS,
         "mail" => &["smtpUrl", "secret"],
         "sms" => &["secret"],
         _ => &[],

@@ -13,7 +13,7 @@ use janua_services::clock::{Clock, SystemClock};
 use janua_services::hashing::Cost;
 use janua_services::outbound::Proxy;
 use janua_services::smtp::{Relay, is_sender};
-use janua_services::upstream::is_built_in;
+use janua_services::upstream::{APPLE, AppleKey, is_built_in};
 use tracing_subscriber::EnvFilter;
 use url::Url;
 
@@ -228,7 +228,16 @@ fn oauth(config: &Config, layers: &mut Layers) {
             "the name must be letters, digits, dashes and underscores",
         );
         layers.require(provider.client_id.is_some(), &key("client_id"), "must be given");
-        layers.require(provider.client_secret.is_some(), &key("client_secret"), "must be given");
+        let has_key = provider.private_key.is_some();
+        let rule = if has_key { "must not be given with private_key" } else { "must be given" };
+        layers.require(provider.client_secret.is_some() != has_key, &key("client_secret"), rule);
+        for (field, id) in [("team_id", &provider.team_id), ("key_id", &provider.key_id)] {
+            layers.require(id.is_some() == has_key, &key(field), "must be given with private_key");
+        }
+        if let Some(pem) = &provider.private_key {
+            layers.require(name == APPLE, &key("private_key"), "is only for [oauth.apple]");
+            layers.require(AppleKey::is_valid(pem.expose()), &key("private_key"), AppleKey::RULE);
+        }
         let is_built_in = is_built_in(name);
         layers.require(
             is_built_in || provider.issuer.is_some(),

@@ -16,9 +16,12 @@ use super::values::Setting;
 pub const DEFAULTS: &str = include_str!("../../../cluster.toml");
 
 /// The keys of `[oauth.NAME]`. They have no defaults, because operators choose the names.
-const OAUTH_KEYS: [&str; 9] = [
+const OAUTH_KEYS: [&str; 12] = [
     "client_id",
     "client_secret",
+    "team_id",
+    "key_id",
+    "private_key",
     "issuer",
     "base_url",
     "redirect_uris",

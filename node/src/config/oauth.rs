@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use serde::Serialize;
 
 use super::layers::Layers;
+use super::values::Pem;
 use super::{Secret, WebUrl};
 
 /// An OAuth or OpenID Connect provider.
@@ -14,6 +15,12 @@ pub struct OauthProvider {
     pub client_id: Option<String>,
     /// Client secret from the provider.
     pub client_secret: Option<Secret>,
+    /// Id of the Apple developer team.
+    pub team_id: Option<String>,
+    /// Id of the private key at Apple.
+    pub key_id: Option<String>,
+    /// Key that signs Apple's client secrets, as PEM.
+    pub private_key: Option<Secret>,
     /// Issuer for OpenID Connect discovery.
     pub issuer: Option<WebUrl>,
     /// Base URL of a GitHub Enterprise Server or another Microsoft cloud.
@@ -36,6 +43,9 @@ impl OauthProvider {
         let provider = Self {
             client_id: layers.take(&key("client_id")),
             client_secret: layers.take(&key("client_secret")),
+            team_id: layers.take(&key("team_id")),
+            key_id: layers.take(&key("key_id")),
+            private_key: layers.take::<Option<Pem>>(&key("private_key")).map(|pem| pem.0),
             issuer: layers.take(&key("issuer")),
             base_url: layers.take(&key("base_url")),
             redirect_uris: layers.take(&key("redirect_uris")),

@@ -299,6 +299,21 @@ impl Setting for Secret {
     }
 }
 
+/// A secret of several lines.
+pub(super) struct Pem(pub(super) Secret);
+
+impl Setting for Pem {
+    const SECRET: bool = true;
+
+    fn allowed() -> String {
+        "a key as PEM".into()
+    }
+
+    fn read(value: &Value) -> Option<Self> {
+        Some(Self(Secret(value.as_str()?.into())))
+    }
+}
+
 /// Declares enumerations of named values.
 macro_rules! names {
     ($($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident = $text:literal,)* })*) => {$(

@@ -24,7 +24,7 @@ use janua_services::backup_store::{
 use janua_services::hashing::Cost;
 use janua_services::outbound::{Outbound, OutboundSettings, Proxy};
 use janua_services::smtp::OauthClient;
-use janua_services::upstream::{DeploymentProvider, TokenPolicy};
+use janua_services::upstream::{AppleKey, DeploymentProvider, TokenPolicy};
 use janua_services::x509::FileCertificate;
 use janua_state::cluster::FOUNDER;
 use janua_state::frame::level::Bucket;
@@ -315,6 +315,11 @@ fn providers(config: &Config) -> Result<BTreeMap<String, DeploymentProvider>, Er
         let configured = DeploymentProvider {
             client_id: provider.client_id.clone().unwrap_or_default(),
             client_secret: secret(provider.client_secret.as_ref()),
+            apple_key: secret(provider.private_key.as_ref()).map(|private_key| AppleKey {
+                team_id: provider.team_id.clone().unwrap_or_default(),
+                key_id: provider.key_id.clone().unwrap_or_default(),
+                private_key,
+            }),
             issuer: provider.issuer.as_ref().map(text),
             base_url: provider.base_url.as_ref().map(text),
             redirect_uris: provider.redirect_uris.iter().map(text).collect(),

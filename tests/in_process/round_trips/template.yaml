@@ -4,7 +4,7 @@
 #   BOOLEAN       true or false              %             a digit
 # Each secret contains S3CRET. TENANT becomes the id of the tenant.
 #
-# Fields without random values: tenant, revision, env, file, ldapConnection, and the ids userIds, organizationIds and organizationId.
+# Fields without random values: tenant, revision, env, file, privateKey, ldapConnection, and the ids userIds, organizationIds and organizationId.
 source: git
 settings~:
   applicationUrl~: https://app%.example.com/
@@ -43,6 +43,7 @@ settings~:
   webauthn~: {rpId: example.com, rpName~: Shop %, origins: [https://app%.example.com]}
   oauth~:
     google~: {clientId: id-%, clientSecret: S3CRET-%, enabled~: BOOLEAN}
+    apple~: {clientId: id-%, teamId: TEAM%, keyId: KEY%}
     corp~:
       clientId: id-%
       clientSecret: S3CRET-%

@@ -28,7 +28,7 @@ use janua_state::identity::tenants::{
 use janua_state::space::TenantStorage;
 use serde_json::{Map, Value};
 
-use super::{domains, merge_settings};
+use super::{domains, merge_settings, provider_secrets};
 use crate::upstream::UpstreamLogins;
 
 /// Maximum number of attempts of a change that conflicts with concurrent ones.
@@ -271,7 +271,8 @@ impl<'a> TenantConfiguration<'a> {
         let (mut after, patch) = (before.clone(), Value::Object(changes.settings.clone()));
         merge(&mut after, &encrypt_settings(&cached.key, &*node.clock, &patch)?);
         drop_former_trust(&before, &patch, &mut after);
-        confine_client_secrets(&before, &patch, &mut after)?;
+        provider_secrets::check_new(&patch, node.clock.now())?;
+        provider_secrets::confine_stored(&before, &patch, &mut after)?;
         let address = domains::changed_address(self.tenant, &cached.urls.own, changes)?;
         let (old, new) = (&cached.settings, merge_settings(node, &address, &after)?);
         if patch["tokens"]["claims"].is_array() {
@@ -369,34 +370,6 @@ fn drop_former_trust(before: &Value, patch: &Value, after: &mut Value) {
             fields.remove("trustMfa");
         }
     }
-}
-
-/// Rejects another issuer for a stored `clientSecret`. The removal of an issuer also removes that secret.
-///
-/// Invariant: a stored secret gains no receiver. Only a caller who knows it can send it to another issuer.
-fn confine_client_secrets(
-    before: &Value,
-    patch: &Value,
-    after: &mut Value,
-) -> Result<(), RequestError> {
-    let Some(Value::Object(providers)) = after.get_mut("oauth") else { return Ok(()) };
-    for (name, provider) in providers {
-        let name = name.as_str();
-        let is_stored = patch["oauth"][name]["clientSecret"].is_null()
-            && provider["clientSecret"].as_str().is_some_and(|secret| !secret.is_empty());
-        let issuer = provider["issuer"].as_str().unwrap_or_default();
-        if !is_stored || issuer == before["oauth"][name]["issuer"].as_str().unwrap_or_default() {
-            continue;
-        }
-        if !issuer.is_empty() {
-            let field = format!("settings.oauth.{name}.clientSecret");
-            return Err(RequestError::conflict(&field, "is required with another issuer"));
-        }
-        if let Value::Object(fields) = provider {
-            fields.remove("clientSecret");
-        }
-    }
-    Ok(())
 }
 
 /// The paths below `at` whose values differ. A list is one value.

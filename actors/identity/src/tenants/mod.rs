@@ -7,6 +7,7 @@ mod list;
 mod logos;
 mod mail;
 mod offline;
+mod provider_secrets;
 mod tenant_registry;
 mod texts;
 

@@ -26,7 +26,7 @@ use serde_json::Value;
 use zeroize::Zeroizing;
 
 use super::lifecycle::require_tenant_shard;
-use super::{LostTenantInfo, Tenants, merge_settings};
+use super::{LostTenantInfo, Tenants, merge_settings, provider_secrets};
 
 /// Tenant to create.
 #[derive(Debug, Clone)]
@@ -101,6 +101,7 @@ impl Tenants<'_> {
         let node = self.runtime.node();
         let mut changes = Value::Object(Default::default());
         merge(&mut changes, &new.settings);
+        provider_secrets::check_new(&changes, node.clock.now())?;
         let settings = merge_settings(node, &PublicAddress::default(), &changes)?;
         super::mail::check(node, &changes, &node.defaults.texts, &node.defaults, &settings.mail)
             .await?;

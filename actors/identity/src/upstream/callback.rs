@@ -35,6 +35,14 @@ pub struct CallbackParams {
     pub response: ProviderResponse,
     /// `iss`: issuer of the response (RFC 9207).
     pub issuer: Option<String>,
+    pub name: PostedName,
+}
+
+/// Name that Apple sends through the browser. It has no signature, and only fills a new account.
+#[derive(Debug, Clone, Default)]
+pub struct PostedName {
+    pub first: Option<String>,
+    pub last: Option<String>,
 }
 
 /// Response that a provider sends through the browser.
@@ -174,7 +182,7 @@ impl UpstreamLogins<'_> {
         let context = &with_pending_request(context, page_state.as_deref().unwrap_or_default());
         let claimed = ClaimedFlow { provider: &provider, flow, state: &callback.state, claim };
         self.claim(context, &claimed).await?;
-        let outcome = match self.outcome(context, &claimed, &callback.response, known).await {
+        let outcome = match self.outcome(context, &claimed, callback, known).await {
             // The page does not receive these errors: the request is retried.
             Err(error @ (RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. })) => {
                 return Err(error);
@@ -196,9 +204,10 @@ impl UpstreamLogins<'_> {
         self,
         context: &Context,
         claimed: &ClaimedFlow<'_>,
-        response: &ProviderResponse,
+        callback: &CallbackParams,
         known: bool,
     ) -> Result<Outcome, RequestError> {
+        let CallbackParams { response, name, .. } = callback;
         if claimed.flow.purpose == Purpose::Test {
             let record = async {
                 let test = self.test_login(context, claimed, response).await?;
@@ -210,11 +219,13 @@ impl UpstreamLogins<'_> {
             return Ok(Outcome::Denied(error.into()));
         }
         let done = self.tenant.propose_with(context, async {
-            let account = self.fetch_account(context, claimed, response).await?;
+            let mut account = self.fetch_account(context, claimed, response).await?;
             let random = self.tenant.node().clock.random();
             let code = Secret::new(secret::Purpose::Code, self.tenant.number(), &random);
             let prepared = match claimed.flow.purpose {
                 Purpose::LogIn => {
+                    account.first_name = account.first_name.or_else(|| name.first.clone());
+                    account.last_name = account.last_name.or_else(|| name.last.clone());
                     let secrets = self.secrets(claimed.state, &claimed.flow).await?;
                     let challenge = FlowSecrets::of(secrets.expose())?.challenge;
                     let next = NextStep::IssueCode { code: code.hash(), challenge };

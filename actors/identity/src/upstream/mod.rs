@@ -12,13 +12,15 @@ mod start;
 
 use std::collections::BTreeSet;
 
-pub use callback::{CallbackParams, CallbackRedirect, FlowOwner, Outcome, ProviderResponse};
+pub use callback::{
+    CallbackParams, CallbackRedirect, FlowOwner, Outcome, PostedName, ProviderResponse,
+};
 use janua_actors::error::RequestError;
 use janua_actors::settings::{Settings, UpstreamProvider, decrypt_setting};
 use janua_actors::tenant::{CachedTenant, TenantRef};
 use janua_base::ids::ConnectionId;
 use janua_services::upstream::{
-    KNOWN, MappedGroups, Provider, TenantProvider, TokenPolicy, name_of,
+    AppleKey, KNOWN, MappedGroups, Provider, TenantProvider, TokenPolicy, name_of,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::identity::login_policy::LoginMethod;
@@ -185,16 +187,22 @@ impl<'a> UpstreamLogins<'a> {
     }
 }
 
-/// Converts the settings of a provider, and decrypts its client secret.
+/// Converts the settings of a provider, and decrypts its secret.
 fn tenant_provider(
     cached: &CachedTenant,
     own: &UpstreamProvider,
 ) -> Result<TenantProvider, RequestError> {
     let secret = own.client_secret.as_deref().map(|secret| decrypt_setting(cached, secret));
+    let key = own.private_key.as_deref().map(|key| decrypt_setting(cached, key));
     Ok(TenantProvider {
         is_enabled: own.enabled,
         client_id: own.client_id.clone(),
         client_secret: secret.transpose()?,
+        apple_key: key.transpose()?.map(|private_key| AppleKey {
+            team_id: own.team_id.clone(),
+            key_id: own.key_id.clone(),
+            private_key,
+        }),
         issuer: own.issuer.clone(),
         groups: MappedGroups {
             names: own.group_mapping.iter().map(|entry| entry.group.clone()).collect(),

@@ -51,6 +51,7 @@ impl Provider {
             kind,
             client_id: connection.client_id,
             client_secret: connection.client_secret,
+            apple_key: None,
             redirect_uris: Vec::new(),
             host: None,
             policy: TokenPolicy {

@@ -128,8 +128,15 @@ impl<'c> AsyncHttpClient<'c> for TokenEndpoint<'_> {
     type Error = UpstreamError;
     type Future = BoxFuture<'c, Result<Response, UpstreamError>>;
 
-    fn call(&'c self, request: Request) -> Self::Future {
-        Box::pin(async move { Ok(standardize(&self.upstream.call(self.provider, request).await?)) })
+    fn call(&'c self, mut request: Request) -> Self::Future {
+        Box::pin(async move {
+            super::apple::add_client_secret(
+                self.provider,
+                &mut request,
+                self.upstream.clock.now(),
+            )?;
+            Ok(standardize(&self.upstream.call(self.provider, request).await?))
+        })
     }
 }
 

@@ -1,6 +1,7 @@
 //! Client of external identity providers. It validates their responses completely. Other modules
 //! decide on the consequences.
 
+mod apple;
 mod claims;
 mod code_flow;
 mod connection;
@@ -27,6 +28,7 @@ use oauth2::http::StatusCode;
 use tokio::time::timeout;
 use url::Url;
 
+pub use self::apple::{APPLE, AppleKey};
 pub use self::connection::{ConnectionOptions, ConnectionSettings};
 use self::documents::DocumentCache;
 pub use self::error::UpstreamError;

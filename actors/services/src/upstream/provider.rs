@@ -3,6 +3,7 @@
 use janua_base::secret::Secret;
 use url::Url;
 
+use super::apple::{APPLE, AppleKey};
 use super::connection::ConnectionOptions;
 use super::documents::is_same_host;
 use super::groups::MappedGroups;
@@ -28,6 +29,8 @@ const MICROSOFT_HOSTS: [&str; 3] =
 pub struct DeploymentProvider {
     pub client_id: String,
     pub client_secret: Option<Secret>,
+    /// Key that signs client secrets, in place of `client_secret`.
+    pub apple_key: Option<AppleKey>,
     /// Issuer, for OpenID Connect Discovery.
     pub issuer: Option<String>,
     /// Base URL of a GitHub Enterprise Server, of another Microsoft cloud or of an API.
@@ -49,6 +52,8 @@ pub struct TenantProvider {
     pub client_id: String,
     /// Client secret at the provider, decrypted.
     pub client_secret: Option<Secret>,
+    /// Key that signs client secrets, in place of `client_secret`.
+    pub apple_key: Option<AppleKey>,
     /// Issuer, for OpenID Connect Discovery; empty for a built-in provider.
     pub issuer: String,
     pub groups: MappedGroups,
@@ -156,6 +161,8 @@ pub struct Provider {
     pub kind: Kind,
     pub client_id: String,
     pub client_secret: Option<Secret>,
+    /// Key that signs client secrets, in place of `client_secret`.
+    pub apple_key: Option<AppleKey>,
     /// Redirect URIs that are registered with the provider.
     pub redirect_uris: Vec<String>,
     /// Host that the operator has configured.
@@ -181,6 +188,7 @@ impl Provider {
             (Some(own), _) if !own.client_id.is_empty() => DeploymentProvider {
                 client_id: own.client_id.clone(),
                 client_secret: own.client_secret.clone(),
+                apple_key: own.apple_key.clone(),
                 issuer: Some(own.issuer.clone()).filter(|issuer| !issuer.is_empty()),
                 ..DeploymentProvider::default()
             },
@@ -194,6 +202,7 @@ impl Provider {
             kind,
             client_id: merged.client_id,
             client_secret: merged.client_secret,
+            apple_key: merged.apple_key,
             redirect_uris: merged.redirect_uris,
             policy: policy.unwrap_or(merged.policy),
             groups: own.map(|own| own.groups.clone()).unwrap_or_default(),
@@ -227,6 +236,8 @@ impl Kind {
             let preset = presets::open_id(name).filter(|preset| preset.issuer == issuer);
             let is_microsoft = MICROSOFT_HOSTS.contains(&host.as_str());
             let authorize = preset.as_ref().map(|preset| preset.authorize);
+            // Apple's protocol also applies behind another issuer, such as a test server.
+            let preset = if name == APPLE { presets::open_id(name) } else { preset };
             let quirks = preset.map(|preset| preset.quirks).unwrap_or_default();
             let quirks = ProviderQuirks { is_microsoft, ..quirks };
             return Some(Self::OpenId { issuer: issuer.into(), authorize, quirks });

@@ -22,7 +22,13 @@ use crate::tenant_settings;
 /// The declaration of the section.
 pub const OUTLINE: Outline = Outline {
     key_field: None,
-    secrets: &["oauth.*.clientSecret", "mail.smtpUrl", "mail.secret", "sms.secret"],
+    secrets: &[
+        "oauth.*.clientSecret",
+        "oauth.*.privateKey",
+        "mail.smtpUrl",
+        "mail.secret",
+        "sms.secret",
+    ],
     omitted: &["tokens.claims.lastFailure"],
     references: &[
         Reference { path: "defaultGroupIds", name: "defaultGroups", section: Group::SECTION },

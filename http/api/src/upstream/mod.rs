@@ -21,7 +21,7 @@ use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Output, Redirect, Response, WithCookies};
 use janua_http::types::fields::{self, FieldValue, Token};
 use janua_identity::upstream::{
-    CallbackParams, CallbackRedirect, FLOW_SECONDS, FlowOwner, FlowParams, Outcome,
+    CallbackParams, CallbackRedirect, FLOW_SECONDS, FlowOwner, FlowParams, Outcome, PostedName,
     ProviderResponse, StartedFlow, UpstreamLogins,
 };
 use serde::{Deserialize, Serialize};
@@ -260,18 +260,20 @@ async fn end(call: Call, callback: PostedCallback) -> Result<CallbackResponse, E
     let body = match callback {
         PostedCallback::Json(body) => body,
         // The redirect contains the decoded name, which must not change its target.
-        PostedCallback::Form(_) if !fields::is_provider_name(&provider) => {
+        PostedCallback::Form(..) if !fields::is_provider_name(&provider) => {
             return Err(Error::not_found());
         }
-        PostedCallback::Form(query) => {
+        PostedCallback::Form(query, cookie) => {
             let location = format!("/auth/oauth/{provider}/callback?{query}");
-            return Ok(CallbackResponse::Redirect(Redirect { location, ..Redirect::default() }));
+            let cookies = cookie.into_iter().collect();
+            return Ok(CallbackResponse::Redirect(Redirect { location, cookies }));
         }
     };
     let returned = CallbackParams {
         state: body.state.value()?,
         response: ProviderResponse::Code(body.code.value()?),
         issuer: body.iss,
+        name: PostedName::default(),
     };
     let tenant = call.tenant_of(&returned.state, Purpose::State).await?;
     let by = FlowOwner {
@@ -293,8 +295,10 @@ async fn redirect_callback(
         (Some(code), None) => ProviderResponse::Code(Secret::given(&code)),
         (None, None) => return Err(Error::invalid(vec![Detail::missing("code")])),
     };
-    let returned = CallbackParams { state: query.state.value()?, response, issuer: query.iss };
+    let state: Secret = query.state.value()?;
     let provider: String = call.parameter("provider")?;
+    let name = posted::read_name(&call, &provider, state.expose());
+    let returned = CallbackParams { state, response, issuer: query.iss, name };
     let tenant = call.tenant_of(&returned.state, Purpose::State).await?;
     let cookie = flow_cookie::name(&call, &returned.flow());
     let browser = cookies::get(&call.headers, &cookie).map(Secret::given);

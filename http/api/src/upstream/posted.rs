@@ -3,13 +3,20 @@
 //! Some providers, such as Apple, return the browser with a form (OAuth 2.0 Form Post Response Mode).
 //! The browser sends no cookies with a form of another site. It is therefore redirected to the `GET`
 //! of the same path, which checks the cookie of the flow.
+//!
+//! Decision: the name of the user passes this redirect in a cookie. A URL would appear in logs and
+//! in the history, and a record would need a write before the browser is verified.
 
-use http::StatusCode;
+use http::{HeaderValue, StatusCode};
+use janua_http::browser::cookies;
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::request::body::has_media_type;
 use janua_http::request::input::{FORM, Input, JSON, Json, Schemas};
 use janua_http::response::output::{Data, Output, Redirect, Response};
+use janua_identity::upstream::PostedName;
+use janua_services::upstream::{self, APPLE};
+use serde_json::Value;
 use url::form_urlencoded::{Serializer, parse};
 use utoipa::openapi::request_body::RequestBody;
 
@@ -20,12 +27,18 @@ use super::answers::FederatedLogIn;
 /// appear in an address.
 const KEPT: [&str; 4] = ["state", "code", "error", "iss"];
 
+/// Cookie with the posted name, and with the `state` of its flow.
+const NAME_COOKIE: &str = "janua_posted_name";
+
+/// Lifetime of that cookie, which only has to last for one redirect.
+const NAME_SECONDS: u64 = 60;
+
 /// Callback of a provider.
 pub enum PostedCallback {
     /// Sent by a page that received the browser.
     Json(CallbackRequest),
-    /// Sent by the browser for the provider: the query of the redirect.
-    Form(String),
+    /// Sent by the browser for the provider: the query and the cookie of the redirect.
+    Form(String, Option<HeaderValue>),
 }
 
 impl Input for PostedCallback {
@@ -38,12 +51,40 @@ impl Input for PostedCallback {
             return Ok(Self::Json(request));
         }
         let kept = parse(body).filter(|(name, _)| KEPT.contains(&name.as_ref()));
-        Ok(Self::Form(Serializer::new(String::new()).extend_pairs(kept).finish()))
+        let query = Serializer::new(String::new()).extend_pairs(kept).finish();
+        Ok(Self::Form(query, name_cookie(call, body)))
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
         Json::<CallbackRequest>::describe(schemas)
     }
+}
+
+/// Creates the cookie for the name in a form, if it has one.
+fn name_cookie(call: &Call, form: &[u8]) -> Option<HeaderValue> {
+    let user: Value = serde_json::from_str(&field(form, "user")?).ok()?;
+    let mut value = Serializer::new(String::new());
+    value.append_pair("state", &field(form, "state")?);
+    for part in ["firstName", "lastName"] {
+        value.append_pair(part, &upstream::name(user["name"][part].as_str()).unwrap_or_default());
+    }
+    let https = call.app.settings.is_https();
+    cookies::set(&cookies::name(NAME_COOKIE, https), &value.finish(), NAME_SECONDS, https)
+}
+
+/// Reads the name that Apple has posted with this `state`. Other providers sign their names.
+pub fn read_name(call: &Call, provider: &str, state: &str) -> PostedName {
+    let cookie = cookies::name(NAME_COOKIE, call.app.settings.is_https());
+    let form = cookies::get(&call.headers, &cookie).unwrap_or_default().as_bytes();
+    if provider != APPLE || field(form, "state").as_deref() != Some(state) {
+        return PostedName::default();
+    }
+    let part = |name: &str| upstream::name(field(form, name).as_deref());
+    PostedName { first: part("firstName"), last: part("lastName") }
+}
+
+fn field(form: &[u8], name: &str) -> Option<String> {
+    parse(form).find(|(known, _)| known == name).map(|(_, value)| value.into_owned())
 }
 
 /// Response to a callback.

@@ -138,7 +138,7 @@ fn values_within(settings: &Value, depth: u8) -> BTreeMap<String, Value> {
 
 /// True if the setting at this path is stored encrypted.
 pub fn is_secret_setting(path: &str) -> bool {
-    matches!(path.rsplit('.').next(), Some("clientSecret" | "secret" | "smtpUrl"))
+    matches!(path.rsplit('.').next(), Some("clientSecret" | "privateKey" | "secret" | "smtpUrl"))
 }
 
 /// True if this value of a setting disables a feature or a provider.
