@@ -19,6 +19,7 @@ mod moves;
 mod openid;
 mod organizations;
 mod partitions;
+mod provider_tokens;
 mod recovery;
 mod removals;
 mod replica_reads;

@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use serde_json::{Value, json};
 
 use crate::issuer::{CLIENT, SECRET};
-use crate::node::Setup;
+use crate::node::{Setup, client};
 use crate::program::workspace;
 use crate::requirements::{Requirement, require};
 
@@ -24,6 +24,7 @@ impl OidcProvider {
         let client = json!({
             "client_id": CLIENT,
             "client_secret": SECRET,
+            "grant_types": ["authorization_code", "refresh_token"],
             "redirect_uris": redirect_uris,
         });
         let argument = json!({ "clients": [client], "person": person }).to_string();
@@ -39,6 +40,18 @@ impl OidcProvider {
         // The output must be read to its end, or the process would fail.
         std::thread::spawn(move || lines.for_each(drop));
         Self { child, issuer }
+    }
+
+    /// Returns the number of refresh requests that the issuer has received.
+    pub async fn refreshes(&self) -> u32 {
+        let response = client().get(format!("{}/refreshes", self.issuer)).send().await;
+        response.expect("an answer").text().await.expect("a text").parse().expect("a number")
+    }
+
+    /// True if the userinfo endpoint accepts an access token.
+    pub async fn accepts(&self, token: &str) -> bool {
+        let request = client().get(format!("{}/me", self.issuer)).bearer_auth(token);
+        request.send().await.expect("an answer").status().is_success()
     }
 
     /// Configures a node with this issuer as the provider `name`.

@@ -283,6 +283,11 @@ fn a_bad_value_is_named_with_what_is_allowed() {
             "or empty, but it begins with neither",
         ),
         ("[log]\nlevel = \"info,=\"", "log.level", "directives"),
+        (
+            "[oauth.apple]\nclient_id='x'\nteam_id='t'\nkey_id='k'\nprivate_key='y'",
+            "oauth.apple.private_key",
+            "P-256",
+        ),
         ("[log]\nlevel = \"wran\"", "log.level", "off, error, warn, info, debug, trace"),
         ("[log]\nlevel = \"info,janua_http\"", "log.level", "directives"),
         (

@@ -1,6 +1,7 @@
 //! Login with other providers.
 
 mod accounts;
+mod apple;
 mod deviations;
 mod exchange;
 mod flows;

@@ -9,6 +9,8 @@ const server = createServer();
 await new Promise((ready) => server.listen(0, '127.0.0.1', ready));
 const issuer = `http://127.0.0.1:${server.address().port}`;
 
+const isRefresh = (context) => context.oidc.params?.grant_type === 'refresh_token';
+
 const provider = new Provider(issuer, {
   clients,
   claims: {
@@ -18,6 +20,10 @@ const provider = new Provider(issuer, {
   },
   features: { devInteractions: { enabled: false } },
   pkce: { methods: ['S256'], required: () => true },
+  // A second use of a refresh token revokes its grant.
+  rotateRefreshToken: true,
+  // Janua refreshes a minute before the expiry: the first token at once, each further one after 10 seconds.
+  ttl: { AccessToken: (context) => (isRefresh(context) ? 70 : 30) },
   interactions: { url: (_, interaction) => `/interaction/${interaction.uid}` },
   findAccount: (_, sub) => ({ accountId: sub, claims: () => person }),
   // Whoever signs in has agreed.
@@ -26,17 +32,23 @@ const provider = new Provider(issuer, {
       clientId: context.oidc.client.clientId,
       accountId: context.oidc.session.accountId,
     });
-    grant.addOIDCScope('openid email profile');
+    grant.addOIDCScope('openid email profile offline_access');
     await grant.save();
     return grant;
   },
 });
 
+let refreshes = 0;
+for (const event of ['grant.success', 'grant.error']) {
+  provider.on(event, (context) => (refreshes += Number(isRefresh(context))));
+}
+
 const answer = provider.callback();
 server.on('request', async (request, response) => {
+  if (request.url === '/refreshes') return response.end(String(refreshes));
   if (!request.url.startsWith('/interaction/')) return answer(request, response);
   const login = { accountId: person.sub };
-  await provider.interactionFinished(request, response, { login });
+  await provider.interactionFinished(request, response, { login, consent: {} });
 });
 
 console.log(JSON.stringify({ event: 'listening', issuer }));

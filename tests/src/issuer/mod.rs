@@ -2,9 +2,11 @@
 //! Both follow the standards for codes: a code is valid once, and requires client secret, redirect
 //! URI and PKCE verifier.
 
+mod apple;
 mod flows;
 mod github;
 
+pub use self::apple::Apple;
 pub use self::flows::PAGE;
 
 use std::collections::HashMap;
