@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { generateKeyPairSync } from 'node:crypto';
 import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { after, afterEach } from 'node:test';
@@ -119,6 +120,25 @@ test('allow only one provider', async () => {
   await hosted.close();
   assert.equal((await logIn('ada@example.com')).error.code, 'login_method_disabled');
   assert.equal((await api('GET /tenant')).settings.oauth.google.trustMfa, true);
+});
+
+test('add Apple with its key, and store its tokens', async () => {
+  const { api } = await start('apple');
+  const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' });
+  await follow('Sign-in');
+  await follow('Providers');
+  await visitor.button('Add provider').click();
+  await dialog.getByText('Apple').click();
+  await visitor.fill(dialog, { 'Client ID': 'com.example', 'Team ID': 'TEAM', 'Key ID': 'KEY', 'Private key': key });
+  await confirm();
+  await visitor.button('Edit', visitor.row('Apple')).click();
+  await visitor.fill(dialog, { 'Further scopes': 'name', 'Store its tokens': true });
+  await confirm();
+
+  const { settings, overrides } = await api('GET /tenant');
+  const { teamId, keyId, scopes, storeTokens } = settings.oauth.apple;
+  assert.deepEqual([teamId, keyId, scopes, storeTokens], ['TEAM', 'KEY', ['name'], true]);
+  assert.ok(overrides.includes('settings.oauth.apple.privateKey'));
 });
 
 test('the last login method that works is turned off only after a question', async () => {

@@ -199,7 +199,10 @@ function FormField(given) {
   const id = useId();
   const reason = settingObstacle(field.name);
   // Rotating a secret and disabling a feature always work.
-  const isFree = field.type === 'password' || (field.name.endsWith('.enabled') && props.original);
+  const isFree =
+    field.type === 'password' ||
+    field.name.endsWith('.privateKey') ||
+    (field.name.endsWith('.enabled') && props.original);
   // A `fieldset` disables all controls of the field.
   const [box, lock] = reason && !isFree ? ['fieldset', { disabled: true }] : ['div'];
   const attributes = {

@@ -41,6 +41,7 @@ export const TENANT_EVENTS = {
   'user.password_removed': t('The password of {user} was removed'),
   'user.oauth_linked': t('{user} linked {provider}'),
   'user.oauth_unlinked': t('{provider} was unlinked from {user}'),
+  'user.provider_token_read': t('The {provider} token of {user} was read'),
   'session.reuse_detected': t('A refresh token of {user} was used twice'),
   'organization.created': t('{organization} was created'),
   'organization.updated': t('{organization} was changed: {fields}'),

@@ -234,6 +234,32 @@ function callbackField(url) {
   return html`<${CopyField} label=${t('Callback URL')} value=${url} hint=${hint} />`;
 }
 
+/**
+ * Apple issues a key, and every other provider a secret.
+ * @param {string | undefined} id
+ * @param {'local' | `settings.oauth.${string}`} at
+ * @param {boolean} isStored
+ * @returns {FieldOf<'PATCH /tenant'>[]}
+ */
+function secretFields(id, at, isStored) {
+  const isRequired = !isStored;
+  const hint = isStored && t('Leave it empty to keep the stored secret.');
+  if (id !== 'apple')
+    return [{ name: `${at}.clientSecret`, label: t('Client secret'), type: 'password', isRequired, hint }];
+  return [
+    { name: `${at}.teamId`, label: t('Team ID'), isRequired, isHalf: true },
+    { name: `${at}.keyId`, label: t('Key ID'), isRequired, isHalf: true },
+    {
+      name: `${at}.privateKey`,
+      label: t('Private key'),
+      type: 'textarea',
+      isSecret: true,
+      isRequired,
+      hint: hint || t('The text of the .p8 file from Apple.'),
+    },
+  ];
+}
+
 /** @type {FieldOf<'PATCH /tenant'>[]} */
 const OTHER_PROVIDER = [
   {
@@ -266,7 +292,7 @@ function createProvider({ publicUrl }, builtIn) {
         isRequired: true,
         before: (values) => callbackField(`${publicUrl}/auth/oauth/${idOf(values)}/callback`),
       },
-      { name: 'local.clientSecret', label: t('Client secret'), type: 'password', isRequired: true },
+      ...secretFields(builtIn, 'local', false),
       { name: 'local.trustMfa', ...TRUST_MFA },
     ],
     body: (values) => ({ settings: { oauth: { [idOf(values)]: { ...values.local, id: undefined, enabled: true } } } }),
@@ -318,7 +344,9 @@ function Providers({ tenant }) {
 function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
   const { settings, overrides } = tenant;
   const question = () => lastMethodQuestion(tenant, { withoutProvider: id });
-  const hasSecret = source === 'cluster' || overrides.includes(`settings.oauth.${id}.clientSecret`);
+  const hasSecret =
+    source === 'cluster' ||
+    ['clientSecret', 'privateKey'].some((name) => overrides.includes(`settings.oauth.${id}.${name}`));
   const own = settings.oauth[id];
   // Another issuer does not inherit the trust.
   const isSameIssuer = (/** @type {Values} */ values) =>
@@ -340,13 +368,7 @@ function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
         isRequired: source !== 'cluster',
         before: () => callbackField(callbackUrl),
       },
-      {
-        name: `settings.oauth.${id}.clientSecret`,
-        label: t('Client secret'),
-        type: 'password',
-        isRequired: !hasSecret,
-        hint: hasSecret && t('Leave it empty to keep the stored secret.'),
-      },
+      ...secretFields(id, `settings.oauth.${id}`, hasSecret),
       { name: `settings.oauth.${id}.issuer`, label: t('Issuer'), type: 'url', isShown: () => Boolean(own?.issuer) },
       { name: `settings.oauth.${id}.enabled`, label: t('Offer it on the sign-in page'), type: 'checkbox' },
       {
@@ -358,6 +380,20 @@ function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
           { value: 'open', label: t('Everybody') },
           { value: 'closed', label: t('Nobody') },
         ],
+      },
+      {
+        name: `settings.oauth.${id}.scopes`,
+        label: t('Further scopes'),
+        type: 'lines',
+        hint: t('One per line. Each login asks for them.'),
+      },
+      {
+        name: `settings.oauth.${id}.storeTokens`,
+        label: t('Store its tokens'),
+        type: 'checkbox',
+        hint: t(
+          'Your backend can then call its API for a user. Turning this off, or changing the client ID or issuer, deletes the tokens.',
+        ),
       },
       { name: `settings.oauth.${id}.trustMfa`, ...TRUST_MFA, isShown: isSameIssuer },
       {
