@@ -113,6 +113,10 @@ export class Users extends Resource {
     return this.items('GET /users/{userId}/identities', 'identities', { path: { userId } }, options);
   }
 
+  providerToken(userId: string, provider: string, options?: CallOptions) {
+    return this.request('GET /users/{userId}/identities/{provider}/token', { path: { userId, provider } }, options);
+  }
+
   unlinkIdentity(userId: string, provider: string, options?: CallOptions) {
     return this.request('DELETE /users/{userId}/identities/{provider}', { path: { userId, provider } }, options);
   }

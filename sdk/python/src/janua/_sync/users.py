@@ -114,6 +114,11 @@ class Users(Resource):
         """List the linked provider accounts of a user."""
         return self._list(models.IdentityList, "identities", f"/users/{segment(user_id)}/identities")
 
+    def provider_token(self, user_id: str, provider: str) -> models.ProviderToken:
+        """Get a user's access token for the API of a provider."""
+        path = f"/users/{segment(user_id)}/identities/{segment(provider)}/token"
+        return self._call(models.ProviderToken, "GET", path)
+
     def unlink_identity(self, user_id: str, provider: str) -> None:
         """Unlink a provider account of a user, unless it is the last login method."""
         self._run("DELETE", f"/users/{segment(user_id)}/identities/{segment(provider)}")
