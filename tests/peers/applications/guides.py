@@ -212,6 +212,24 @@ def provider(site, name):
         assert name.title() in Browser().request(f"{site.url}/ui/sign-in").text
 
 
+def apple(site):
+    shell("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out apple-key.p8")
+    shell("APPLE_CLIENT_ID=example APPLE_TEAM_ID=TEAM APPLE_KEY_ID=KEY\n" + site.guide("apple-login")[0])
+    assert "Apple" in Browser().request(f"{site.url}/ui/sign-in").text
+
+
+def provider_api(site):
+    store, read, link = site.guide("provider-api")
+    google = {"enabled": True, "clientId": "example", "clientSecret": "secret"}
+    settings = {"redirectUrls": ["https://app.example.com/settings"], "oauth": {"google": google}}
+    site.api("PATCH", "/tenant", {"settings": settings})
+    shell(store)
+    login = log_in(site)
+    assert "resource_not_found" in shell(f"USER_ID={login['user']['id']}\n{read}")
+    started = shell(f"ACCESS_TOKEN={login['session']['accessToken']}\n{link}")
+    assert all(part in started for part in ("calendar.readonly", "access_type=offline", "prompt=consent")), started
+
+
 def mfa(site):
     with restoring_login(site):
         shell("".join(site.guide("mfa")))
@@ -236,6 +254,8 @@ GUIDES = {
     "mobile-app": mobile_app,
     "google-login": lambda site: provider(site, "google"),
     "microsoft-login": lambda site: provider(site, "microsoft"),
+    "apple-login": apple,
+    "provider-api": provider_api,
     "mfa": mfa,
     "branding": branding,
 }
