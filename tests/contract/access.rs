@@ -168,6 +168,7 @@ fn admits(access: Access, role: &str) -> bool {
         (Access::Server, _) => "admin",
         (Access::Operator, _) => "operator",
         (Access::OperatorOr(lowest), _) => lowest.name(),
+        (_, Some("provider_tokens:read")) => "admin",
         (_, Some(permission)) if permission.ends_with(":read") => "viewer",
         (_, Some("users:support")) => "support",
         (_, Some(_)) => "admin",

@@ -344,6 +344,8 @@ async fn of_providers() -> Vec<(u16, String)> {
     }
     let eve = json!({ "sub": "eve", "email": "eve@example.com", "email_verified": true });
     let eve = open_callback(&node, &issuer, page, eve).await.expect_ok(200);
+    let token = format!("/users/{}/identities/acme/token", eve.text_of("user.id"));
+    found.push(met(node.manage(Method::GET, &token, Value::Null).await));
     let eve = Session::of(&node.api, eve.data());
     found.push(met(eve.delete("/users/me/identities/acme").await));
     let other = json!({ "sub": "other", "email": "eve@example.com", "email_verified": true });

@@ -15,6 +15,9 @@ use crate::redirect::{self, is_listable};
 /// Maximum length of the audience of access tokens, in bytes.
 const MAX_AUDIENCE_LENGTH: usize = 256;
 
+/// Maximum length of the added scopes of a provider, in bytes.
+const MAX_SCOPES_LENGTH: usize = 2048;
+
 impl Settings {
     /// Rejects values that no tenant may have.
     pub(super) fn check(&self) -> Result<(), RequestError> {
@@ -59,6 +62,7 @@ impl Settings {
         for (name, provider @ UpstreamProvider { issuer, .. }) in &self.oauth {
             provider.check_key(name)?;
             provider.check_groups(name)?;
+            provider.check_tokens(name)?;
             if matches!(provider.registration, Some(Registration::Approval | Registration::Invite))
             {
                 let field = format!("settings.oauth.{name}.registration");
@@ -87,6 +91,24 @@ impl UpstreamProvider {
             if has_key && !is_set {
                 return Err(RequestError::missing(&field));
             }
+        }
+        Ok(())
+    }
+}
+
+impl UpstreamProvider {
+    fn check_tokens(&self, name: &str) -> Result<(), RequestError> {
+        // All tenants share a user's consent to the client of the cluster.
+        if self.store_tokens && self.client_id.is_empty() {
+            let field = format!("settings.oauth.{name}.storeTokens");
+            return Err(RequestError::field(&field, "needs the tenant's own clientId"));
+        }
+        let is_allowed = |byte: u8| byte.is_ascii_graphic() && byte != b'"' && byte != b'\\';
+        let is_scope = |scope: &String| !scope.is_empty() && scope.bytes().all(is_allowed);
+        if !self.scopes.iter().all(is_scope) || self.scopes.join(" ").len() > MAX_SCOPES_LENGTH {
+            let rule =
+                format!("must be single scopes, of at most {MAX_SCOPES_LENGTH} bytes in all");
+            return Err(RequestError::field(&format!("settings.oauth.{name}.scopes"), rule));
         }
         Ok(())
     }

@@ -225,6 +225,10 @@ pub struct UpstreamProvider {
     pub groups_claim: String,
     /// The groups of the tenant that each login updates.
     pub group_mapping: Vec<GroupMapping>,
+    /// Scopes that each login and link adds.
+    pub scopes: Vec<String>,
+    /// True if logins and links store the provider's tokens.
+    pub store_tokens: bool,
 }
 
 impl Default for UpstreamProvider {
@@ -244,6 +248,8 @@ impl Default for UpstreamProvider {
             require_nonce: true,
             groups_claim: String::new(),
             group_mapping: Vec::new(),
+            scopes: Vec::new(),
+            store_tokens: false,
         }
     }
 }

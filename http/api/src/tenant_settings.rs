@@ -150,6 +150,7 @@ fn example(at: &str) -> Option<&'static str> {
         "oauth.*.clientId" | "oauth.*.trustedAudiences" => "0oa8f3k2m9XyZ1bQ75d7",
         "oauth.*.teamId" | "oauth.*.keyId" => "A1B2C3D4E5",
         "oauth.*.issuer" => "https://login.acme.example",
+        "oauth.*.scopes" => "calendar.read",
         "oauth.*.groupsClaim" => "groups",
         "oauth.*.groupMapping.group" => "Engineering",
         "oauth.*.groupMapping.groupId" => "grp_01jhmz5ajs9p9tbgc0n4d5x9xq",
@@ -301,6 +302,11 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
         "Rule for new accounts through the provider; `null` for the tenant's.",
     ),
     ("oauth.*.requireNonce", "True if ID tokens must contain `nonce`; true by default."),
+    ("oauth.*.scopes", "Scopes that each login and link adds to its request."),
+    (
+        "oauth.*.storeTokens",
+        "True if the provider's tokens are stored; false by default. It needs `clientId`.",
+    ),
     ("oauth.*.teamId", "Only for `apple`: id of the developer team that owns `privateKey`."),
     (
         "oauth.*.trustEmail",

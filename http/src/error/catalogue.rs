@@ -146,6 +146,9 @@ catalogue! {
     /// The email address has an account, whose owner must link the provider.
     AccountLinkRequired(AccountLinkRequired) = row(S::CONFLICT, "account_link_required",
         "An account with this email address already exists; sign in to it and link the provider there");
+    /// No usable token of the provider is stored. The user must link the provider again.
+    ReauthorizationRequired(ReauthorizationRequired) = row(S::CONFLICT, "reauthorization_required",
+        "The user must authorize access at the provider again");
     /// Another tenant has this id or slug.
     SlugTaken(SlugTaken) = row(S::CONFLICT, "slug_taken",
         "The id or slug is taken; choose another one");

@@ -27,7 +27,8 @@ const KEPT: [&str; 13] = [
 ];
 
 /// The reads that reveal credentials.
-const GUARDED: [&str; 2] = ["GET /admin/outbox", "GET /admin/backup"];
+const GUARDED: [&str; 3] =
+    ["GET /admin/outbox", "GET /admin/backup", "GET /users/{userId}/identities/{provider}/token"];
 
 async fn confirm(administrator: &Administrator, password: &str, code: &str) -> Response {
     let body = json!({ "password": password, "code": code });

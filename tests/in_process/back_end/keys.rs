@@ -10,7 +10,8 @@ use crate::support::send;
 const DENIED: &str = "insufficient_permissions";
 
 /// The scopes that can lead to the login of a user.
-const PRIVILEGED: [&str; 8] = [
+const PRIVILEGED: [&str; 9] = [
+    "provider_tokens:read",
     "users:impersonate",
     "users:write",
     "scim:write",

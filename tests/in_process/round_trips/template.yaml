@@ -53,6 +53,8 @@ settings~:
       registration~: {oneOf: [open, closed]}
       trustMfa~: BOOLEAN
       requireNonce~: BOOLEAN
+      scopes~: [calendar%]
+      storeTokens~: BOOLEAN
       groupsClaim~: groups%
       groupMapping~groups: [{group: Staff %, groupId: Équipe a.b}, {group: Admins, groupId: admins}]
   mail~:

@@ -11,6 +11,7 @@ pub use self::flows::PAGE;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
@@ -80,6 +81,9 @@ struct IssuerState {
     authorization_endpoint: Option<&'static str>,
     only_userinfo: bool,
     userinfo_subject: Option<String>,
+    tokens: Value,
+    refreshes: Vec<String>,
+    holds_refreshes: bool,
 }
 
 /// A running issuer; ended when dropped.
@@ -111,7 +115,13 @@ impl Issuer {
         let keys = Keys { first: key(), second: key(), other: key() };
         let kept = state.clone();
         let server = Server::start(move |base, request| {
-            answer(base, &request, &mut kept.lock().expect("no holder panics"), &keys)
+            let state = || kept.lock().expect("no holder panics");
+            let response = answer(base, &request, &mut state(), &keys);
+            // A dropped issuer holds nothing.
+            while is_refresh(&request) && state().holds_refreshes && Arc::strong_count(&kept) > 1 {
+                tokio::task::block_in_place(|| std::thread::sleep(Duration::from_millis(10)));
+            }
+            response
         });
         Self { server: server.await, state }
     }
@@ -147,6 +157,21 @@ impl Issuer {
         let mut state = self.state();
         state.signature = signature;
         state.change_claims = Some(Arc::new(change_claims));
+    }
+
+    /// Sets the response to a refresh. Its fields also replace those of the response to a code.
+    pub fn set_tokens(&self, tokens: Value) {
+        self.state().tokens = tokens;
+    }
+
+    /// Returns the refresh tokens that have arrived.
+    pub fn refreshes(&self) -> Vec<String> {
+        self.state().refreshes.clone()
+    }
+
+    /// Delays the responses to refreshes, or releases them. The test needs several threads.
+    pub fn hold_refreshes(&self, holds_refreshes: bool) {
+        self.state().holds_refreshes = holds_refreshes;
     }
 
     /// Enables or disables server errors for all requests.
@@ -249,6 +274,10 @@ fn grant(state: &mut IssuerState, authorization_url: &Url, claims: &Value) -> St
     back.into()
 }
 
+fn is_refresh(request: &ReceivedRequest) -> bool {
+    request.body.contains("grant_type=refresh_token")
+}
+
 fn answer(base: &str, request: &ReceivedRequest, state: &mut IssuerState, keys: &Keys) -> Answer {
     if state.is_down {
         return (503, json!("down"));
@@ -272,13 +301,21 @@ fn answer(base: &str, request: &ReceivedRequest, state: &mut IssuerState, keys: 
         }
         "GET /jwks" => (200, jwks(keys.own(state))),
         "POST /token" if state.is_busy => (429, json!({ "error": "slow_down" })),
+        "POST /token" if is_refresh(request) => {
+            let form: Url = format!("http://x/?{}", request.body).parse().expect("a form");
+            state.refreshes.push(parameter(&form, "refresh_token"));
+            (if state.tokens["error"].is_null() { 200 } else { 400 }, state.tokens.clone())
+        }
         "POST /token" => match redeem_code(request, state) {
             Ok(grant) => {
                 let id_token = id_token(base, &grant, state, keys);
                 let access_token = URL_SAFE_NO_PAD.encode(grant.claims.to_string());
-                let tokens = json!({
+                let mut tokens = json!({
                     "access_token": access_token, "token_type": "Bearer", "id_token": id_token,
                 });
+                for (name, value) in state.tokens.as_object().into_iter().flatten() {
+                    tokens[name] = value.clone();
+                }
                 (200, tokens)
             }
             Err(error) => (400, json!({ "error": error })),

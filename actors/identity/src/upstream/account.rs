@@ -9,6 +9,7 @@ use janua_saml::Reason;
 use janua_services::upstream::{CodeExchange, LoginDemand};
 use janua_state::features::upstream::{Flow, RecordTestLogin, Release, VerifiedLogin};
 use janua_state::frame::command::Rejection;
+use janua_state::identity::linked_accounts::ProviderTokens;
 use janua_state::identity::single_sign_on::saml::{Failure, ReceivedAttributes};
 
 use super::start::FlowSecrets;
@@ -59,7 +60,7 @@ impl UpstreamLogins<'_> {
             (ProviderResponse::Error(error), None) => Err(known_error(error).to_owned()),
             (ProviderResponse::Code(_), None) => {
                 match self.fetch_account(context, claimed, response).await {
-                    Ok(account) => Ok(account),
+                    Ok((account, _)) => Ok(account),
                     Err(RequestError::Unavailable { reason }) => Err(reason),
                     Err(RequestError::Rejected(_, details)) => {
                         Err(details.into_iter().map(|detail| detail.message).collect())
@@ -78,7 +79,7 @@ impl UpstreamLogins<'_> {
         context: &Context,
         claimed: &ClaimedFlow<'_>,
         response: &ProviderResponse,
-    ) -> Result<Account, RequestError> {
+    ) -> Result<(Account, Option<ProviderTokens>), RequestError> {
         let fetched = self.fetch_account_once(claimed, response).await;
         if let Err(RequestError::Unavailable { .. } | RequestError::Overloaded { .. }) = &fetched {
             let release =
@@ -92,29 +93,32 @@ impl UpstreamLogins<'_> {
         self,
         claimed: &ClaimedFlow<'_>,
         response: &ProviderResponse,
-    ) -> Result<Account, RequestError> {
+    ) -> Result<(Account, Option<ProviderTokens>), RequestError> {
         let ProviderResponse::Code(code) = response else {
             return Err(Rejection::InvalidCredentials.into());
         };
         let upstream = &self.tenant.node().upstream;
         let ClaimedFlow { provider: FlowProvider::OAuth(provider), flow, .. } = claimed else {
             let login = claimed.saml_login().and_then(|login| login.as_ref().ok());
-            return Ok(login.ok_or(Rejection::InvalidCredentials)?.account.clone());
+            return Ok((login.ok_or(Rejection::InvalidCredentials)?.account.clone(), None));
         };
         let payer = self.tenant.payer(provider.organization());
         // The settings may have changed since the flow started.
         if upstream.issuer(payer, provider).await? != flow.issuer {
             return Err(Rejection::InvalidToken.into());
         }
-        if let Some((_, account)) = flow.exchanged.as_ref().filter(|(hash, _)| *hash == code.hash())
+        if let Some((_, account, tokens)) =
+            flow.exchanged.as_ref().filter(|(hash, ..)| *hash == code.hash())
         {
-            return Ok(account.clone());
+            return Ok((account.clone(), tokens.clone()));
         }
         let secrets = self.secrets(claimed.state, flow).await?;
         let FlowSecrets { verifier, nonce, demand, .. } = FlowSecrets::of(secrets.expose())?;
         let redirect_uri = &flow.redirect_uri;
         let callback = CodeExchange { redirect_uri, code: code.expose(), nonce, verifier, demand };
-        Ok(upstream.account(payer, provider, callback).await?)
+        let key = self.tenant.encryption_key().await?;
+        let (account, tokens) = upstream.account(payer, provider, callback).await?;
+        Ok((account, self.encrypt_tokens(&key, provider, tokens, &flow.scope)?))
     }
 
     /// Decrypts the secrets of a flow.

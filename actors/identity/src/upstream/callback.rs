@@ -124,20 +124,21 @@ impl UpstreamLogins<'_> {
             if !by.proof.answers(FlowSecrets::of(secrets.expose())?.challenge.as_ref()) {
                 return Err(Rejection::InvalidToken.into());
             }
-            let account = self.fetch_account(context, &claimed, &callback.response).await?;
+            let (account, tokens) =
+                self.fetch_account(context, &claimed, &callback.response).await?;
             if let ProviderResponse::Code(code) = &callback.response {
-                let exchanged = Some((code.hash(), account.clone()));
+                let exchanged = Some((code.hash(), account.clone(), tokens.clone()));
                 release = Some(Release { state: callback.state.hash(), claim, exchanged });
             }
             match claimed.flow.purpose {
                 Purpose::LogIn => {
                     let (new, secrets) =
                         self.tenant.new_session(context, &DeviceInfo::default()).await?;
-                    let login = self.prepare_login(account, NextStep::LogIn(new)).await?;
+                    let login = self.prepare_login(account, tokens, NextStep::LogIn(new)).await?;
                     Ok(login.with_secrets(secrets))
                 }
                 Purpose::Link { user, session, cookie } => {
-                    Ok(PreparedCommand::new(&LinkIdentity { account })?
+                    Ok(PreparedCommand::new(&LinkIdentity { account, tokens })?
                         .in_session(user, session, cookie)
                         .forward_if_not_leader())
                 }
@@ -219,7 +220,7 @@ impl UpstreamLogins<'_> {
             return Ok(Outcome::Denied(error.into()));
         }
         let done = self.tenant.propose_with(context, async {
-            let mut account = self.fetch_account(context, claimed, response).await?;
+            let (mut account, tokens) = self.fetch_account(context, claimed, response).await?;
             let random = self.tenant.node().clock.random();
             let code = Secret::new(secret::Purpose::Code, self.tenant.number(), &random);
             let prepared = match claimed.flow.purpose {
@@ -229,15 +230,16 @@ impl UpstreamLogins<'_> {
                     let secrets = self.secrets(claimed.state, &claimed.flow).await?;
                     let challenge = FlowSecrets::of(secrets.expose())?.challenge;
                     let next = NextStep::IssueCode { code: code.hash(), challenge };
-                    self.prepare_login(account, next).await?
+                    self.prepare_login(account, tokens, next).await?
                 }
                 Purpose::Link { user, session, cookie } if known => {
-                    PreparedCommand::new(&LinkIdentity { account })?
+                    PreparedCommand::new(&LinkIdentity { account, tokens })?
                         .in_session(user, session, cookie)
                         .forward_if_not_leader()
                 }
                 Purpose::Link { user, session, cookie } => {
-                    let offer = PreparedCommand::new(&OfferLink { account, code: code.hash() })?;
+                    let offer =
+                        PreparedCommand::new(&OfferLink { account, tokens, code: code.hash() })?;
                     offer.in_session(user, session, cookie).forward_if_not_leader()
                 }
                 Purpose::Test => return Err(Rejection::InvalidToken.into()),

@@ -16,7 +16,7 @@ use janua_state::features::upstream::{
 use janua_state::frame::command::Rejection;
 use janua_state::frame::one_time_token::OneTimeToken;
 use janua_state::identity::api_keys::ApiKey;
-use janua_state::identity::linked_accounts::Identity;
+use janua_state::identity::linked_accounts::{Identity, ProviderTokens};
 use janua_state::identity::sessions::SessionTransfer;
 use janua_state::identity::users::Profile;
 
@@ -82,9 +82,10 @@ impl UpstreamLogins<'_> {
     pub(super) async fn prepare_login(
         self,
         account: Account,
+        tokens: Option<ProviderTokens>,
         next: NextStep,
     ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
-        let complete = self.login_command(account, next).await?;
+        let complete = CompleteProviderLogin { tokens, ..self.login_command(account, next).await? };
         Ok(PreparedCommand::new(&complete)?.forward_if_not_leader())
     }
 
@@ -113,6 +114,7 @@ impl UpstreamLogins<'_> {
             needs_verified_email: settings.hide_existing_accounts,
             group_mapping: provider.map(|own| own.mapped_groups()).unwrap_or_default(),
             account,
+            tokens: None,
             notice,
             next,
         })

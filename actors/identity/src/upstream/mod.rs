@@ -9,6 +9,7 @@ mod identities;
 mod login;
 mod provider;
 mod start;
+mod tokens;
 
 use std::collections::BTreeSet;
 
@@ -204,6 +205,8 @@ fn tenant_provider(
             private_key,
         }),
         issuer: own.issuer.clone(),
+        scopes: own.scopes.clone(),
+        token_revision: own.store_tokens.then_some(cached.tenant.revision),
         groups: MappedGroups {
             names: own.group_mapping.iter().map(|entry| entry.group.clone()).collect(),
             claim: Some(own.groups_claim.clone()).filter(|claim| !claim.is_empty()),

@@ -142,6 +142,7 @@ impl UpstreamLogins<'_> {
         let nonce = URL_SAFE_NO_PAD.encode(node.clock.random::<32>());
         let verifier = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
         let login_hint = short(start.login_hint, "login_hint", MAX_HINT_LENGTH)?;
+        let mut scope = String::new();
         let (issuer, redirect_uri, location) = match provider {
             FlowProvider::OAuth(provider) => {
                 let payer = self.tenant.payer(provider.organization());
@@ -163,6 +164,9 @@ impl UpstreamLogins<'_> {
                     reauthenticate: start.reauthenticate,
                 };
                 let url = node.upstream.authorization_url(payer, provider, authorization).await?;
+                scope.extend(
+                    url.query_pairs().filter(|(name, _)| name == "scope").map(|(_, value)| value),
+                );
                 (issuer, redirect_uri, url.into())
             }
             FlowProvider::Saml(connection) => {
@@ -194,6 +198,7 @@ impl UpstreamLogins<'_> {
             issuer,
             secrets,
             redirect_uri,
+            scope,
             return_to: page.as_str().to_owned(),
             page_state,
             browser: browser.hash(),

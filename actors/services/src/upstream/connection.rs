@@ -62,6 +62,8 @@ impl Provider {
             trust: None,
             groups: connection.groups,
             connection: Some(connection.options),
+            scopes: Vec::new(),
+            token_revision: None,
         })
     }
 

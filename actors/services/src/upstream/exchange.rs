@@ -1,6 +1,8 @@
-//! Exchange of a code for tokens (RFC 6749 §4.1.3, RFC 7636 §4.5).
+//! Exchange of a code or a refresh token for tokens (RFC 6749 §4.1.3 and §6, RFC 7636 §4.5).
 //!
 //! Decision: `oauth2` accepts only responses that follow the RFC. [`TokenEndpoint`] converts those of providers first.
+
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use janua_base::secret::Secret;
@@ -8,7 +10,7 @@ use oauth2::basic::BasicErrorResponse;
 use oauth2::http::StatusCode;
 use oauth2::{
     AsyncHttpClient, AuthType, AuthorizationCode, CodeTokenRequest, EndpointSet, PkceCodeVerifier,
-    RequestTokenError, TokenResponse as _, TokenUrl,
+    RefreshToken, RequestTokenError, TokenResponse as _, TokenUrl,
 };
 use serde_json::{Map, Value, json};
 use url::form_urlencoded;
@@ -24,13 +26,27 @@ pub struct Tokens {
     pub access: Option<Secret>,
     /// `id_token`
     pub id: Option<String>,
+    /// `refresh_token`
+    pub refresh: Option<Secret>,
+    /// `expires_in`
+    pub lifetime: Option<Duration>,
+    /// `scope`
+    pub scope: Option<String>,
 }
 
 impl From<TokenResponse> for Tokens {
     fn from(response: TokenResponse) -> Self {
         let access = response.access_token().secret();
         let access = (!access.is_empty()).then(|| Secret::given(access));
-        Self { access, id: response.extra_fields().id_token.clone() }
+        Self {
+            access,
+            id: response.extra_fields().id_token.clone(),
+            refresh: response.refresh_token().map(|token| Secret::given(token.secret())),
+            lifetime: response.expires_in(),
+            scope: response
+                .scopes()
+                .map(|all| all.iter().map(|scope| scope.as_str()).collect::<Vec<_>>().join(" ")),
+        }
     }
 }
 
@@ -72,15 +88,10 @@ pub async fn exchange(
     let mut refused = String::from("invalid_client");
     let endpoint = TokenEndpoint { upstream, provider };
     for method in choices {
-        let client = client(provider, url, callback, *method)?;
+        let client = client(provider, url, Some(callback.redirect_uri), *method)?;
         refused = match request(&client, provider, callback).request_async(&endpoint).await {
             Ok(response) => return Ok(response.into()),
-            Err(RequestTokenError::ServerResponse(response)) => response.error().to_string(),
-            Err(RequestTokenError::Request(error)) => return Err(error),
-            Err(RequestTokenError::Parse(..) | RequestTokenError::Other(_)) => {
-                let reason = format!("the tokens of {} cannot be read", provider.name);
-                return Err(UpstreamError::unavailable(reason));
-            }
+            Err(error) => error_code(provider, error)?,
         };
         if !OTHER_METHOD.contains(&refused.as_str()) || provider.client_secret.is_none() {
             break;
@@ -89,11 +100,55 @@ pub async fn exchange(
     Err(token_error(provider, &refused))
 }
 
+/// Exchanges a refresh token in the same way. Returns `None` if the provider has ended the grant.
+pub async fn refresh(
+    upstream: &UpstreamClient,
+    provider: &Provider,
+    url: &str,
+    token: &Secret,
+    choices: &[ClientAuthentication],
+) -> Result<Option<Tokens>, UpstreamError> {
+    let (endpoint, token) =
+        (TokenEndpoint { upstream, provider }, RefreshToken::new(token.expose().into()));
+    let mut refused = String::new();
+    for method in choices {
+        let client = client(provider, url, None, *method)?;
+        refused = match client.exchange_refresh_token(&token).request_async(&endpoint).await {
+            Ok(response) if response.access_token().secret().is_empty() => "no access token".into(),
+            Ok(response) => return Ok(Some(response.into())),
+            Err(error) => error_code(provider, error)?,
+        };
+        if !OTHER_METHOD.contains(&refused.as_str()) || provider.client_secret.is_none() {
+            break;
+        }
+    }
+    // The second code is GitHub's.
+    if matches!(refused.as_str(), "invalid_grant" | "bad_refresh_token") {
+        return Ok(None);
+    }
+    let reason = refused.replace(token.secret().as_str(), "…");
+    Err(UpstreamError::unavailable(format!("{} rejects a refresh: {reason:.64}", provider.name)))
+}
+
+/// Returns the `error` of a provider's response. Any other failure is an error.
+fn error_code(
+    provider: &Provider,
+    error: RequestTokenError<UpstreamError, BasicErrorResponse>,
+) -> Result<String, UpstreamError> {
+    match error {
+        RequestTokenError::ServerResponse(response) => Ok(response.error().to_string()),
+        RequestTokenError::Request(error) => Err(error),
+        RequestTokenError::Parse(..) | RequestTokenError::Other(_) => Err(
+            UpstreamError::unavailable(format!("the tokens of {} cannot be read", provider.name)),
+        ),
+    }
+}
+
 /// Creates a client for the token endpoint at `url`.
 fn client(
     provider: &Provider,
     url: &str,
-    callback: &CodeExchange<'_>,
+    redirect_uri: Option<&str>,
     method: ClientAuthentication,
 ) -> Result<Client<EndpointSet>, UpstreamError> {
     let url = TokenUrl::new(url.into()).map_err(invalid_url(url))?;
@@ -101,7 +156,7 @@ fn client(
         ClientAuthentication::Basic => AuthType::BasicAuth,
         ClientAuthentication::Post => AuthType::RequestBody,
     };
-    Ok(code_flow::client(provider, callback.redirect_uri)?.set_token_uri(url).set_auth_type(method))
+    Ok(code_flow::client(provider, redirect_uri)?.set_token_uri(url).set_auth_type(method))
 }
 
 /// Creates a token request.
@@ -152,10 +207,26 @@ fn standardize(answer: &Response) -> Response {
     let text = |name: &str| values.get(name).and_then(Value::as_str);
     let (access, id) = (text("access_token"), text("id_token"));
     let (status, body) = if values.get("error").is_some_and(|error| !error.is_null()) {
-        (StatusCode::BAD_REQUEST, json!({ "error": text("error").unwrap_or("invalid_grant") }))
+        (StatusCode::BAD_REQUEST, json!({ "error": text("error").unwrap_or("unknown") }))
     } else if answer.status().is_success() && access.or(id).is_some() {
-        let access = access.unwrap_or_default();
-        (StatusCode::OK, json!({ "access_token": access, "token_type": "bearer", "id_token": id }))
+        let seconds = values.get("expires_in").and_then(Value::as_f64);
+        let seconds = seconds.or_else(|| text("expires_in")?.parse().ok());
+        // Twitch sends a list, and GitHub separates scopes by commas.
+        let scope = match values.get("scope") {
+            Some(Value::Array(all)) => {
+                Some(all.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" "))
+            }
+            _ => text("scope").map(|scope| scope.replace(',', " ")),
+        };
+        let tokens = json!({
+            "access_token": access.unwrap_or_default(),
+            "token_type": "bearer",
+            "id_token": id,
+            "refresh_token": text("refresh_token").filter(|token| !token.is_empty()),
+            "expires_in": seconds.map(|seconds| seconds as u32),
+            "scope": scope,
+        });
+        (StatusCode::OK, tokens)
     } else if answer.status() == StatusCode::UNAUTHORIZED {
         (StatusCode::UNAUTHORIZED, json!({ "error": "invalid_client" }))
     } else {
@@ -195,7 +266,9 @@ mod tests {
         };
         let provider = Provider::find(name, Some(&configured), None).expect(name);
         let url = "https://provider.example/token";
-        let client = client(&provider, url, &callback, ClientAuthentication::Post).expect("URLs");
+        let client =
+            client(&provider, url, Some(callback.redirect_uri), ClientAuthentication::Post)
+                .expect("URLs");
         let sent = RefCell::new(Vec::new());
         let result = request(&client, &provider, &callback).request(&|request: Request| {
             sent.replace(request.into_body());
@@ -231,7 +304,7 @@ mod tests {
         }
         for (status, body, code) in [
             (200, r#"{"error":"bad_verification_code"}"#, Some("bad_verification_code")),
-            (400, r#"{"error":{"message":"no","type":"OAuthException"}}"#, Some("invalid_grant")),
+            (400, r#"{"error":{"message":"no","type":"OAuthException"}}"#, Some("unknown")),
             (401, "", Some("invalid_client")),
             (400, "<html>", None),
             (200, "{}", None),

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use url::Url;
 
 use super::code_flow::build_authorization_url;
-use super::exchange::{ClientAuthentication, exchange};
+use super::exchange::{ClientAuthentication, Tokens, exchange};
 use super::oidc::split;
 use super::provider::{Kind, Provider};
 use super::{AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, name, picture};
@@ -48,6 +48,11 @@ fn join_path(base: &Url, path: &str) -> String {
     format!("{}{path}", base.as_str().trim_end_matches('/'))
 }
 
+/// The URL of the token endpoint.
+pub fn token_url(web: &Url) -> String {
+    join_path(web, "/login/oauth/access_token")
+}
+
 /// Creates the URL of an authorization request.
 pub fn authorization_url(
     provider: &Provider,
@@ -63,12 +68,12 @@ pub async fn account(
     upstream: &UpstreamClient,
     provider: &Provider,
     callback: CodeExchange<'_>,
-) -> Result<Account, UpstreamError> {
+) -> Result<(Account, Tokens), UpstreamError> {
     let (web, api) = endpoints(provider)?;
-    let url = join_path(web, "/login/oauth/access_token");
+    let url = token_url(web);
     let tokens =
         exchange(upstream, provider, &url, &callback, &[ClientAuthentication::Post]).await?;
-    let token = tokens.access.ok_or(UpstreamError::LoginRejected(None))?;
+    let token = tokens.access.clone().ok_or(UpstreamError::LoginRejected(None))?;
     let (user, _) = get::<User>(upstream, provider, &join_path(api, "/user"), &token)
         .await?
         .ok_or(UpstreamError::LoginRejected(None))?;
@@ -79,7 +84,7 @@ pub async fn account(
     };
     let email = email.and_then(|email| EmailAddress::asserted(&email));
     let (given, family) = user.name.as_deref().map(split).unwrap_or_default();
-    Ok(Account {
+    let account = Account {
         provider: provider.name.clone(),
         issuer: web.as_str().to_owned(),
         subject: user.id.to_string(),
@@ -91,7 +96,8 @@ pub async fn account(
         groups: Vec::new(),
         has_more_groups: false,
         auth_time: None,
-    })
+    };
+    Ok((account, tokens))
 }
 
 /// Reads pages of addresses until one contains the primary address. Without the scope, the API returns none.

@@ -29,9 +29,12 @@ use tokio::time::timeout;
 use url::Url;
 
 pub use self::apple::{APPLE, AppleKey};
+pub use self::code_flow::distinct_scopes;
 pub use self::connection::{ConnectionOptions, ConnectionSettings};
 use self::documents::DocumentCache;
 pub use self::error::UpstreamError;
+use self::exchange::ClientAuthentication;
+pub use self::exchange::Tokens;
 use self::groups::GROUPS;
 pub use self::groups::MappedGroups;
 use self::provider::Kind;
@@ -168,13 +171,13 @@ impl UpstreamClient {
         }
     }
 
-    /// Exchanges a code for the user's account.
+    /// Exchanges a code for the user's account and tokens.
     pub fn account<'a>(
         &'a self,
         payer: Payer,
         provider: &'a Provider,
         callback: CodeExchange<'a>,
-    ) -> BoxFuture<'a, Result<Account, UpstreamError>> {
+    ) -> BoxFuture<'a, Result<(Account, Tokens), UpstreamError>> {
         match &provider.kind {
             Kind::GitHub { .. } => {
                 self.converse(payer, github::account(self, provider, callback)).boxed()
@@ -187,6 +190,34 @@ impl UpstreamClient {
                 self.converse(payer, oidc::account(self, payer.tenant, provider, callback)).boxed()
             }
         }
+    }
+
+    /// Exchanges a refresh token for new tokens. Returns `None` if the provider has ended the grant.
+    pub fn refresh<'a>(
+        &'a self,
+        payer: Payer,
+        provider: &'a Provider,
+        token: &'a Secret,
+    ) -> BoxFuture<'a, Result<Option<Tokens>, UpstreamError>> {
+        let requests = async move {
+            let (url, methods) = match &provider.kind {
+                Kind::GitHub { web, .. } => {
+                    (github::token_url(web), vec![ClientAuthentication::Post])
+                }
+                Kind::OAuth { api, base } => {
+                    (oauth_api::at(base.as_deref(), api.token), api.authentication.to_vec())
+                }
+                Kind::OpenId { .. } => {
+                    let found = self.documents.of(payer.tenant, provider, &self.outbound).await?;
+                    (
+                        found.metadata.token_endpoint.clone(),
+                        oidc::client_authentication(provider, &found),
+                    )
+                }
+            };
+            exchange::refresh(self, provider, &url, token, &methods).await
+        };
+        self.converse(payer, requests).boxed()
     }
 
     /// Runs the requests of one operation in one slot, with a timeout.

@@ -7,7 +7,7 @@ use serde_json::Value;
 use url::Url;
 
 use super::code_flow::build_authorization_url;
-use super::exchange::{ClientAuthentication, exchange};
+use super::exchange::{ClientAuthentication, Tokens, exchange};
 use super::oidc::split;
 use super::provider::Provider;
 use super::{
@@ -63,10 +63,10 @@ pub async fn account(
     provider: &Provider,
     (api, base): (&OAuthApi, Option<&str>),
     callback: CodeExchange<'_>,
-) -> Result<Account, UpstreamError> {
+) -> Result<(Account, Tokens), UpstreamError> {
     let url = at(base, api.token);
     let tokens = exchange(upstream, provider, &url, &callback, api.authentication).await?;
-    let access = tokens.access.ok_or(UpstreamError::LoginRejected(None))?;
+    let access = tokens.access.clone().ok_or(UpstreamError::LoginRejected(None))?;
     let url = at(base, api.user);
     let request = oauth2::http::Request::get(&url)
         .header("accept", "application/json")
@@ -80,7 +80,7 @@ pub async fn account(
     let user: Value = serde_json::from_slice(answer.body()).map_err(|error| {
         UpstreamError::unavailable(format!("{url} is not a JSON document: {error}"))
     })?;
-    person(provider, api, &user)
+    Ok((person(provider, api, &user)?, tokens))
 }
 
 fn person(provider: &Provider, api: &OAuthApi, user: &Value) -> Result<Account, UpstreamError> {
@@ -115,7 +115,7 @@ fn person(provider: &Provider, api: &OAuthApi, user: &Value) -> Result<Account, 
 }
 
 /// Returns the URL of an endpoint. A configured base URL replaces scheme and host.
-fn at(base: Option<&str>, url: &str) -> String {
+pub fn at(base: Option<&str>, url: &str) -> String {
     match (base, url.splitn(4, '/').nth(3)) {
         (Some(base), Some(path)) => format!("{}/{path}", base.trim_end_matches('/')),
         _ => url.into(),

@@ -59,6 +59,10 @@ pub struct TenantProvider {
     pub groups: MappedGroups,
     /// Accepted deviations of its tokens, beside those of the deployment.
     pub policy: TokenPolicy,
+    /// Scopes that each login and link adds.
+    pub scopes: Vec<String>,
+    /// Revision of the tenant's settings, if they have `storeTokens`.
+    pub token_revision: Option<u64>,
 }
 
 /// Deviations of a provider's tokens that reduce the protection, and that the settings accept.
@@ -172,6 +176,10 @@ pub struct Provider {
     pub groups: MappedGroups,
     /// Options of a connection, if an organization has connected the provider.
     pub connection: Option<ConnectionOptions>,
+    /// Scopes that each login and link adds.
+    pub scopes: Vec<String>,
+    /// Revision of the tenant's settings, if they have `storeTokens`.
+    pub token_revision: Option<u64>,
     /// Private certificate authority of the provider.
     pub trust: Option<Trust>,
 }
@@ -207,6 +215,8 @@ impl Provider {
             policy: policy.unwrap_or(merged.policy),
             groups: own.map(|own| own.groups.clone()).unwrap_or_default(),
             connection: None,
+            scopes: own.map(|own| own.scopes.clone()).unwrap_or_default(),
+            token_revision: own.and_then(|own| own.token_revision),
             trust: merged.trust,
         })
     }

@@ -173,7 +173,8 @@ impl Restore {
         let revision =
             former.map(|former| former.revision).or(registered.map(|entry| entry.revision));
         let tenant = Tenant {
-            revision: revision.map_or(0, |revision| revision + 1),
+            // The restored tokens of providers refer to the revisions of the backup.
+            revision: revision.map_or(0, |revision| revision + 1).max(source.revision),
             signing_key: former.map_or(seconds, |former| former.signing_key.max(seconds)),
             key: node.encrypt_tenant_key(&key)?,
             id,

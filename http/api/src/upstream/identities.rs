@@ -1,18 +1,24 @@
-//! Identities: accounts at identity providers that are login methods of the caller.
+//! Identities: accounts at identity providers that are login methods of a user, and their tokens.
 
 use garde::Validate;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use janua_http::browser::flow_cookie;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error, REAUTHENTICATION};
 use janua_http::request::input::{Empty, Json, OptionalJson};
 use janua_http::response::output::{Data, Done, WithCookies};
+use janua_http::response::serialize;
 use janua_http::types::fields::{FieldValue, Password};
 use janua_identity::upstream::{FLOW_SECONDS, FlowParams, UpstreamLogins};
+use janua_state::frame::permission::READ_PROVIDER_TOKENS;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::answers::LinkedIdentity;
+
+const READ_TOKENS: Access = Access::Permission(&READ_PROVIDER_TOKENS);
 
 /// The endpoints for identities.
 pub fn endpoints() -> Vec<Endpoint> {
@@ -27,6 +33,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Unlink a provider account, unless it is the last login method; requires a recent login")
             .errors(REAUTHENTICATION)
             .errors(&[Code::LastLoginMethod]),
+        get("/users/{userId}/identities/{provider}/token", READ_TOKENS, Limit::Api, token)
+            .describes("Get a user's access token for the API of a provider")
+            .errors(&[Code::AccountSuspended, Code::ReauthorizationRequired])
+            .with_recent_login(true),
     ]
 }
 
@@ -77,6 +87,31 @@ pub struct StartedLink {
 pub struct IdentityList {
     /// Accounts at identity providers that are linked to the user.
     pub identities: Vec<LinkedIdentity>,
+}
+
+/// A user's access token for the API of a provider.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ProviderToken {
+    /// Bearer token that the provider has issued.
+    #[serde(serialize_with = "serialize::secret")]
+    #[schema(value_type = String, example = "ya29.a0AfB_…")]
+    access_token: Secret,
+    /// Time at which the token expires; `null` if the provider has stated none.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime, required = true)]
+    expires_at: Option<Timestamp>,
+    /// Scopes that the provider has granted.
+    #[schema(example = json!(["openid", "calendar.read"]))]
+    scopes: Vec<String>,
+}
+
+async fn token(call: Call, _: Empty) -> Result<Data<ProviderToken>, Error> {
+    let user = call.parameter("userId")?;
+    let provider: String = call.parameter("provider")?;
+    let (access_token, tokens) =
+        UpstreamLogins::of(call.tenant()?).access_token(&call.context(), user, &provider).await?;
+    Ok(Data(ProviderToken { access_token, expires_at: tokens.expires, scopes: tokens.scopes }))
 }
 
 async fn link(

@@ -55,7 +55,8 @@ impl Role {
 
     /// The permissions of the role in a tenant.
     pub fn permissions(self) -> Permissions {
-        let reading = Permission::scopes().filter(|one| one.as_str().ends_with(":read"));
+        let reading = Permission::scopes()
+            .filter(|one| one.as_str().ends_with(":read") && !one.is_privileged());
         match self {
             Self::Viewer => reading.collect(),
             Self::Support => reading.chain([SUPPORT_USERS]).collect(),

@@ -40,16 +40,20 @@ pub const SUPPORT_USERS: Permission = Permission::new("users:support");
 /// Permits a session as any user, if the tenant enables impersonation.
 pub const IMPERSONATE_USERS: Permission = Permission::new("users:impersonate");
 
+/// Permits the use of any user's access token at a provider.
+pub const READ_PROVIDER_TOKENS: Permission = Permission::new("provider_tokens:read");
+
 /// The permissions of the core that only servers hold.
-static OF_SERVERS: [Permission; 4] = [
+static OF_SERVERS: [Permission; 5] = [
     SUPPORT_USERS,
     IMPERSONATE_USERS,
+    READ_PROVIDER_TOKENS,
     Permission::new("tenant:read"),
     Permission::new("tenant:write"),
 ];
 
 /// The scopes that can lead to the login of a user.
-static PRIVILEGED: [Permission; 8] = [
+static PRIVILEGED: [Permission; 9] = [
     IMPERSONATE_USERS,
     Permission::new("users:write"),
     Permission::new("scim:write"),
@@ -58,6 +62,7 @@ static PRIVILEGED: [Permission; 8] = [
     Permission::new("tenant:write"),
     Permission::new("api_keys:write"),
     Permission::new("access_keys:write"),
+    READ_PROVIDER_TOKENS,
 ];
 
 /// Maximum number of characters of a resource or an action.

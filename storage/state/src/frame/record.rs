@@ -69,7 +69,7 @@ pub enum Restoration {
     /// Each is a credential whose secret contains the tenant's number. They end unless the tenant returns to its own
     /// cluster and id. The report counts them under this name.
     Credential(&'static str),
-    /// They queue calls to other servers. A copy under another id drops them.
+    /// They queue or authorize calls to other servers. A copy under another id drops them.
     Queue,
     /// They belong to API keys, which end like credentials. A replaced tenant keeps its present ones.
     ApiKey,

@@ -12,6 +12,7 @@ const BOOKKEEPING: &[(u16, &str)] = &[
     (24, "last use of an API key"),
     (34, "counter of failed logins"),
     (37, "counter of wrong codes"),
+    (43, "tokens of a provider"),
     (44, "code for a phone number"),
     (45, "counter of codes"),
     (47, "use of the storage quota"),

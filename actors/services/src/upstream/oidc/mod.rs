@@ -19,7 +19,7 @@ use url::Url;
 use super::claims::Claims;
 use super::code_flow::build_authorization_url;
 use super::documents::IssuerDocuments;
-use super::exchange::{ClientAuthentication, exchange};
+use super::exchange::{ClientAuthentication, Tokens, exchange};
 use super::jws::{JwsError, VerifiedToken};
 use super::provider::{Kind, Provider, ProviderQuirks};
 use super::{
@@ -38,9 +38,6 @@ const SCOPES: &str = "email profile";
 
 /// Entry of `trustedAudiences` that accepts every further audience.
 const ANY_AUDIENCE: &str = "*";
-
-/// Host of Google's authorization endpoint, which does not support `prompt=login`.
-const GOOGLE_HOST: &str = "accounts.google.com";
 
 /// Issuers with a second name in some tokens or documents, and their usual names.
 const SECOND_NAMES: [(&str, &str); 2] = [
@@ -70,7 +67,6 @@ pub fn authorization_url(
     let scopes = wanted.iter().map(String::as_str).filter(|scope| *scope != "openid");
     let scope = ["openid"].into_iter().chain(scopes).collect::<Vec<_>>().join(" ");
     let mut url = build_authorization_url(provider, endpoint, &request, &scope)?;
-    let supports_prompt = url.host_str() != Some(GOOGLE_HOST);
     let mut query = url.query_pairs_mut();
     query.append_pair("nonce", request.nonce);
     if quirks.posts_response {
@@ -81,12 +77,21 @@ pub fn authorization_url(
     }
     if request.reauthenticate {
         query.append_pair("max_age", "0");
-        if supports_prompt {
-            query.append_pair("prompt", "login");
-        }
     }
     drop(query);
     Ok(url)
+}
+
+/// The methods of client authentication to try at the token endpoint.
+pub(super) fn client_authentication(
+    provider: &Provider,
+    found: &IssuerDocuments,
+) -> Vec<ClientAuthentication> {
+    if quirks(provider).posts_secret {
+        vec![ClientAuthentication::Post]
+    } else {
+        ClientAuthentication::choices(&found.metadata.client_authentication)
+    }
 }
 
 /// Exchanges a code for the user's account (OpenID Connect Core §3.1.3).
@@ -95,17 +100,15 @@ pub async fn account(
     tenant: TenantNumber,
     provider: &Provider,
     callback: CodeExchange<'_>,
-) -> Result<Account, UpstreamError> {
+) -> Result<(Account, Tokens), UpstreamError> {
     let mut found = upstream.documents.of(tenant, provider, &upstream.outbound).await?;
-    let methods = if quirks(provider).posts_secret {
-        vec![ClientAuthentication::Post]
-    } else {
-        ClientAuthentication::choices(&found.metadata.client_authentication)
-    };
+    let methods = client_authentication(provider, &found);
     let url = &found.metadata.token_endpoint;
     let tokens = exchange(upstream, provider, url, &callback, &methods).await?;
-    let token =
-        tokens.id.ok_or_else(|| invalid_response(provider, "the response has no ID token"))?;
+    let token = tokens
+        .id
+        .clone()
+        .ok_or_else(|| invalid_response(provider, "the response has no ID token"))?;
     let mut verified = found.keys.verify(&token);
     if matches!(verified, Err(JwsError::UnknownKey)) {
         // The key may have been published since the last request.
@@ -132,7 +135,7 @@ pub async fn account(
     let has_lost_groups = user.is_none() && provider.misses_groups(&claims);
     let mut account = person(provider, expected.issuer, &claims, &user.unwrap_or_default())?;
     account.has_more_groups |= has_lost_groups;
-    Ok(account)
+    Ok((account, tokens))
 }
 
 /// Returns the issuer that must have signed: the configured one or, at Microsoft, that of the

@@ -11,6 +11,7 @@ use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
+use crate::identity::linked_accounts::ProviderTokens;
 
 /// Time within which the browser must return, in milliseconds.
 const FLOW_TTL_MS: u64 = 10 * 60 * 1000;
@@ -26,6 +27,8 @@ pub struct Flow {
     pub secrets: Encrypted,
     /// The address to which the provider redirects.
     pub redirect_uri: String,
+    /// `scope` of the authorization request.
+    pub scope: String,
     /// The page to which the browser returns at the end.
     pub return_to: String,
     /// `state` of that page.
@@ -37,8 +40,8 @@ pub struct Flow {
     pub claim: Option<[u8; 16]>,
     /// The response of a SAML provider, which arrives before the callback.
     pub response: Option<ReceivedResponse>,
-    /// The hash of a code that the provider has accepted, and its account. A provider accepts no code twice.
-    pub exchanged: Option<(SecretHash, Account)>,
+    /// The hash of a code that the provider has accepted, with its account and tokens. A provider accepts no code twice.
+    pub exchanged: Option<(SecretHash, Account, Option<ProviderTokens>)>,
 }
 
 /// The purpose of a redirect. Append-only.
@@ -99,7 +102,7 @@ pub struct Release {
     /// The request that has claimed the flow.
     pub claim: [u8; 16],
     /// The result of the exchange, for the next attempt.
-    pub exchanged: Option<(SecretHash, Account)>,
+    pub exchanged: Option<(SecretHash, Account, Option<ProviderTokens>)>,
 }
 
 impl Command for Begin {

@@ -11,7 +11,7 @@ use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{CODE_TTL_MS, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
-use crate::identity::linked_accounts::{Identity, IdentityOwner};
+use crate::identity::linked_accounts::{Identity, IdentityOwner, ProviderTokens};
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::sessions::Method;
 use crate::identity::users::{Profile, Status, User};
@@ -21,12 +21,14 @@ use crate::identity::{groups, organizations, proofs, single_sign_on};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkIdentity {
     pub account: Account,
+    pub tokens: Option<ProviderTokens>,
 }
 
 /// Issues a code by which the page of the current session completes the link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OfferLink {
     pub account: Account,
+    pub tokens: Option<ProviderTokens>,
     pub code: SecretHash,
 }
 
@@ -43,6 +45,7 @@ pub struct PendingLink {
     /// The session that has started the link.
     pub session: SessionId,
     pub account: Account,
+    pub tokens: Option<ProviderTokens>,
 }
 
 impl TokenPayload for PendingLink {
@@ -67,7 +70,7 @@ impl Command for LinkIdentity {
     type Reply = FlowOutcome;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
-        link(context, self.account)
+        link(context, self.account, self.tokens)
     }
 }
 
@@ -77,7 +80,7 @@ impl Command for OfferLink {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
         let (user, session) = context.user_session()?;
-        let payload = PendingLink { user, session, account: self.account };
+        let payload = PendingLink { user, session, account: self.account, tokens: self.tokens };
         OneTimeToken::issue(context, self.code, &payload, CODE_TTL_MS)?;
         Ok(FlowOutcome::CodeIssued)
     }
@@ -95,13 +98,14 @@ impl Command for CompleteLink {
             return Err(Rejection::InvalidToken.into());
         }
         code.consume(context, self.code)?;
-        link(context, pending.account)
+        link(context, pending.account, pending.tokens)
     }
 }
 
 fn link(
     context: &mut ApplyContext<'_, '_>,
     mut account: Account,
+    tokens: Option<ProviderTokens>,
 ) -> Result<FlowOutcome, ApplyError> {
     context.view().require_provider(&account.provider)?;
     let mut user = context.user()?;
@@ -134,6 +138,7 @@ fn link(
         Some(unchanged) => unchanged,
         None => Identity::save(context, &user.profile, account)?,
     };
+    identity.store_tokens(context, tokens)?;
     user.save(context)?;
     let linked = LinkedIdentity { profile: user.profile, identity };
     Ok(FlowOutcome::Linked(Box::new(linked)))

@@ -19,7 +19,9 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::outbox::OutgoingMessage;
 use crate::identity::groups::{self, GroupId};
-use crate::identity::linked_accounts::{Identity, IdentityOwner, adopt_permanent_id};
+use crate::identity::linked_accounts::{
+    Identity, IdentityOwner, ProviderTokens, adopt_permanent_id,
+};
 use crate::identity::reset::Claimant;
 use crate::identity::sessions::Method;
 use crate::identity::users::{AccountSource, Changes, NewUser, Status, User};
@@ -29,6 +31,7 @@ use crate::identity::{email_verification, reset, single_sign_on, users};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompleteProviderLogin {
     pub account: Account,
+    pub tokens: Option<ProviderTokens>,
     /// Id of the new user, if there is none yet.
     pub new_user: UserId,
     /// True if the tenant accepts new accounts.
@@ -54,6 +57,7 @@ impl Command for CompleteProviderLogin {
         context.view().require_provider(&self.account.provider)?;
         let Self {
             mut account,
+            tokens,
             group_mapping,
             new_user,
             may_register,
@@ -90,7 +94,7 @@ impl Command for CompleteProviderLogin {
             groups::apply_mapping(context, &user, &account, &group_mapping)?;
         }
         let (provider, auth_time) = (Some(account.provider.clone()), account.auth_time);
-        Identity::save(context, &user.profile, account)?;
+        Identity::save(context, &user.profile, account)?.store_tokens(context, tokens)?;
         let login = CompletedLogin { method: Method::Federated, is_new_user, provider, auth_time };
         let outcome = next.run(context, &mut user, login)?;
         user.save(context)?;

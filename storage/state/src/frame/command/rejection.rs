@@ -227,6 +227,8 @@ pub enum Rejection {
     AccessDenied,
     /// Passkeys or connections depend on the public URL of the tenant.
     DomainInUse,
+    /// A linked account has no usable token of its provider.
+    ReauthorizationRequired,
 }
 
 impl Rejection {

@@ -3,14 +3,17 @@
 
 mod address_subjects;
 pub(super) mod records;
+mod tokens;
 
 pub(crate) use address_subjects::{adopt_permanent_id, unlink_address};
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::upstream_account::Account;
-pub use records::{Identity, IdentityOwner};
+pub use records::{Identity, IdentityOwner, ProviderTokens, StoredTokens};
+pub(crate) use tokens::end_former_tokens;
+pub use tokens::{BeginTokenRefresh, FinishTokenRefresh, RecordTokenRead};
 
-use crate::frame::capability::{Capability, RecordType};
+use crate::frame::capability::{Capability, CommandType, JobType, RecordType};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
@@ -25,8 +28,19 @@ use crate::identity::{groups, proofs};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
-    records: &[RecordType::of::<Identity>(), RecordType::of::<IdentityOwner>()],
-    events: &[LINKED, UNLINKED],
+    commands: &[
+        CommandType::of::<BeginTokenRefresh>(),
+        CommandType::of::<FinishTokenRefresh>(),
+        CommandType::of::<RecordTokenRead>(),
+    ],
+    jobs: &[JobType::of::<tokens::TokenErasure>()],
+    records: &[
+        RecordType::of::<Identity>(),
+        RecordType::of::<IdentityOwner>(),
+        RecordType::of::<StoredTokens>(),
+        RecordType::of::<records::TokenCutoff>(),
+    ],
+    events: &[LINKED, UNLINKED, TOKEN_READ],
     hooks: Hooks {
         erase_user: Some(erase),
         reset_account: Some(|context, user, _| unlink_all(context, user)),
@@ -44,6 +58,10 @@ pub const LINKED: EventType =
 pub const UNLINKED: EventType =
     EventType::new("user.oauth_unlinked", "Account at an identity provider unlinked")
         .published_as("auth.oauth_unlinked")
+        .with(&[PROVIDER]);
+/// The backend has read the access token of a linked account.
+pub const TOKEN_READ: EventType =
+    EventType::new("user.provider_token_read", "Access token of an identity provider read")
         .with(&[PROVIDER]);
 
 impl IdentityOwner {
@@ -234,6 +252,7 @@ impl Identity {
     fn delete(&self, context: &mut ApplyContext<'_, '_>) {
         context.delete::<IdentityOwner>(self.account.digest());
         context.delete::<Self>((self.user, &self.account.provider));
+        context.delete::<StoredTokens>((self.user, &self.account.provider));
     }
 }
 

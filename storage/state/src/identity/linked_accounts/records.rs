@@ -1,12 +1,13 @@
-//! Records of linked accounts, and their index by subject.
+//! Records of linked accounts, their index by subject, and their tokens.
 
+use janua_base::encryption::Encrypted;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{Bound, Record, Restoration};
 
 /// A linked account at a provider. A user has at most one for each provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,4 +40,54 @@ impl Record for IdentityOwner {
     const KIND: u16 = 41;
     const BOUND: Bound = Bound::Per("Identity");
     type Key<'a> = SecretHash;
+}
+
+/// The tokens that a provider has issued for a user, encrypted with the tenant's key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProviderTokens {
+    pub access: Encrypted,
+    pub refresh: Option<Encrypted>,
+    /// Expiry of the access token, if the provider has stated one.
+    pub expires: Option<Timestamp>,
+    /// The distinct scopes that the provider has granted.
+    pub scopes: Vec<String>,
+    /// Revision of the settings with which the tokens were requested.
+    pub revision: u64,
+}
+
+impl ProviderTokens {
+    /// Context of the encryption.
+    pub const CONTEXT: &'static [u8] = b"provider token";
+}
+
+/// The tokens of a linked account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoredTokens {
+    pub user: UserId,
+    pub provider: String,
+    pub tokens: ProviderTokens,
+    /// Number of finished refreshes, including failed ones.
+    pub refreshes: u64,
+    /// Time at which a running refresh counts as lost.
+    pub locked_until: Timestamp,
+    /// Time from which a read writes an event.
+    pub next_event: Timestamp,
+}
+
+impl Record for StoredTokens {
+    const KIND: u16 = 43;
+    const BOUND: Bound = Bound::Per("Identity");
+    const RESTORATION: Restoration = Restoration::Queue;
+    type Key<'a> = (UserId, &'a str);
+}
+
+/// The first revision of the settings whose tokens are valid, by provider.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct TokenCutoff(pub(super) u64);
+
+impl Record for TokenCutoff {
+    const KIND: u16 = 46;
+    const BOUND: Bound = Bound::Servers;
+    const RESTORATION: Restoration = Restoration::Queue;
+    type Key<'a> = &'a str;
 }

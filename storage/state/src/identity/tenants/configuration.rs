@@ -14,6 +14,7 @@ use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::Definition;
 use crate::identity::authorship::Ending;
+use crate::identity::linked_accounts::end_former_tokens;
 use crate::identity::sessions::{Impersonation, ProviderEnd};
 use crate::space;
 
@@ -89,7 +90,9 @@ impl Command for Configure {
             ProviderEnd::switch(context, name, *is_enabled)?;
         }
         let (name, settings, revision) = (self.name, self.settings, self.revision + 1);
+        let before = tenant.own_settings();
         let tenant = Tenant { name, settings, revision, ..tenant };
+        end_former_tokens(context, &before, &tenant)?;
         tenant.updated(context, &self.paths.join(","))?;
         Ok(Impersonation::review(context)?)
     }

@@ -20,6 +20,7 @@ use janua_state::features::mfa::{Factors, Totp};
 use janua_state::frame::ended_secret::{EncryptedSecret, EndedSecretKey};
 use janua_state::frame::record::{self, Record};
 use janua_state::identity::audit::AuditKey;
+use janua_state::identity::linked_accounts::{ProviderTokens, StoredTokens};
 use janua_state::identity::single_sign_on::saml::SamlSettings;
 use janua_state::identity::single_sign_on::{Connection, Protocol};
 use janua_state::identity::tenants::{Tenant, is_secret_setting, setting_values};
@@ -31,7 +32,6 @@ use serde_json::Value;
 const EXPOSED: [(&str, &str); 9] = [
     ("authenticatorSeeds", "authenticator seeds"),
     ("passwordHashes", "password hashes"),
-    // Janua stores none.
     ("providerTokens", "users' tokens of providers"),
     ("clientSecrets", "secrets of clients"),
     ("webhookSecrets", "secrets of webhooks"),
@@ -92,6 +92,13 @@ impl KeyChange {
                     self.reencrypt(Totp::SEED_CONTEXT, &mut app.seed)?;
                 }
                 Ok(())
+            }),
+            Some(StoredTokens::KIND) => edit(&value, |stored: &mut StoredTokens| {
+                self.count("providerTokens", !self.has_other_id);
+                if let Some(refresh) = &mut stored.tokens.refresh {
+                    self.reencrypt(ProviderTokens::CONTEXT, refresh)?;
+                }
+                self.reencrypt(ProviderTokens::CONTEXT, &mut stored.tokens.access)
             }),
             Some(LdapConnection::KIND) => edit(&value, |connection: &mut LdapConnection| {
                 self.count("directorySecrets", true);
@@ -256,12 +263,13 @@ mod tests {
     use super::*;
 
     /// The number of encrypted fields that a change of the key converts in each record.
-    const CONVERTED: [(u16, usize); 7] = [
+    const CONVERTED: [(u16, usize); 8] = [
         (Connection::KIND, 1),
         (EndedSecretKey::KIND, 1),
         (Factors::KIND, 2),
         (Hook::KIND, 2),
         (LdapConnection::KIND, 1),
+        (StoredTokens::KIND, 2),
         (Tenant::KIND, 1),
         (Webhook::KIND, 3),
     ];

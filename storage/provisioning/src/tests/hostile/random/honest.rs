@@ -64,7 +64,7 @@ fn accept_invitation(model: &mut Model) -> Option<()> {
 
 fn link(model: &mut Model) -> Option<()> {
     let account = provider_account(model.hostile_organization()?, "alice", model.address);
-    model.send(model.own_session()?, LinkIdentity { account }).map(drop)
+    model.send(model.own_session()?, LinkIdentity { account, tokens: None }).map(drop)
 }
 
 /// Joins the stranger's organization and links its connection. Single steps reach this state too seldom.
@@ -76,7 +76,7 @@ fn become_linked_guest(model: &mut Model) -> Option<()> {
         model.consented.insert(org(EVIL));
         model.send(
             session,
-            LinkIdentity { account: provider_account(EVIL, "alice", model.address) },
+            LinkIdentity { account: provider_account(EVIL, "alice", model.address), tokens: None },
         );
     }
     Some(())

@@ -120,7 +120,7 @@ fn log_in_as_user(model: &mut Model) -> Option<()> {
 
 fn link(model: &mut Model) -> Option<()> {
     let (by, account) = (model.any_session()?, model.any_provider_account()?);
-    model.send(by, LinkIdentity { account }).map(drop)
+    model.send(by, LinkIdentity { account, tokens: None }).map(drop)
 }
 
 fn request_address(model: &mut Model) -> Option<()> {

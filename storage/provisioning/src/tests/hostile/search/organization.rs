@@ -44,7 +44,7 @@ fn inside(principal: Principal, permission: &'static str) -> Authorization {
 impl State {
     pub fn link_connection(&mut self, party: Party) -> Option<()> {
         let (by, address) = (self.principal(party)?, self.address()?);
-        self.send(by, LinkIdentity { account: provider_account(address) })?;
+        self.send(by, LinkIdentity { account: provider_account(address), tokens: None })?;
         self.model.account.is_linked = true;
         if self.model.manages(Some(address)) {
             self.model.verify();

@@ -83,6 +83,7 @@ fn all(number: u8) -> Vec<Request> {
         claim: None,
         response: None,
         exchanged: None,
+        scope: String::new(),
     };
     let transfer = Transfer {
         code: secret(number, TRANSFER),
@@ -90,7 +91,7 @@ fn all(number: u8) -> Vec<Request> {
         organization: Default::default(),
         application: None,
     };
-    let offer = OfferLink { account: account(), code: secret(number, LINK_CODE) };
+    let offer = OfferLink { account: account(), code: secret(number, LINK_CODE), tokens: None };
     vec![
         request_reset(number, Channel::Mail),
         request_reset(number, Channel::Stored),

@@ -63,6 +63,7 @@ fn an_address_that_a_provider_has_not_verified_counts_as_none() {
             needs_verified_email: true,
             notice: notice(),
             next: NextStep::IssueCode { code: secret(1, 30), challenge: None },
+            tokens: None,
         };
         let outcome: Result<FlowOutcome, _> = world.propose(log_in);
         assert_eq!(outcome, Err(Rejection::EmailRequired));

@@ -196,7 +196,7 @@ fn a_password_bypasses_no_passkey_by_another_address_or_a_trusted_provider() {
     world.change(|context| Ok(context.put((), &policy)?));
     world.change(|context| Ok(context.put((user(1), passkey().id), &passkey())?));
     assert_eq!(world.propose_as(acting(1), request_change(10)).err(), Some(Rejection::MfaRequired));
-    let link = LinkIdentity { account: account() };
+    let link = LinkIdentity { account: account(), tokens: None };
     assert_eq!(world.propose_as(acting(1), link).err(), Some(Rejection::MfaRequired));
 }
 

@@ -207,8 +207,9 @@ fn nothing_that_a_stranger_has_begun_is_completed_after_the_owner_has_signed_in(
 #[test]
 fn a_proof_in_a_session_verifies_the_address_without_a_reset() {
     let by_session: fn(&mut World) = |world| world.must(confirm(acting(1)));
-    let by_provider: fn(&mut World) =
-        |world| world.must(request(acting(1), &LinkIdentity { account: account_of_owner() }));
+    let by_provider: fn(&mut World) = |world| {
+        world.must(request(acting(1), &LinkIdentity { account: account_of_owner(), tokens: None }))
+    };
     for verify in [by_session, by_provider] {
         for by in ALL {
             let mut world = World::unverified();

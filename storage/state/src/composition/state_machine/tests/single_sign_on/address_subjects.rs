@@ -58,7 +58,7 @@ fn a_permanent_id_replaces_the_link_of_a_guest_only_with_a_verified_address() {
     world.register(1).expect("a session");
     world.add(1, MEMBER).expect("a member");
     world
-        .propose_as(acting(1), LinkIdentity { account: person(&address, &address) })
+        .propose_as(acting(1), LinkIdentity { account: person(&address, &address), tokens: None })
         .expect("a link");
     let unverified = Account { email_verified: false, ..person("thief", &address) };
     assert_eq!(world.enter(5, unverified).err(), Some(Rejection::AddressNotManaged));

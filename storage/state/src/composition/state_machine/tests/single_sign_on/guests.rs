@@ -33,7 +33,9 @@ impl World {
         world.register(1).expect("a session");
         world.add_guest(1);
         world.add_guest(2);
-        world.propose_as(acting(1), LinkIdentity { account: guest() }).expect("a link");
+        world
+            .propose_as(acting(1), LinkIdentity { account: guest(), tokens: None })
+            .expect("a link");
         world
     }
 
@@ -52,8 +54,9 @@ impl World {
 fn only_an_active_member_links_a_connection() {
     let mut world = World::with_connections();
     world.register(1).expect("a session");
-    let link =
-        |world: &mut World| world.propose_as(acting(1), LinkIdentity { account: guest() }).err();
+    let link = |world: &mut World| {
+        world.propose_as(acting(1), LinkIdentity { account: guest(), tokens: None }).err()
+    };
     assert_eq!(link(&mut world), Some(Rejection::MembershipRequired));
     world.add_guest(1);
     assert_eq!(world.enter(5, guest()).err(), Some(Rejection::AddressNotManaged), "no link yet");
@@ -66,7 +69,7 @@ fn a_password_links_no_connection_in_place_of_a_required_passkey() {
     let mut world = World::with_member(ADMIN);
     world.change_settings(SettingsChanges { mfa_required: Some(true), ..Default::default() });
     world.change(|context| Ok(context.put((user(1), passkey().id), &passkey())?));
-    let link = LinkIdentity { account: guest() };
+    let link = LinkIdentity { account: guest(), tokens: None };
     assert_eq!(world.propose_as(acting(1), link).err(), Some(Rejection::MfaRequired));
 }
 
@@ -122,6 +125,7 @@ fn a_restricted_browser_restricts_new_applications_and_does_not_end_earlier_ones
         needs_verified_email: false,
         notice: notice(),
         next: NextStep::LogIn(new),
+        tokens: None,
     };
     world.propose(login).expect("a login");
     world.open_application(4, new_session(5));

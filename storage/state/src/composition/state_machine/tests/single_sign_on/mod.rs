@@ -150,6 +150,7 @@ fn required_single_sign_on_accepts_only_the_own_connection() {
         needs_verified_email: false,
         notice: notice(),
         next,
+        tokens: None,
     };
     world.propose(login).expect("a code");
     let new = new_login(8, temporary(8));

@@ -72,7 +72,7 @@ fn a_provider_does_not_change_the_account_of_a_guest() {
     world.register(1).expect("a user");
     world.set_up(1, AddMember { user: user(1), role: MEMBER, permissions: Default::default() });
     let account = Account { first_name: Some("Eve".into()), ..employee(1, "eve") };
-    let link = crate::features::upstream::LinkIdentity { account: account.clone() };
+    let link = crate::features::upstream::LinkIdentity { account: account.clone(), tokens: None };
     world.propose_as(acting(1), link).expect("a link");
     let profile = world.enter(5, account).expect("a session").profile;
     assert_eq!(profile.email, Some(email(1)));

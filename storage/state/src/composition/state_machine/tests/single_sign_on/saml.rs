@@ -50,6 +50,7 @@ impl World {
             claim: None,
             response: None,
             exchanged: None,
+            scope: String::new(),
         };
         self.propose(Begin { state: secret(number, 1), flow }).expect("a flow");
     }
@@ -77,6 +78,7 @@ impl World {
             needs_verified_email: false,
             notice: notice(),
             next: NextStep::IssueCode { code: secret(number, 3), challenge: None },
+            tokens: None,
         };
         self.propose(LogInUnsolicited { assertion: assertion(id), login })
     }
