@@ -59,6 +59,7 @@ if TYPE_CHECKING:
                 "auth.passkey_removed",
                 "auth.oauth_linked",
                 "auth.oauth_unlinked",
+                "user.provider_token_read",
                 "auth.login",
                 "auth.login_failed",
                 "auth.logout",

@@ -576,6 +576,7 @@ class Event(Model):
             "auth.passkey_removed",
             "auth.oauth_linked",
             "auth.oauth_unlinked",
+            "user.provider_token_read",
             "auth.login",
             "auth.login_failed",
             "auth.logout",
@@ -1435,6 +1436,17 @@ class ProviderList(Model):
     """Built-in providers, and other ones that are enabled."""
 
 
+class ProviderToken(Model):
+    """A user's access token for the API of a provider."""
+
+    access_token: str = Field(..., alias="accessToken")
+    """Bearer token that the provider has issued."""
+    expires_at: AwareDatetime | None = Field(..., alias="expiresAt")
+    """Time at which the token expires; `null` if the provider has stated none."""
+    scopes: list[str]
+    """Scopes that the provider has granted."""
+
+
 class Ready(Model):
     """Readiness of a node that accepts requests."""
 
@@ -1908,10 +1920,18 @@ class Oauth(Model):
     """Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`."""
     issuer: str
     """Issuer URL for OpenID Connect discovery. A built-in provider needs none."""
+    key_id: str = Field(..., alias="keyId")
+    """Only for `apple`: id of `privateKey`."""
     registration: Literal["open", "closed"] | str | None = Field(...)
     """Rule for new accounts through the provider; `null` for the tenant's."""
     require_nonce: bool = Field(..., alias="requireNonce")
     """True if ID tokens must contain `nonce`; true by default."""
+    scopes: list[str]
+    """Scopes that each login and link adds to its request."""
+    store_tokens: bool = Field(..., alias="storeTokens")
+    """True if the provider's tokens are stored; false by default. It needs `clientId`."""
+    team_id: str = Field(..., alias="teamId")
+    """Only for `apple`: id of the developer team that owns `privateKey`."""
     trust_email: bool = Field(..., alias="trustEmail")
     """True if an email address without a verification status counts as verified; false by default."""
     trust_mfa: bool = Field(..., alias="trustMfa")

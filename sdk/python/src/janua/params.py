@@ -419,6 +419,7 @@ class CreateApiKeyRequest(TypedDict):
                 "invites:*",
                 "members:*",
                 "organizations:*",
+                "provider_tokens:*",
                 "roles:*",
                 "scim:*",
                 "settings:*",
@@ -448,6 +449,7 @@ class CreateApiKeyRequest(TypedDict):
                 "organizations:delete",
                 "organizations:read",
                 "organizations:write",
+                "provider_tokens:read",
                 "roles:read",
                 "roles:write",
                 "scim:read",
@@ -627,6 +629,7 @@ class CreateWebhookRequest(TypedDict):
             "auth.passkey_removed",
             "auth.oauth_linked",
             "auth.oauth_unlinked",
+            "user.provider_token_read",
             "auth.login",
             "auth.login_failed",
             "auth.logout",
@@ -1438,10 +1441,20 @@ class Oauth(TypedDict):
     """Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`."""
     issuer: NotRequired[str | None]
     """Issuer URL for OpenID Connect discovery. A built-in provider needs none."""
+    key_id: NotRequired[str | None]
+    """Only for `apple`: id of `privateKey`."""
+    private_key: NotRequired[str | None]
+    """Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned."""
     registration: NotRequired[Literal["open", "closed"] | str | None]
     """Rule for new accounts through the provider; `null` for the tenant's."""
     require_nonce: NotRequired[bool | None]
     """True if ID tokens must contain `nonce`; true by default."""
+    scopes: NotRequired[list[str] | None]
+    """Scopes that each login and link adds to its request."""
+    store_tokens: NotRequired[bool | None]
+    """True if the provider's tokens are stored; false by default. It needs `clientId`."""
+    team_id: NotRequired[str | None]
+    """Only for `apple`: id of the developer team that owns `privateKey`."""
     trust_email: NotRequired[bool | None]
     """True if an email address without a verification status counts as verified; false by default."""
     trust_mfa: NotRequired[bool | None]
@@ -1688,6 +1701,7 @@ class UpdateApiKeyRequest(TypedDict):
                 "invites:*",
                 "members:*",
                 "organizations:*",
+                "provider_tokens:*",
                 "roles:*",
                 "scim:*",
                 "settings:*",
@@ -1717,6 +1731,7 @@ class UpdateApiKeyRequest(TypedDict):
                 "organizations:delete",
                 "organizations:read",
                 "organizations:write",
+                "provider_tokens:read",
                 "roles:read",
                 "roles:write",
                 "scim:read",
@@ -1952,6 +1967,7 @@ class UpdateWebhookRequest(TypedDict):
                 "auth.passkey_removed",
                 "auth.oauth_linked",
                 "auth.oauth_unlinked",
+                "user.provider_token_read",
                 "auth.login",
                 "auth.login_failed",
                 "auth.logout",

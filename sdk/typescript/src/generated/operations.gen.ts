@@ -160,6 +160,7 @@ export interface Operations {
   'GET /users/{userId}/grants': { input: types.GetUsersUserIdGrantsData; output: types.GetUsersUserIdGrantsResponse };
   'GET /users/{userId}/groups': { input: types.GetUsersUserIdGroupsData; output: types.GetUsersUserIdGroupsResponse };
   'GET /users/{userId}/identities': { input: types.GetUsersUserIdIdentitiesData; output: types.GetUsersUserIdIdentitiesResponse };
+  'GET /users/{userId}/identities/{provider}/token': { input: types.GetUsersUserIdIdentitiesProviderTokenData; output: types.GetUsersUserIdIdentitiesProviderTokenResponse };
   'GET /users/{userId}/login-check': { input: types.GetUsersUserIdLoginCheckData; output: types.GetUsersUserIdLoginCheckResponse };
   'GET /users/{userId}/mfa': { input: types.GetUsersUserIdMfaData; output: types.GetUsersUserIdMfaResponse };
   'GET /users/{userId}/organizations': { input: types.GetUsersUserIdOrganizationsData; output: types.GetUsersUserIdOrganizationsResponse };
@@ -383,6 +384,7 @@ export type ErrorCode =
   | 'quota_exceeded'
   | 'rate_limit_exceeded'
   | 'reauthentication_required'
+  | 'reauthorization_required'
   | 'recovery_key_conflict'
   | 'request_timeout'
   | 'resource_not_found'

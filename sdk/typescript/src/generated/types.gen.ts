@@ -2120,6 +2120,10 @@ export type ConfigureRequest = {
                  */
                 issuer?: string | null;
                 /**
+                 * Only for `apple`: id of `privateKey`.
+                 */
+                keyId?: string | null;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration?: 'open' | 'closed' | null | null;
@@ -2127,6 +2131,18 @@ export type ConfigureRequest = {
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce?: boolean | null;
+                /**
+                 * Scopes that each login and link adds to its request.
+                 */
+                scopes?: Array<string> | null;
+                /**
+                 * True if the provider's tokens are stored; false by default. It needs `clientId`.
+                 */
+                storeTokens?: boolean | null;
+                /**
+                 * Only for `apple`: id of the developer team that owns `privateKey`.
+                 */
+                teamId?: string | null;
                 /**
                  * True if an email address without a verification status counts as verified; false by default.
                  */
@@ -2718,7 +2734,7 @@ export type CreateApiKeyRequest = {
     /**
      * Permissions of the key; only for secret keys.
      */
-    scopes?: Array<'*' | 'access_keys:*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'access_keys:read' | 'access_keys:write' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:impersonate' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
+    scopes?: Array<'*' | 'access_keys:*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'provider_tokens:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'access_keys:read' | 'access_keys:write' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'provider_tokens:read' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:impersonate' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
     /**
      * Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps.
      */
@@ -3135,6 +3151,10 @@ export type CreateTenantRequest = {
                  */
                 issuer?: string | null;
                 /**
+                 * Only for `apple`: id of `privateKey`.
+                 */
+                keyId?: string | null;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration?: 'open' | 'closed' | null | null;
@@ -3142,6 +3162,18 @@ export type CreateTenantRequest = {
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce?: boolean | null;
+                /**
+                 * Scopes that each login and link adds to its request.
+                 */
+                scopes?: Array<string> | null;
+                /**
+                 * True if the provider's tokens are stored; false by default. It needs `clientId`.
+                 */
+                storeTokens?: boolean | null;
+                /**
+                 * Only for `apple`: id of the developer team that owns `privateKey`.
+                 */
+                teamId?: string | null;
                 /**
                  * True if an email address without a verification status counts as verified; false by default.
                  */
@@ -3444,7 +3476,7 @@ export type CreateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
+    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
     /**
      * Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
      */
@@ -3772,6 +3804,10 @@ export type CurrentTenant = Tenant & {
                  */
                 issuer: string;
                 /**
+                 * Only for `apple`: id of `privateKey`.
+                 */
+                keyId: string;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration: 'open' | 'closed' | null | null;
@@ -3779,6 +3815,18 @@ export type CurrentTenant = Tenant & {
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce: boolean;
+                /**
+                 * Scopes that each login and link adds to its request.
+                 */
+                scopes: Array<string>;
+                /**
+                 * True if the provider's tokens are stored; false by default. It needs `clientId`.
+                 */
+                storeTokens: boolean;
+                /**
+                 * Only for `apple`: id of the developer team that owns `privateKey`.
+                 */
+                teamId: string;
                 /**
                  * True if an email address without a verification status counts as verified; false by default.
                  */
@@ -4293,7 +4341,7 @@ export type DescribedType = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     };
     /**
      * Fields of `data.object` besides `id` and those of the resource.
@@ -4583,7 +4631,7 @@ export type Events = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     }>;
     /**
      * True if there are more events now.
@@ -7394,6 +7442,24 @@ export type ProviderList = {
 export type ProviderSource = 'cluster' | 'tenant';
 
 /**
+ * A user's access token for the API of a provider.
+ */
+export type ProviderToken = {
+    /**
+     * Bearer token that the provider has issued.
+     */
+    accessToken: string;
+    /**
+     * Time at which the token expires; `null` if the provider has stated none.
+     */
+    expiresAt: string | null;
+    /**
+     * Scopes that the provider has granted.
+     */
+    scopes: Array<string>;
+};
+
+/**
  * Readiness of a node that accepts requests.
  */
 export type Ready = {
@@ -9200,6 +9266,10 @@ export type Tenant = {
                  */
                 issuer: string;
                 /**
+                 * Only for `apple`: id of `privateKey`.
+                 */
+                keyId: string;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration: 'open' | 'closed' | null | null;
@@ -9207,6 +9277,18 @@ export type Tenant = {
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce: boolean;
+                /**
+                 * Scopes that each login and link adds to its request.
+                 */
+                scopes: Array<string>;
+                /**
+                 * True if the provider's tokens are stored; false by default. It needs `clientId`.
+                 */
+                storeTokens: boolean;
+                /**
+                 * Only for `apple`: id of the developer team that owns `privateKey`.
+                 */
+                teamId: string;
                 /**
                  * True if an email address without a verification status counts as verified; false by default.
                  */
@@ -9720,6 +9802,10 @@ export type TenantWithKeys = {
                  */
                 issuer: string;
                 /**
+                 * Only for `apple`: id of `privateKey`.
+                 */
+                keyId: string;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration: 'open' | 'closed' | null | null;
@@ -9727,6 +9813,18 @@ export type TenantWithKeys = {
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce: boolean;
+                /**
+                 * Scopes that each login and link adds to its request.
+                 */
+                scopes: Array<string>;
+                /**
+                 * True if the provider's tokens are stored; false by default. It needs `clientId`.
+                 */
+                storeTokens: boolean;
+                /**
+                 * Only for `apple`: id of the developer team that owns `privateKey`.
+                 */
+                teamId: string;
                 /**
                  * True if an email address without a verification status counts as verified; false by default.
                  */
@@ -10158,7 +10256,7 @@ export type UpdateApiKeyRequest = {
     /**
      * Permissions of a secret key. They replace the previous ones.
      */
-    scopes?: Array<'*' | 'access_keys:*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'access_keys:read' | 'access_keys:write' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:impersonate' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
+    scopes?: Array<'*' | 'access_keys:*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'provider_tokens:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'access_keys:read' | 'access_keys:write' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'provider_tokens:read' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:impersonate' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
 };
 
 /**
@@ -10496,7 +10594,7 @@ export type UpdateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
+    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
     /**
      * Headers that replace all others; `null` or `{}` removes them.
      */
@@ -11147,6 +11245,14 @@ export type ConfigureRequestWritable = {
                  */
                 issuer?: string | null;
                 /**
+                 * Only for `apple`: id of `privateKey`.
+                 */
+                keyId?: string | null;
+                /**
+                 * Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned.
+                 */
+                privateKey?: string | null;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration?: 'open' | 'closed' | null | null;
@@ -11154,6 +11260,18 @@ export type ConfigureRequestWritable = {
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce?: boolean | null;
+                /**
+                 * Scopes that each login and link adds to its request.
+                 */
+                scopes?: Array<string> | null;
+                /**
+                 * True if the provider's tokens are stored; false by default. It needs `clientId`.
+                 */
+                storeTokens?: boolean | null;
+                /**
+                 * Only for `apple`: id of the developer team that owns `privateKey`.
+                 */
+                teamId?: string | null;
                 /**
                  * True if an email address without a verification status counts as verified; false by default.
                  */
@@ -11559,6 +11677,14 @@ export type CreateTenantRequestWritable = {
                  */
                 issuer?: string | null;
                 /**
+                 * Only for `apple`: id of `privateKey`.
+                 */
+                keyId?: string | null;
+                /**
+                 * Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned.
+                 */
+                privateKey?: string | null;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration?: 'open' | 'closed' | null | null;
@@ -11566,6 +11692,18 @@ export type CreateTenantRequestWritable = {
                  * True if ID tokens must contain `nonce`; true by default.
                  */
                 requireNonce?: boolean | null;
+                /**
+                 * Scopes that each login and link adds to its request.
+                 */
+                scopes?: Array<string> | null;
+                /**
+                 * True if the provider's tokens are stored; false by default. It needs `clientId`.
+                 */
+                storeTokens?: boolean | null;
+                /**
+                 * Only for `apple`: id of the developer team that owns `privateKey`.
+                 */
+                teamId?: string | null;
                 /**
                  * True if an email address without a verification status counts as verified; false by default.
                  */
@@ -19306,6 +19444,31 @@ export type DeleteUsersUserIdIdentitiesProviderResponses = {
 };
 
 export type DeleteUsersUserIdIdentitiesProviderResponse = DeleteUsersUserIdIdentitiesProviderResponses[keyof DeleteUsersUserIdIdentitiesProviderResponses];
+
+export type GetUsersUserIdIdentitiesProviderTokenData = {
+    body?: never;
+    path: {
+        userId: string;
+        provider: string;
+    };
+    query?: never;
+    url: '/users/{userId}/identities/{provider}/token';
+};
+
+export type GetUsersUserIdIdentitiesProviderTokenResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ProviderToken;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdIdentitiesProviderTokenResponse = GetUsersUserIdIdentitiesProviderTokenResponses[keyof GetUsersUserIdIdentitiesProviderTokenResponses];
 
 export type PostUsersUserIdImpersonationsData = {
     body: ImpersonationRequest;
