@@ -136,6 +136,21 @@ async fn new_tokens_replace_the_stored_ones_unless_they_have_fewer_scopes() {
 }
 
 #[tokio::test]
+async fn a_login_stores_its_tokens_only_after_the_second_factor() {
+    let mut scene = Scene::start().await;
+    let user = scene.node.register_verified("ann").await;
+    let mut app = user.enrol_app().await;
+    scene.user = format!("/users/{}", user.id);
+    scene.issuer.set_tokens(tokens("second", 3600));
+    let claims = json!({ "sub": "ann-1", "email": user.email, "email_verified": true });
+    let challenge = sign_in(&scene.node, &scene.issuer, &claims).await.expect_ok(200);
+    scene.expect_none().await;
+    let token = challenge.text_of("tempToken");
+    scene.node.api.send_code(&token, &app.code().await).await.expect_ok(200);
+    scene.expect("second").await;
+}
+
+#[tokio::test]
 async fn concurrent_reads_share_one_refresh_and_one_event() {
     let scene = Scene::start().await;
     scene.issuer.set_tokens(tokens("second", 3600));

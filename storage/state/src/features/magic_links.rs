@@ -171,7 +171,13 @@ impl Redeem {
             email_verification::verify(context, &mut user);
         }
         reset::claim_at_login(context, &mut user, reset::Claimant::Person, self.notice)?;
-        let login = CompletedLogin { method, is_new_user, provider: None, auth_time: None };
+        let login = CompletedLogin {
+            method,
+            is_new_user,
+            provider: None,
+            auth_time: None,
+            provider_tokens: None,
+        };
         let outcome = self.next.run(context, &mut user, login)?;
         user.save(context)?;
         Ok(outcome)

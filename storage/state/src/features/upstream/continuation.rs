@@ -12,7 +12,7 @@ use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{CODE_TTL_MS, Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
-use crate::identity::linked_accounts::Identity;
+use crate::identity::linked_accounts::{Identity, PendingTokens};
 use crate::identity::sessions;
 use crate::identity::sessions::{
     Login, LoginOutcome, Method, NewSession, SessionTransfer, wrong_proof,
@@ -44,6 +44,8 @@ pub struct CompletedLogin {
     pub provider: Option<String>,
     /// Time of the login at an upstream provider, if it has reported one.
     pub auth_time: Option<Timestamp>,
+    /// Tokens of the provider, which are stored when the session starts.
+    pub provider_tokens: Option<Box<PendingTokens>>,
 }
 
 /// Result of a redirect. All commands that complete one reply with it, because the same request may lead to each.
@@ -127,8 +129,8 @@ fn log_in(
     login: CompletedLogin,
     new: NewSession,
 ) -> Result<FlowOutcome, ApplyError> {
-    let CompletedLogin { method, is_new_user, provider, auth_time } = login;
-    let login = Login { provider, auth_time, ..Login::new(user, method, &new) };
+    let CompletedLogin { method, is_new_user, provider, auth_time, provider_tokens } = login;
+    let login = Login { provider, auth_time, provider_tokens, ..Login::new(user, method, &new) };
     let login = sessions::start(context, user, login, new)?;
     Ok(FlowOutcome::LoggedIn { login, is_new_user })
 }

@@ -20,7 +20,7 @@ use crate::frame::event::PendingEvent;
 use crate::frame::outbox::OutgoingMessage;
 use crate::identity::groups::{self, GroupId};
 use crate::identity::linked_accounts::{
-    Identity, IdentityOwner, ProviderTokens, adopt_permanent_id,
+    Identity, IdentityOwner, PendingTokens, ProviderTokens, adopt_permanent_id,
 };
 use crate::identity::reset::Claimant;
 use crate::identity::sessions::Method;
@@ -57,7 +57,7 @@ impl Command for CompleteProviderLogin {
         context.view().require_provider(&self.account.provider)?;
         let Self {
             mut account,
-            tokens,
+            mut tokens,
             group_mapping,
             new_user,
             may_register,
@@ -94,8 +94,18 @@ impl Command for CompleteProviderLogin {
             groups::apply_mapping(context, &user, &account, &group_mapping)?;
         }
         let (provider, auth_time) = (Some(account.provider.clone()), account.auth_time);
-        Identity::save(context, &user.profile, account)?.store_tokens(context, tokens)?;
-        let login = CompletedLogin { method: Method::Federated, is_new_user, provider, auth_time };
+        let identity = Identity::save(context, &user.profile, account)?;
+        // A new account may wait for approval, and some providers send a refresh token only once.
+        identity.store_tokens(context, tokens.take_if(|_| is_new_user))?;
+        let account = identity.account.digest();
+        let provider_tokens = tokens.map(|tokens| Box::new(PendingTokens { account, tokens }));
+        let login = CompletedLogin {
+            method: Method::Federated,
+            is_new_user,
+            provider,
+            auth_time,
+            provider_tokens,
+        };
         let outcome = next.run(context, &mut user, login)?;
         user.save(context)?;
         Ok(outcome)

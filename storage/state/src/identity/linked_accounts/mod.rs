@@ -11,7 +11,7 @@ use janua_base::ids::UserId;
 use janua_base::upstream_account::Account;
 pub use records::{Identity, IdentityOwner, ProviderTokens, StoredTokens};
 pub(crate) use tokens::end_former_tokens;
-pub use tokens::{BeginTokenRefresh, FinishTokenRefresh, RecordTokenRead};
+pub use tokens::{BeginTokenRefresh, FinishTokenRefresh, PendingTokens, RecordTokenRead};
 
 use crate::frame::capability::{Capability, CommandType, JobType, RecordType};
 use crate::frame::command::{ApplyError, Rejection};

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -78,6 +79,29 @@ impl Identity {
             None => tokens.refresh = stored.tokens.refresh.take(),
         }
         StoredTokens { tokens, ..stored }.save(context)
+    }
+}
+
+/// The tokens of a login that has no session yet.
+///
+/// Invariant: a first factor alone does not choose the account at the provider to which the backend sends a user's data.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingTokens {
+    /// Digest of the account at the provider.
+    pub(crate) account: SecretHash,
+    pub(crate) tokens: ProviderTokens,
+}
+
+impl PendingTokens {
+    /// Stores the tokens, if their account is still linked to the user.
+    pub(crate) fn store(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        user: UserId,
+    ) -> Result<(), StorageError> {
+        let identities = context.list::<Identity>(user)?;
+        let linked = identities.into_iter().find(|one| one.account.digest() == self.account);
+        linked.map_or(Ok(()), |identity| identity.store_tokens(context, Some(self.tokens)))
     }
 }
 

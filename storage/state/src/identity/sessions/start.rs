@@ -186,6 +186,9 @@ pub fn start(
         Err(ApplyError::Rejected(rejection)) => return refuse(context, user, rejection),
         admitted => admitted?,
     }
+    if let Some(tokens) = login.provider_tokens.take() {
+        tokens.store(context, login.user)?;
+    }
     user.needs_kept_factor = false;
     report(context, &policy, user, &login)?;
     let started = create(context, user, &login, methods, new)?;

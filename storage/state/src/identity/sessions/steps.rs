@@ -16,6 +16,7 @@ use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
 use crate::identity::groups::{Group, GroupId, GroupSource, HeldGroups, Scope};
+use crate::identity::linked_accounts::PendingTokens;
 use crate::identity::login_policy::{LoginPolicy, MfaPolicy};
 use crate::identity::organizations::access;
 use crate::identity::users::{Passkey, RequiredAction, User};
@@ -58,6 +59,8 @@ pub struct Login {
     pub provider: Option<String>,
     /// Time of the login at the provider, if it has reported one, or at the directory.
     pub auth_time: Option<Timestamp>,
+    /// Tokens of the provider, which are stored when the session starts.
+    pub provider_tokens: Option<Box<PendingTokens>>,
     /// Generation of the user's password. The token ends with another password.
     pub password: Option<u32>,
     /// Fingerprint of the device, on which the session continues.
@@ -111,6 +114,7 @@ impl Login {
             second_factor: None,
             provider: None,
             auth_time: None,
+            provider_tokens: None,
             password: user.password_generation(),
             fingerprint: new.fingerprint,
             user_agent: new.origin.user_agent.clone(),
