@@ -151,6 +151,16 @@ async fn a_login_stores_its_tokens_only_after_the_second_factor() {
 }
 
 #[tokio::test]
+async fn a_login_with_fewer_scopes_replaces_an_unusable_token() {
+    let scene = Scene::start().await;
+    scene.manage(Method::DELETE, "/identities/acme").await;
+    scene.log_in(json!({ "expires_in": 0 })).await;
+    scene.expect_none().await;
+    scene.log_in(json!({ "access_token": format!("narrow-{MARK}"), "scope": "openid" })).await;
+    scene.expect("narrow").await;
+}
+
+#[tokio::test]
 async fn concurrent_reads_share_one_refresh_and_one_event() {
     let scene = Scene::start().await;
     scene.issuer.set_tokens(tokens("second", 3600));

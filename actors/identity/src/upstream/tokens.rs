@@ -61,7 +61,7 @@ impl UpstreamLogins<'_> {
             stored = self.stored_tokens(user, provider).await?;
         }
         let tokens = stored.tokens;
-        if tokens.refresh.is_none() && tokens.expires.is_some_and(|end| end <= clock.now()) {
+        if !tokens.is_usable(clock.now()) {
             return Err(Rejection::ReauthorizationRequired.into());
         }
         if stored.next_event <= clock.now() {

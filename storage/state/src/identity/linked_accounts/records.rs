@@ -58,6 +58,11 @@ pub struct ProviderTokens {
 impl ProviderTokens {
     /// Context of the encryption.
     pub const CONTEXT: &'static [u8] = b"provider token";
+
+    /// True if the access token is valid, or can be refreshed.
+    pub fn is_usable(&self, now: Timestamp) -> bool {
+        self.refresh.is_some() || self.expires.is_none_or(|end| now < end)
+    }
 }
 
 /// The tokens of a linked account.

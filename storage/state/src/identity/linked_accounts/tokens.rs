@@ -54,7 +54,7 @@ impl StoredTokens {
 }
 
 impl Identity {
-    /// Stores the tokens of a login or link, unless their scopes are a proper subset of the stored ones.
+    /// Stores the tokens of a login or link, unless their scopes are a proper subset of usable ones.
     pub(crate) fn store_tokens(
         &self,
         context: &mut ApplyContext<'_, '_>,
@@ -71,7 +71,7 @@ impl Identity {
                 .save(context);
         };
         let [new, old] = [&tokens.scopes, &stored.tokens.scopes].map(BTreeSet::from_iter);
-        if new != old && new.is_subset(&old) {
+        if new != old && new.is_subset(&old) && stored.tokens.is_usable(context.now) {
             return Ok(());
         }
         match tokens.refresh {
