@@ -42,3 +42,21 @@ async fn each_login_updates_the_mapped_groups_and_no_others() {
     node.configure(settings(&mapped)).await;
     session_of(&node, &issuer, &changed(&alice(), teams(json!(["dev"])))).await;
 }
+
+#[tokio::test]
+async fn a_link_by_address_does_not_end_the_demand_for_a_passkey() {
+    let (node, issuer) = scene().await;
+    let user = node.register_verified("ann").await;
+    user.session.register_passkey().await;
+    let id = node.manage(Method::POST, "/groups", json!({ "name": "IT" })).await.text_of("id");
+    let membership = format!("/groups/{id}/members/{}", user.id);
+    node.manage(Method::PUT, &membership, Value::Null).await.expect_ok(200);
+    let mapping = json!([{ "group": "it", "groupId": id }]);
+    let acme = json!({ "enabled": true, "groupsClaim": "teams", "groupMapping": mapping });
+    node.configure(json!({ "login": { "mfaGroupIds": [id] }, "oauth": { "acme": acme } })).await;
+
+    let mut claims = json!({ "sub": "ann-1", "email": user.email, "email_verified": true });
+    sign_in(&node, &issuer, &claims).await.expect_error(409, "account_link_required");
+    claims["teams"] = json!(["it"]);
+    assert_eq!(sign_in(&node, &issuer, &claims).await.expect_ok(200).data()["requiresMfa"], true);
+}

@@ -91,7 +91,13 @@ impl Command for CompleteProviderLogin {
             user = connection.update_profile(context, user, &account)?;
             connection.admit(context, &user, &account)?;
         } else {
+            // The mailbox is enough for a new link, so its mapping must not end the demand for a passkey.
+            let is_protected = !context.contains::<IdentityOwner>(account.digest())?
+                && demands_passkey(context, &user)?;
             groups::apply_mapping(context, &user, &account, &group_mapping)?;
+            if is_protected && !demands_passkey(context, &user)? {
+                return Err(Rejection::AccountLinkRequired.into());
+            }
         }
         let (provider, auth_time) = (Some(account.provider.clone()), account.auth_time);
         let identity = Identity::save(context, &user.profile, account)?;
@@ -110,6 +116,14 @@ impl Command for CompleteProviderLogin {
         user.save(context)?;
         Ok(outcome)
     }
+}
+
+/// True if the user's only factors are passkeys, and a rule demands one.
+fn demands_passkey(context: &ApplyContext<'_, '_>, user: &User) -> Result<bool, ApplyError> {
+    let view = context.view();
+    Ok(!user.profile.mfa_enabled
+        && user.count_factors(&view)? > 0
+        && view.login_policy()?.requires_mfa(&view, user)?)
 }
 
 /// Finds the user of an account, by the subject or else by the address.
