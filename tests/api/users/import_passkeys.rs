@@ -76,6 +76,17 @@ async fn a_passkey_of_keycloak_signs_in_with_its_own_user_handle() {
 }
 
 #[tokio::test]
+async fn the_default_tenant_takes_an_issuer_at_the_host_of_the_cluster() {
+    let node = Node::with("http.public_url", ORIGIN).start().await;
+    let mut laptop = passkey_of("kim");
+    let export = realm(&[user("kim", &[(PASSWORDLESS, &laptop)])]);
+    import(&node, &export, &[ISSUER]).await.expect_success();
+    let metadata = node.api.get("/auth/realms/shop/.well-known/openid-configuration").await;
+    assert_eq!(metadata.member("issuer"), "https://sso.example.com/auth/realms/shop");
+    assert_eq!(login_status(&node, &mut laptop).await, 200);
+}
+
+#[tokio::test]
 async fn a_passkey_does_not_make_up_for_a_lost_second_factor() {
     let node = Node::start().await;
     let [mut kim, second, mut lou] = ["kim", "kim", "lou"].map(passkey_of);
