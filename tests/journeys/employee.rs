@@ -5,9 +5,12 @@ use std::path::Path;
 use std::process::Command;
 
 use janua_tests::browser::parameter;
+use janua_tests::chromium::Browser;
+use janua_tests::cluster::Cluster;
 use janua_tests::node::answer;
 use janua_tests::oauth_client::{self, CALLBACK, OAuthClient};
 use janua_tests::proxied_site::{NAVIGATE, ORIGIN, ProxiedSite, cookie_of};
+use janua_tests::saml::NodeSaml;
 use janua_tests::second_factors::App;
 use janua_tests::users::PASSWORD;
 use janua_tests::visitor::Visitor;
@@ -16,13 +19,15 @@ use reqwest::Method;
 use serde_json::json;
 
 const EMAIL: &str = "ada@example.com";
+const EXPENSES: &str = "https://expenses.example.com";
 const SECRET: &str = "6f1d0c9a7be24c58a3d7e90b41f8c2657d3a9e04b8c1f672";
 
 /// The groups that an application receives, in alphabetical order. `None` is a refusal.
 type Access = Option<&'static str>;
 
 const ENGINEER: Access = Some("developers engineering staff wiki-editors wiki-readers");
-const SELLER: Access = Some("sales staff wiki-readers");
+const SELLER: Access = Some(SELLER_GROUPS);
+const SELLER_GROUPS: &str = "sales staff wiki-readers";
 
 /// Returns the code block of the guide that contains `words`.
 fn block(words: &str) -> String {
@@ -53,15 +58,17 @@ fn sorted<'a>(groups: impl Iterator<Item = &'a str>) -> String {
 }
 
 /// The browser of the employee, and her sessions in the applications.
-struct Employee {
+struct Employee<'a> {
+    nodes: &'a [Node],
     browser: Visitor,
     tracker: OAuthClient,
     tracker_token: String,
     wiki: ProxiedSite,
     wiki_cookie: String,
+    expenses: NodeSaml,
 }
 
-impl Employee {
+impl Employee<'_> {
     async fn enter_password(&mut self) {
         self.browser.go_to("/ui/sign-in").await;
         self.browser.submit("/ui/sign-in", &[("email", EMAIL), ("password", PASSWORD)]).await;
@@ -87,7 +94,12 @@ impl Employee {
     }
 
     /// Signs in to each application again, and asserts the result.
-    async fn expect_logins(&mut self, tracker: Access, wiki: Access) {
+    async fn expect_logins(&mut self, tracker: Access, wiki: Access, expenses: Access) {
+        for node in self.nodes {
+            let mut tab = self.browser.clone();
+            tab.switch_to(node);
+            assert_eq!(self.expenses.log_in(&mut tab).await.as_deref(), expenses);
+        }
         let query = "client_id=tracker&response_type=code&scope=openid+groups&nonce=n";
         let url = format!("{}?{query}&redirect_uri={CALLBACK}", oauth_client::path("authorize"));
         assert_eq!(self.authorize(&url, CALLBACK).await, tracker.is_some());
@@ -138,40 +150,69 @@ async fn expect_switches(node: &Node, app: &mut App) {
     }
 }
 
-#[tokio::test]
-async fn the_access_of_an_employee_follows_her_job() {
-    let node = Node::start().await;
-    std::fs::write(node.directory().join("company.yaml"), block("source: company")).unwrap();
-    follow("janua apply", &node);
+/// Signs in to the SAML application in Chromium.
+async fn open_expenses(node: &Node, expenses: &NodeSaml, phone: &mut App) -> Browser {
+    let public_url = format!("--host-resolver-rules=MAP localhost {}", node.api.address());
+    let browser = Browser::start(expenses.site.base(), "en", vec![public_url]).await;
+    browser.open("/login").await;
+    browser.fill("email", EMAIL).await;
+    browser.fill("password", PASSWORD).await;
+    browser.press("Sign in").await;
+    browser.fill("code", &phone.code().await).await;
+    browser.press("Confirm").await;
+    browser.expect_text(SELLER_GROUPS).await;
+    browser
+}
 
-    follow("users create", &node);
+#[tokio::test]
+#[ignore = "needs Chromium and Node.js"]
+async fn the_access_of_an_employee_follows_her_job() {
+    let cluster = Cluster::with_setup(3, 2, Box::new(Node::prepare)).await;
+    let node = cluster.node(1);
+    let expenses = NodeSaml::start(node);
+    let company = block("source: company").replace(EXPENSES, &expenses.site.base());
+    std::fs::write(node.directory().join("company.yaml"), company).unwrap();
+    follow("janua apply", node);
+
+    follow("users create", node);
     let link = node.mail_to(EMAIL).await.link;
     let mut ada = Employee {
-        browser: Visitor::open(&node, &link[link.find("/ui/").unwrap()..]).await,
+        nodes: cluster.nodes(),
+        browser: Visitor::open(node, &link[link.find("/ui/").unwrap()..]).await,
         tracker: OAuthClient { api: node.api.clone(), id: "tracker".into(), secret: SECRET.into() },
         tracker_token: String::new(),
-        wiki: ProxiedSite::of(&node, "wiki"),
+        wiki: ProxiedSite::of(node, "wiki"),
         wiki_cookie: String::new(),
+        expenses,
     };
     ada.browser.submit("/ui/reset", &[("password", PASSWORD)]).await;
     let mut phone = ada.enroll().await;
-    expect_switches(&node, &mut phone).await;
-    ada.expect_logins(None, None).await;
+    expect_switches(node, &mut phone).await;
+    ada.expect_logins(None, None, None).await;
 
-    follow("group add engineering", &node);
-    ada.expect_logins(ENGINEER, ENGINEER).await;
+    follow("group add engineering", node);
+    ada.expect_logins(ENGINEER, ENGINEER, ENGINEER).await;
 
-    follow("group add sales", &node);
+    follow("group add sales", node);
     ada.expect_sessions(None, SELLER).await;
-    ada.expect_logins(None, SELLER).await;
+    ada.expect_logins(None, SELLER, SELLER).await;
 
-    follow("reset-mfa", &node);
-    ada.expect_logins(None, None).await;
-    ada.enroll().await;
-    ada.expect_logins(None, SELLER).await;
+    follow("reset-mfa", node);
+    ada.expect_logins(None, None, None).await;
+    phone = ada.enroll().await;
+    ada.expect_logins(None, SELLER, SELLER).await;
 
-    follow("users suspend", &node);
+    let laptop = open_expenses(node, &ada.expenses, &mut phone).await;
+    // `127.0.0.1` and `localhost` are different sites, so the posted request has no cookie.
+    laptop.open("/login-by-post").await;
+    laptop.expect_text(SELLER_GROUPS).await;
+    assert_eq!(laptop.console_errors().await, Vec::<String>::new());
+
+    follow("users suspend", node);
+    ada.expect_logins(None, None, None).await;
+    laptop.open("/login-by-post").await;
+    laptop.wait_for_url("http://localhost:3000/ui/sign-in").await;
     ada.enter_password().await;
     ada.browser.expect_text("suspended");
-    ada.expect_logins(None, None).await;
+    ada.expect_logins(None, None, None).await;
 }

@@ -1,11 +1,13 @@
 //! SAML 2.0: an identity provider that signs with `xmlsec1`, and the browser's part of a login.
 
 mod login;
+mod node_saml;
 mod provider;
 mod pysaml2;
 mod response;
 
 pub use login::{APPLICATION, Login, exchange, form, redirect_target};
+pub use node_saml::NodeSaml;
 pub use provider::{Provider, SigningKey};
 pub use pysaml2::PySaml2;
 pub use response::Assertion;
