@@ -196,7 +196,8 @@ impl RecoveringShard {
                 drop(self.logic.apply(&mut transaction, payload)?);
             }
         }
-        self.tree.commit(&transaction.finish().writes, Some(last), None)
+        self.tree.commit(&transaction.finish().writes, Some(last), None)?;
+        self.tree.flush_if_full()
     }
 }
 

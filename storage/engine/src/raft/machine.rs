@@ -43,6 +43,9 @@ const SHORT_RUN: usize = 8;
 /// Decision: a scan passes each key that its run has deleted. In a long run of deletions, the time would grow with the
 /// square of its length, so a follower that lags a little would never catch up.
 pub const MAX_RUN_CHANGES: usize = 400;
+/// Size from which an entry is bulk work, such as a part of an import. It is a run of its own, so that no earlier reply
+/// waits for it.
+pub const BULK_BYTES: usize = 4 * 1024;
 /// Age of entries that a node has missed while it was offline.
 const MISSED: Duration = Duration::from_secs(10);
 
@@ -171,12 +174,17 @@ impl Core {
     }
 
     /// Applies the first entries as one batch, and removes them from the queue.
+    ///
+    /// Decision: a large run replies after its write to sled. That time is part of its cost, and its proposer must not
+    /// add more work meanwhile. Any other run replies first.
     fn apply_run(&self, tree: &Tree, queue: &mut Entries) -> Result<(), StorageError> {
         let mut replies = Vec::with_capacity(queue.len());
         let mut transaction = Transaction::new(tree);
         let (mut last, mut membership) = (None, None);
         let (started, mut in_logic) = (Instant::now(), Duration::ZERO);
+        let is_bulk = starts_with_bulk(queue);
         while transaction.accepted_changes() < MAX_RUN_CHANGES
+            && (replies.is_empty() || !(is_bulk || starts_with_bulk(queue)))
             && let Some((entry, responder)) = queue.pop_front()
         {
             if entry.log_id.index() != tree.next_index() + replies.len() as u64 {
@@ -192,6 +200,7 @@ impl Core {
             replies.push((responder, applied));
         }
         *self.applying_since.lock() = None;
+        let is_large = is_bulk || transaction.accepted_changes() >= MAX_RUN_CHANGES;
         let changes = transaction.finish();
         self.progress.start(tree.next_index() + replies.len() as u64);
         tree.commit(&changes.writes, last, membership)?;
@@ -199,8 +208,11 @@ impl Core {
             self.report(Change::Applied(&changes.effects));
         }
         self.progress.finish(tree.next_index());
+        if is_large {
+            tree.flush_if_full()?;
+        }
         answer(replies, started.elapsed().div_duration_f64(in_logic.max(Duration::from_nanos(1))));
-        Ok(())
+        tree.flush_if_full()
     }
 
     fn apply_entry(
@@ -248,6 +260,11 @@ type Entries = VecDeque<EntryResponder<Types>>;
 /// The waiting proposer of an entry, if there is one, and the reply to the entry.
 type PendingReply = (Option<ApplyResponder<Types>>, Option<AppliedEntry>);
 
+fn starts_with_bulk(queue: &Entries) -> bool {
+    let payload = queue.front().and_then(|(entry, _)| payload_of(entry));
+    payload.is_some_and(|payload| payload.content.len() >= BULK_BYTES)
+}
+
 /// Replaces a tree. The values that were computed from the old one are invalid before the new one is visible.
 fn replace(present: &mut Option<Arc<Tree>>, tree: Arc<Tree>) -> Option<Arc<Tree>> {
     present.replace(tree).inspect(|old| old.watches.close())
@@ -292,6 +309,7 @@ impl Machine {
 
     /// Applies entries in runs. A node that was offline, or is new, may have missed so many
     /// entries that they would delay its answers. Such runs are applied on a separate thread.
+    /// So is a bulk entry: on a thread of Raft, it could delay the replication of later entries.
     ///
     /// Decision: that thread has the priority of requests. With a lower one, a node on a busy machine
     /// would never catch up and become ready.
@@ -306,9 +324,15 @@ impl Machine {
             };
             return blocking::run_at_normal_priority(apply_all).await?;
         }
-        while self.apply_guarded(&mut queue)?.is_continue() {
-            // The replica must also append entries, or the leader loses its quorum.
-            tokio::task::yield_now().await;
+        while !queue.is_empty() {
+            if starts_with_bulk(&queue) {
+                let (own, mut bulk) = (self.clone(), queue.drain(..1).collect::<Entries>());
+                let apply = move || own.apply_guarded(&mut bulk).map(drop);
+                blocking::run_at_normal_priority(apply).await??;
+            } else if self.apply_guarded(&mut queue)?.is_continue() {
+                // The replica must also append entries, or the leader loses its quorum.
+                tokio::task::yield_now().await;
+            }
         }
         Ok(())
     }

@@ -29,6 +29,7 @@ fn commit(tree: &Tree, index: u64, writes: &[(&str, Option<&str>)]) {
     };
     let writes: Writes = writes.iter().map(record).collect();
     tree.commit(&writes, Some(at(index)), None).expect("a commit");
+    tree.flush_if_full().expect("it is written");
 }
 
 fn texts(tree: &Tree, prefix: &str, after: Option<&str>) -> Vec<String> {
@@ -123,12 +124,27 @@ fn sled_gets_whole_runs_with_the_position_after_them() {
 fn a_large_run_does_not_wait_for_another_one() {
     let (_dir, store) = store();
     let tree = store.fresh(ShardId(0)).expect("a tree");
-    let large = "x".repeat(64 * 1024);
-    let keys: Vec<String> = (0..64).map(|number| format!("{number:02}")).collect();
-    let run: Vec<_> = keys.iter().map(|key| (key.as_str(), Some(large.as_str()))).collect();
-    commit(&tree, 0, &run);
+    let run: Writes = (1..=64).map(|key| (vec![key], Some(vec![0; 64 * 1024]))).collect();
+    tree.commit(&run, Some(at(0)), None).expect("a commit");
     let found = tree.reopen();
     assert_eq!(texts(&found, "", None).len(), run.len());
+}
+
+/// Commits enough records for a batch.
+fn commit_batch(tree: &Tree, index: u64) {
+    let writes: Writes = (0..600).map(|number| (left(number), Some(vec![index as u8]))).collect();
+    tree.commit(&writes, Some(at(index)), None).expect("a commit");
+}
+
+#[test]
+fn a_commit_does_not_write_the_batch_of_an_earlier_run() {
+    let (_dir, store) = store();
+    let tree = store.fresh(ShardId(0)).expect("a tree");
+    commit_batch(&tree, 0);
+    commit_batch(&tree, 1);
+    assert!(tree.reopen().is_fresh());
+    tree.flush_if_full().expect("it is written");
+    assert_eq!(tree.reopen().next_index(), 2);
 }
 
 #[test]
@@ -171,6 +187,7 @@ impl Course {
             assert_eq!(tree.get(key).expect("a read").as_ref(), self.now.get(key));
         }
         tree.commit(&writes, Some(at(self.runs.len() as u64)), None).expect("a commit");
+        tree.flush_if_full().expect("it is written");
         put(&mut self.now, &writes);
         self.runs.push(writes);
     }
@@ -323,6 +340,7 @@ fn a_concurrent_scan_visits_every_record_once() {
             writes.insert(format!("other/{other:04}").into_bytes(), value().filter(|_| stays));
         }
         tree.commit(&writes, Some(at(number)), None).expect("a commit");
+        tree.flush_if_full().expect("it is written");
     };
     run(0);
     let number = |value: &[u8]| u64::from_be_bytes(*value.first_chunk().expect("a number"));

@@ -237,7 +237,7 @@ impl Tree {
         self.space.has_room(self.pending.disk_bytes())
     }
 
-    /// Adds the writes of a run of entries and its position. Enough earlier writes go to sled first.
+    /// Adds the writes of a run of entries and its position. They stay in memory, unless they are very large.
     pub fn commit(
         &self,
         writes: &Writes,
@@ -246,9 +246,6 @@ impl Tree {
     ) -> Result<(), StorageError> {
         let mut progress = self.progress.lock();
         self.check_usable()?;
-        if self.pending.is_full() && self.has_room() {
-            self.write_down(&mut progress)?;
-        }
         let (mut digest, mut bytes) = (progress.meta.digest, progress.meta.bytes);
         let mut verified = progress
             .verification
@@ -314,6 +311,11 @@ impl Tree {
         let mut progress = self.progress.lock();
         self.check_usable()?;
         self.write_down(&mut progress)
+    }
+
+    /// Writes the pending data to sled if it is enough for a batch.
+    pub fn flush_if_full(&self) -> Result<(), StorageError> {
+        if self.pending.is_full() && self.has_room() { self.flush() } else { Ok(()) }
     }
 
     fn write_down(&self, progress: &mut Progress) -> Result<(), StorageError> {

@@ -14,8 +14,7 @@ use xxhash_rust::xxh3::xxh3_64;
 const RECORDS: usize = 512;
 /// Number of bytes after which the batch is written.
 const BYTES: usize = 256 * 1024;
-/// Number of bytes that are written without waiting for another run, since an idle shard would keep
-/// them in memory.
+/// Number of bytes that a commit writes itself, to limit the memory.
 const TOO_MANY_BYTES: usize = 4 * 1024 * 1024;
 
 /// Key and value; `None` removes the record.
