@@ -148,6 +148,34 @@ fn a_commit_does_not_write_the_batch_of_an_earlier_run() {
 }
 
 #[test]
+fn writes_continue_while_background_work_stalls_in_a_chunk() {
+    let (_dir, store) = store();
+    let tree = store.fresh(ShardId(0)).expect("a tree");
+    commit(&tree, 0, &[("a", Some("x"))]);
+    let visited = tree.visit_between_batches(b"", b"", &mut |_, _| {
+        commit_batch(&tree, 1);
+        tree.flush_if_full().expect("it is postponed");
+        ControlFlow::Break(())
+    });
+    visited.expect("a chunk");
+    assert!(tree.reopen().is_fresh());
+    tree.flush_if_full().expect("it is written");
+    assert_eq!(tree.reopen().next_index(), 2);
+}
+
+#[test]
+fn a_snapshot_beside_a_writing_thread_matches_its_digest() {
+    let (_dir, store) = store();
+    let (tree, mut course) = (store.fresh(ShardId(0)).expect("a tree"), Course::new(1));
+    std::thread::scope(|scope| {
+        let writer = scope.spawn(|| (0..500).for_each(|_| course.goes_on(&tree)));
+        while !writer.is_finished() {
+            tree.walk(|_| Ok(()), |_| Ok(())).expect("its records add up");
+        }
+    });
+}
+
+#[test]
 fn a_snapshot_contains_only_flushed_records() {
     let (_dir, store) = store();
     let tree = store.fresh(ShardId(0)).expect("a tree");

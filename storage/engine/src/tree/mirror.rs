@@ -36,18 +36,18 @@ impl Tree {
         self.check_usable()?;
         self.write_down(&mut progress)?;
         let journal_start = progress.journal.blocks.end;
-        progress.mirror = Some(Mirror { records, cursor: META.into(), journal_start });
+        *self.batches.lock() = Some(Mirror { records, cursor: META.into(), journal_start });
         Ok(())
     }
 
     /// Copies the next blocks. Returns their number, or `None` once the copy is complete.
     pub(super) fn extend_mirror(&self) -> Result<Option<u64>, StorageError> {
-        let mut progress = self.progress.lock();
+        let mut mirror = self.batches.lock();
         self.check_usable()?;
         let failed = || StorageError::Io("the copy of a tree cannot be written".into());
-        let mirror = progress.mirror.as_mut().ok_or_else(failed)?;
+        let mirror = mirror.as_mut().ok_or_else(failed)?;
         let (cursor, mut copied) = (mirror.cursor.clone(), 0);
-        for block in self.blocks_between_commits(&cursor).take(CHUNK) {
+        for block in self.blocks_between_batches(&cursor).take(CHUNK) {
             let block = block?;
             mirror.cursor = block.last_key().clone();
             guarded(|| mirror.records.insert(&mirror.cursor, block.into_stored()))?;
@@ -58,12 +58,12 @@ impl Tree {
 
     /// Checks whether a copy exists and has received all batches.
     pub(super) fn has_mirror(&self) -> bool {
-        self.progress.lock().mirror.is_some()
+        self.batches.lock().is_some()
     }
 
     /// Gives up the copy, if there is one.
     pub(super) fn drop_mirror(&self) {
-        self.progress.lock().mirror = None;
+        *self.batches.lock() = None;
     }
 
     /// Continues with the complete copy. A tree whose copy has just failed is reloaded.
@@ -73,7 +73,8 @@ impl Tree {
     pub(super) fn adopt_mirror(&self, former: &mut Vec<sled::Tree>) -> Result<(), StorageError> {
         let mut progress = self.progress.lock();
         self.check_usable()?;
-        let mirror = progress.mirror.take().ok_or_else(|| self.report_damage("its copy failed"))?;
+        let mirror =
+            self.batches.lock().take().ok_or_else(|| self.report_damage("its copy failed"))?;
         former.push(std::mem::replace(&mut self.records.write(), mirror.records));
         progress.journal.blocks.start = progress.journal.blocks.start.max(mirror.journal_start);
         progress.ahead = true;

@@ -32,6 +32,7 @@ mod watchdog;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
+use std::time::Duration;
 
 use janua_base::dependencies::Watches;
 use parking_lot::{Mutex, RwLock};
@@ -58,6 +59,9 @@ use super::raft::{LogId, Membership, SnapshotMeta};
 use super::space::Space;
 use super::threads::give_way;
 
+/// Maximum wait of a batch for background work. A thread of low priority can lose its core while it reads a chunk.
+const MAX_BATCH_WAIT: Duration = Duration::from_millis(2);
+
 /// Key and value.
 pub type Record = (Vec<u8>, Vec<u8>);
 
@@ -71,9 +75,6 @@ struct Progress {
     ahead: bool,
     blocks: ChangedBlocks,
     journal: Journal,
-    /// Copy in the next database, which receives each batch too.
-    mirror: Option<Mirror>,
-    walk: Option<Walk>,
     ranges: Vec<Weak<Mutex<Walk>>>,
     verification: Option<OnlineVerification>,
 }
@@ -90,6 +91,9 @@ pub struct Tree {
     pub watches: Watches,
     deferred: RwLock<Deferred>,
     progress: Mutex<Progress>,
+    /// Lock that excludes batches, but no commits; it is taken after `progress`. It contains the copy in the next
+    /// database, which receives each batch too.
+    batches: Mutex<Option<Mirror>>,
     /// Copy from `progress`, for readers that must not wait for a commit.
     next_index: AtomicU64,
     term: AtomicU64,
@@ -145,6 +149,7 @@ impl Tree {
             watches: Watches::default(),
             deferred: RwLock::new(deferred),
             progress,
+            batches: Mutex::default(),
             next_index,
             term,
             bytes,
@@ -189,7 +194,7 @@ impl Tree {
 
     /// Rejects all further writes, and the reads unless `replaced_in` is set. Returns once no commit is running.
     pub fn retire(&self, why: &str) {
-        let _no_commit = self.progress.lock();
+        let _no_commit_or_chunk = (self.progress.lock(), self.batches.lock());
         self.watches.close();
         // An earlier damage has the same effect.
         drop(self.damage.set(format!("tree of shard {}: {why}", self.shard)));
@@ -272,9 +277,6 @@ impl Tree {
                 .saturating_sub(record_bytes(key, before));
             let before_hash = before.map(|value| digest::hash(key, value));
             before_hash.into_iter().for_each(|hash| digest.remove(hash));
-            if let Some(walk) = &mut progress.walk {
-                walk.save(key, before);
-            }
             progress.ranges.retain(|range| {
                 range.upgrade().map(|walk| walk.lock().save(key, before)).is_some()
             });
@@ -313,12 +315,26 @@ impl Tree {
         self.write_down(&mut progress)
     }
 
-    /// Writes the pending data to sled if it is enough for a batch.
+    /// Writes the pending data to sled if it is enough for a batch, and no background work delays it.
     pub fn flush_if_full(&self) -> Result<(), StorageError> {
-        if self.pending.is_full() && self.has_room() { self.flush() } else { Ok(()) }
+        if !self.pending.is_full() || !self.has_room() {
+            return Ok(());
+        }
+        let mut progress = self.progress.lock();
+        self.check_usable()?;
+        let Some(mut mirror) = self.batches.try_lock_for(MAX_BATCH_WAIT) else { return Ok(()) };
+        self.write_batch(&mut progress, &mut mirror)
     }
 
     fn write_down(&self, progress: &mut Progress) -> Result<(), StorageError> {
+        self.write_batch(progress, &mut self.batches.lock())
+    }
+
+    fn write_batch(
+        &self,
+        progress: &mut Progress,
+        mirror: &mut Option<Mirror>,
+    ) -> Result<(), StorageError> {
         if !progress.ahead {
             return Ok(());
         }
@@ -327,7 +343,7 @@ impl Tree {
         let (mut batch, blocks) = self.merge(&direct, std::mem::take(&mut progress.blocks))?;
         journal.append(&changes, &mut batch);
         batch.insert(META, write_meta(&progress.meta, journal.blocks.clone())?);
-        progress.mirror.take_if(|mirror| mirror.apply(&batch).is_err());
+        mirror.take_if(|mirror| mirror.apply(&batch).is_err());
         self.guard(|| self.records.read().apply_batch(batch))?;
         progress.journal = journal;
         // Readers look in `pending` first, then in the cache, and then in sled and `deferred`.

@@ -63,7 +63,7 @@ impl Tree {
         let Some(verification) = &mut progress.verification else { return Ok(false) };
         let start = verification.cursor.clone();
         let mut count = 0;
-        self.visit_between_commits(&start, b"", &mut |key, value| {
+        self.visit_between_batches(&start, b"", &mut |key, value| {
             verification.sum.add(digest::hash(key, value));
             verification.cursor.clear();
             verification.cursor.extend_from_slice(key);

@@ -2,7 +2,7 @@
 //!
 //! Invariant: in a tree that is in use, each block is found by a search of its own, which sled never runs during a
 //! batch. An iterator of sled keeps a copy of its page, and could miss the first half of a split block. Only a reader
-//! that excludes commits may use one.
+//! that excludes batches may use one.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, RangeBounds};
@@ -36,8 +36,8 @@ impl Tree {
         })
     }
 
-    /// Returns the blocks after a key, with one search for each page. The caller must hold the lock of `progress`.
-    pub(super) fn blocks_between_commits(&self, after: &[u8]) -> impl Iterator<Item = Found> {
+    /// Returns the blocks after a key, with one search for each page. The caller must hold the lock `batches`.
+    pub(super) fn blocks_between_batches(&self, after: &[u8]) -> impl Iterator<Item = Found> {
         let mut previous = IVec::from(after.max(META));
         let range = (Bound::Excluded(&*previous), Bound::Excluded(JOURNAL));
         let mut stored = self.records.read().range::<&[u8], _>(range);

@@ -10,15 +10,16 @@ use super::pending::Write;
 use super::stored::{Found, includes};
 
 impl Tree {
-    /// Visits the records after a key whose keys have a prefix, until the callback breaks. The caller must hold the
-    /// lock of `progress`.
-    pub(super) fn visit_between_commits(
+    /// Visits the records after a key whose keys have a prefix, until the callback breaks. No batch is written
+    /// meanwhile.
+    pub(crate) fn visit_between_batches(
         &self,
         after: &[u8],
         prefix: &[u8],
         visit: Visit<'_>,
     ) -> Result<(), StorageError> {
-        self.visit(self.blocks_between_commits(after), Bound::Excluded(after), prefix, visit)?;
+        let _no_batch = self.batches.lock();
+        self.visit(self.blocks_between_batches(after), Bound::Excluded(after), prefix, visit)?;
         self.check_usable()
     }
 

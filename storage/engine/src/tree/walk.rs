@@ -33,11 +33,16 @@ impl Walk {
         }
     }
 
-    /// Returns the next records, and true if others follow. No commit must run meanwhile.
-    fn advance(&mut self, tree: &Tree) -> Result<(Chunk, bool), StorageError> {
+    /// Returns the next records, and true if others follow.
+    ///
+    /// Invariant: commits continue during the read. Each saves the old values before its writes are visible, and the
+    /// cursor moves only after the read.
+    fn advance(walk: &Mutex<Self>, tree: &Tree) -> Result<(Chunk, bool), StorageError> {
+        let cursor = walk.lock().cursor.clone();
+        let prefix = walk.lock().prefix.clone();
         let mut now = Vec::with_capacity(CHUNK);
         let mut more = false;
-        tree.visit_between_commits(&self.cursor, &self.prefix, &mut |key, value| {
+        tree.visit_between_batches(&cursor, &prefix, &mut |key, value| {
             if now.len() == CHUNK {
                 more = true;
                 return ControlFlow::Break(());
@@ -48,7 +53,8 @@ impl Walk {
         let last = now.last().filter(|_| more).map(|(key, _)| key.clone());
         // Records after the last current one may have been removed meanwhile.
         let is_passed = |key: &Vec<u8>| last.as_ref().is_none_or(|last| key <= last);
-        while let Some(saved) = self.before.first_entry().filter(|saved| is_passed(saved.key())) {
+        let mut walk = walk.lock();
+        while let Some(saved) = walk.before.first_entry().filter(|saved| is_passed(saved.key())) {
             let (key, value) = saved.remove_entry();
             match (now.binary_search_by(|(other, _)| other.cmp(&key)), value) {
                 (Ok(index), Some(value)) => now[index].1 = value,
@@ -57,7 +63,7 @@ impl Walk {
                 (Err(_), None) => {}
             }
         }
-        self.cursor = last.unwrap_or_default();
+        walk.cursor = last.unwrap_or_default();
         Ok((now, more))
     }
 }
@@ -72,26 +78,21 @@ impl Tree {
         start: impl FnOnce(&Meta) -> Result<(), StorageError>,
         mut visit: impl FnMut(&Chunk) -> Result<(), StorageError>,
     ) -> Result<Meta, StorageError> {
+        let walk = Arc::new(Mutex::new(Walk { cursor: META.to_vec(), ..Walk::default() }));
         let meta = {
             let mut progress = self.progress.lock();
             self.check_usable()?;
-            if progress.walk.is_some() {
-                return Err(StorageError::Io("a walk is under way".into()));
-            }
             self.space.require_room(self.pending.disk_bytes() + self.bytes())?;
             // The log is purged up to here after the snapshot, so sled must have the data.
             self.write_down(&mut progress)?;
-            progress.walk = Some(Walk { cursor: META.to_vec(), ..Walk::default() });
+            progress.ranges.push(Arc::downgrade(&walk));
             progress.meta.clone()
         };
         // After a crash, a tree that is older than its snapshot is loaded again. A full disk has no room for that.
         let records = self.records.read().clone();
-        let walked = self
-            .guard(move || records.flush())
-            .and_then(|_| start(&meta))
-            .and_then(|()| self.walk_chunks(&mut visit));
-        self.progress.lock().walk = None;
-        if walked? != meta.digest {
+        self.guard(move || records.flush())?;
+        start(&meta)?;
+        if self.walk_chunks(&walk, &mut visit)? != meta.digest {
             return Err(self.report_damage("its records do not match its digest"));
         }
         self.check_usable()?;
@@ -100,29 +101,22 @@ impl Tree {
 
     fn walk_chunks(
         &self,
+        walk: &Mutex<Walk>,
         visit: &mut impl FnMut(&Chunk) -> Result<(), StorageError>,
     ) -> Result<Digest, StorageError> {
         let mut sum = Digest::default();
-        while let Some(chunk) = self.next_chunk()? {
+        loop {
+            let (chunk, more) = Walk::advance(walk, self)?;
             for (key, value) in &chunk {
                 sum.add(digest::hash(key, value));
             }
             self.space.require_room(0)?;
             visit(&chunk)?;
+            if !more {
+                return Ok(sum);
+            }
             give_way();
         }
-        Ok(sum)
-    }
-
-    /// Returns the next records as of the start of the iteration; `None` after the last one.
-    fn next_chunk(&self) -> Result<Option<Chunk>, StorageError> {
-        let mut progress = self.progress.lock();
-        let Some(walk) = progress.walk.as_mut() else { return Ok(None) };
-        let (chunk, more) = walk.advance(self)?;
-        if !more {
-            progress.walk = None;
-        }
-        Ok(Some(chunk))
     }
 }
 
@@ -143,8 +137,7 @@ impl RangeWalk {
     /// Returns the next records; `None` after the last one. It may read from the disk.
     pub fn next_chunk(&mut self) -> Result<Option<Chunk>, StorageError> {
         let Some(walk) = &self.walk else { return Ok(None) };
-        let _no_commit = self.tree.progress.lock();
-        let (chunk, more) = walk.lock().advance(&self.tree)?;
+        let (chunk, more) = Walk::advance(walk, &self.tree)?;
         if !more {
             self.walk = None;
         }
