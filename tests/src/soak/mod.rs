@@ -22,8 +22,8 @@ use crate::{Node, Session, program, wait};
 const DAY: Duration = Duration::from_secs(24 * 3600);
 /// First day of the plateau: the retention, the lifetime of a session, and two compactions.
 const PLATEAU: usize = 110;
-/// Maximum ratio of the database to its records.
-const MAX_FACTOR: f64 = 2.5;
+/// Maximum ratio of the database to its records. A rewrite starts at 3, and the database grows until it ends.
+const MAX_FACTOR: f64 = 3.5;
 /// Maximum growth from the first half of the plateau to the second one.
 const MAX_GROWTH: f64 = 0.1;
 /// Number of concurrent clients.

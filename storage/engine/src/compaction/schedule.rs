@@ -36,11 +36,20 @@ const MIN_SCARCE_BYTES: u64 = 4 * 1024 * 1024;
 /// is filling would accept and reject writes in quick turns.
 const SHORTAGE_PAUSE: Duration = Duration::from_secs(60);
 
-/// Checks whether more than half of the database is unused, and a rewrite would make it smaller. All sizes are bytes.
+/// Checks whether the database has three times the size of its records, and a rewrite would make it smaller. Near the
+/// reserve, twice the size is enough. All sizes are bytes.
+///
+/// Decision: a new database already has up to 1.9 times that size, so an earlier rewrite writes much and frees little.
 ///
 /// Decision: growth limits the number of rewrites, and not a pause. The database would grow unchecked during a pause.
-fn is_worth_a_rewrite(kept: u64, unused: u64, unused_after_rewrite: u64) -> bool {
-    unused > kept.max(MIN_UNUSED_BYTES).max(unused_after_rewrite / 4 * 5)
+fn is_worth_a_rewrite(
+    kept: u64,
+    unused: u64,
+    unused_after_rewrite: u64,
+    is_near_reserve: bool,
+) -> bool {
+    let tolerated = if is_near_reserve { kept } else { 2 * kept };
+    unused > tolerated.max(MIN_UNUSED_BYTES).max(unused_after_rewrite / 4 * 5)
 }
 
 /// Position of a shard at the last compaction, and its oldest change since.
@@ -184,7 +193,9 @@ impl Schedule {
             self.compactor.purge_log().await?;
         }
         let unused_after_rewrite = self.compactor.unused_after_rewrite.load(Ordering::Relaxed);
-        if is_worth_a_rewrite(kept, unused, unused_after_rewrite) || (is_low && unused > slack) {
+        if is_worth_a_rewrite(kept, unused, unused_after_rewrite, space.is_near_reserve(free))
+            || (is_low && unused > slack)
+        {
             self.compactor.rewrite_state().await?;
         }
         Ok(true)
@@ -209,20 +220,26 @@ mod tests {
     const MIB: u64 = 1024 * 1024;
 
     #[test]
-    fn a_database_is_rewritten_when_more_than_half_is_unused() {
-        assert!(!is_worth_a_rewrite(100 * MIB, 100 * MIB, 75 * MIB));
-        assert!(is_worth_a_rewrite(100 * MIB, 101 * MIB, 75 * MIB));
+    fn a_database_is_rewritten_at_three_times_its_records() {
+        assert!(!is_worth_a_rewrite(100 * MIB, 200 * MIB, 75 * MIB, false));
+        assert!(is_worth_a_rewrite(100 * MIB, 201 * MIB, 75 * MIB, false));
+    }
+
+    #[test]
+    fn a_database_near_the_reserve_is_rewritten_at_twice_its_records() {
+        assert!(!is_worth_a_rewrite(100 * MIB, 100 * MIB, 75 * MIB, true));
+        assert!(is_worth_a_rewrite(100 * MIB, 101 * MIB, 75 * MIB, true));
     }
 
     #[test]
     fn a_small_database_is_not_rewritten() {
-        assert!(!is_worth_a_rewrite(MIB, 16 * MIB, 0));
+        assert!(!is_worth_a_rewrite(MIB, 16 * MIB, 0, false));
     }
 
     #[test]
     fn a_rewrite_that_left_much_unused_is_repeated_only_after_growth() {
-        assert!(!is_worth_a_rewrite(100 * MIB, 250 * MIB, 200 * MIB));
-        assert!(is_worth_a_rewrite(100 * MIB, 251 * MIB, 200 * MIB));
+        assert!(!is_worth_a_rewrite(100 * MIB, 250 * MIB, 200 * MIB, false));
+        assert!(is_worth_a_rewrite(100 * MIB, 251 * MIB, 200 * MIB, false));
     }
 
     #[test]
