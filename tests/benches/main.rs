@@ -60,6 +60,10 @@ enum Row {
     Overload,
     /// Refreshes, logins and deliveries, while other tenants saturate the log or every pool
     Isolation,
+    /// Refreshes at three nodes beside SCIM bulk requests of 20 tenants, against an idle node
+    Bulk,
+    /// Rewrites of the database when each of 50,000 users is active once
+    Rewrites,
     /// GET /users/me, against a bare hyper server answering the same JSON
     Me,
     /// POST /auth/refresh, against puts into a single etcd
@@ -195,6 +199,8 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
         Row::Login => rows::login::measure(effort, table).await,
         Row::Overload => rows::overload::measure(effort, table).await,
         Row::Isolation => rows::isolation::measure(effort, table).await,
+        Row::Bulk => rows::neighbours::measure_wait(effort, table).await,
+        Row::Rewrites => rows::rewrites::measure(table).await,
         Row::Me => rows::me::measure(effort, table).await,
         Row::Refresh => rows::refresh::measure(effort, table).await,
         Row::Regression => rows::regression::measure(effort, baseline, table).await,

@@ -1,8 +1,8 @@
-//! Refreshes beside bulk work that saturates the log of their shard. These lines belong to the row `isolation`.
+//! Refreshes beside bulk work that saturates the log of their shard: the row `bulk`, and lines of the row `isolation`.
 
 use std::time::{Duration, Instant};
 
-use futures::future::join_all;
+use futures::future::{join, join_all};
 use janua_tests::Node;
 use janua_tests::cluster::Cluster;
 use janua_tests::flood::Flood;
@@ -14,7 +14,7 @@ use super::clients::{PASSWORD, Refresh};
 use super::{CONNECTIONS, cheap_logins, without_rate_limits};
 use crate::Effort;
 use crate::load::{Measured, Pace, Target, run_on};
-use crate::table::Table;
+use crate::table::{Table, median, spread};
 
 /// Number of shards. With few of them, few tenants have to be created.
 const SHARDS: u64 = 3;
@@ -46,6 +46,54 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         run(&[setup().with("cluster.shards", SHARDS).start().await]).await;
         run(Cluster::with_setup(3, SHARDS, Box::new(setup)).await.nodes()).await;
     }
+}
+
+/// Measures the row `bulk`: the number of bulk requests for which the refresh of another tenant waits.
+///
+/// Decision: many sessions refresh seldom. A slow reply then does not move the next request to the start of a bulk entry.
+pub async fn measure_wait(effort: Effort, table: &mut Table) {
+    const SENDERS: usize = 20;
+    const SESSIONS: usize = 39;
+    let cluster = Cluster::with_setup(3, SHARDS, Box::new(setup)).await;
+    let (nodes, idle) = (cluster.nodes(), setup().start().await);
+    let (mut keys, _) = tenants(&nodes[0], SENDERS + 1).await;
+    let mut probes = sessions(&nodes[0].api, &keys.pop().expect("a tenant"), SESSIONS).await;
+    let mut idle_probes = sessions(&idle.api, &idle.keys().secret, SESSIONS).await;
+    let apis: Vec<_> = nodes.iter().map(|node| node.api.clone()).collect();
+    let flood = Flood::start(SENDERS, move |number| {
+        let request = scim_bulk(&apis[number % apis.len()], &keys[number % SENDERS], number);
+        request.timeout(Duration::from_secs(600))
+    });
+    // Admission needs a measured cost for each tenant.
+    tokio::time::sleep(5 * WARM_UP).await;
+    let (busy, quiet) = (target(nodes), target(std::slice::from_ref(&idle)));
+    let (pace, mut failed) = (Pace::Every(Duration::from_secs(1)), 0);
+    let (mut ours, mut theirs, mut gaps, mut ratios) = (vec![], vec![], vec![], vec![]);
+    for _ in 0..effort.rounds {
+        let (served, started) = (flood.served(), Instant::now());
+        let (measured, reference);
+        ((measured, probes), (reference, idle_probes)) = join(
+            run_on(&busy, probes, effort.time, pace),
+            run_on(&quiet, idle_probes, effort.time, pace),
+        )
+        .await;
+        assert!(flood.served() > served, "bulk requests complete");
+        let gap = started.elapsed().as_secs_f64() * 1000.0 / (flood.served() - served) as f64;
+        eprintln!("  {}; a bulk request every {gap:.1} ms", measured.summary());
+        failed += measured.bad + reference.bad;
+        ours.push(measured.quantile(0.95));
+        theirs.push(reference.quantile(0.95));
+        gaps.push(gap);
+        ratios.push((measured.quantile(0.95) - reference.quantile(0.95)) / gap);
+    }
+    let (p95, gap, rejected) = (median(ours), median(gaps), flood.rejected());
+    table.add(
+        "three nodes: refresh beside SCIM bulk requests of 100 users from 20 other tenants",
+        format!("p95 {p95:.1} ms, {failed} failed; bulk: every {gap:.1} ms, {rejected} rejected"),
+        format!("an idle node: p95 {:.1} ms", median(theirs)),
+        format!("waits for {} bulk requests", spread(&ratios)),
+        "at most 1.5",
+    );
 }
 
 fn setup() -> Setup {
@@ -98,9 +146,12 @@ async fn beside(nodes: &[Node], load: &Load, senders: usize, time: Duration, tab
 }
 
 async fn refresh(nodes: &[Node], clients: Vec<Refresh>, time: Duration, pace: Pace) -> Measured {
+    run_on(&target(nodes), clients, time, pace).await.0
+}
+
+fn target(nodes: &[Node]) -> Target {
     let addresses = nodes.iter().map(|node| node.api.address()).collect();
-    let target = Target { addresses, processes: nodes.iter().map(Node::process_id).collect() };
-    run_on(&target, clients, time, pace).await.0
+    Target { addresses, processes: nodes.iter().map(Node::process_id).collect() }
 }
 
 /// Creates tenants. Returns the secret keys of `count` in one shard, and of one in another.

@@ -4,6 +4,7 @@ use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
 
 use janua_tests::Node;
+use janua_tests::node::Setup;
 
 use super::clients::{Login, Me, PASSWORD, Refresh, Register};
 use super::{CONNECTIONS, UNTIL_DONE, cheap_logins, run_at};
@@ -24,8 +25,13 @@ pub struct Population {
 impl Population {
     /// Starts a node without users. Hashing is cheap here, and access tokens are valid for the whole measurement.
     pub async fn start() -> Self {
+        Self::with_setup(cheap_logins()).await
+    }
+
+    /// Starts such a node with other settings.
+    pub async fn with_setup(setup: Setup) -> Self {
         Self {
-            node: cheap_logins().with("tokens.access_ttl", "1d").start().await,
+            node: setup.with("tokens.access_ttl", "1d").start().await,
             login: vec![Login::new(Vec::new(), 0); LOGINS],
             me: (0..CONNECTIONS).map(|_| Me::with(Vec::new())).collect(),
             refresh: (0..CONNECTIONS).map(|_| Refresh::with(Vec::new())).collect(),
