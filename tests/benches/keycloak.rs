@@ -28,6 +28,7 @@ const NOBODY: u32 = 65_534;
 const START_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Parameters of the password hash.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Argon2 {
     pub memory_kib: u32,
     pub iterations: u32,

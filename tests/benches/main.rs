@@ -36,6 +36,12 @@ struct Cli {
     /// Users, sessions and events of the rows that need many
     #[arg(long, default_value_t = 1_000_000)]
     users: usize,
+    /// Megabytes of events at the largest node of `history`
+    #[arg(long, default_value_t = 2048)]
+    event_megabytes: u32,
+    /// Bytes of metadata in each of these events, at most 16,000
+    #[arg(long, default_value_t = 4000)]
+    metadata_bytes: usize,
     /// Another build of janua. Each row is measured with it first, then with this one
     #[arg(long, value_name = "PROGRAM")]
     baseline: Option<PathBuf>,
@@ -54,6 +60,8 @@ enum Row {
     Day,
     /// The same requests with 100,000 users, against Keycloak with PostgreSQL
     DayKeycloak,
+    /// The same requests with 1,000 users and the default hash, and checks of new tokens, against Keycloak
+    DayDefaultHash,
     /// Logins, against bare Argon2id verifications
     Login,
     /// Logins at three times the capacity
@@ -92,6 +100,8 @@ enum Row {
     Many,
     /// Restart with many users, against etcd, and the first use of tokens
     Restart,
+    /// Requests, restarts, compaction, backup, retention and a new node with many events, against fewer
+    History,
     /// Search for an address and permission check for a resource, with many entries
     Lookups,
     /// Requests of the console's pages with many users and tenants, against few
@@ -149,6 +159,10 @@ pub struct Effort {
     pub warm_up: Duration,
     /// Number of users in the rows with many users.
     pub users: usize,
+    /// Size of all events at the largest node of the row `history`.
+    pub event_megabytes: u32,
+    /// Size of the metadata in each of these events.
+    pub metadata_bytes: usize,
 }
 
 /// The allocator of Janua, so that the reference `bare_hyper` has the same one.
@@ -163,7 +177,14 @@ fn main() {
         return runtime.block_on(bare_hyper::serve(text, &cli.bare_header));
     }
     let [time, warm_up] = [cli.seconds, cli.warm_up].map(Duration::from_secs);
-    let effort = Effort { rounds: cli.rounds.max(1), time, warm_up, users: cli.users };
+    let effort = Effort {
+        rounds: cli.rounds.max(1),
+        time,
+        warm_up,
+        users: cli.users,
+        event_megabytes: cli.event_megabytes,
+        metadata_bytes: cli.metadata_bytes,
+    };
     let rows = if cli.rows.is_empty() { Row::value_variants().to_vec() } else { cli.rows };
     machine::print();
     let mut table = Table::default();
@@ -196,6 +217,7 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
     match row {
         Row::Day => rows::day::measure(effort, baseline, table).await,
         Row::DayKeycloak => rows::day::against_keycloak::measure(effort, table).await,
+        Row::DayDefaultHash => rows::day::against_keycloak::default_hash(effort, table).await,
         Row::Login => rows::login::measure(effort, table).await,
         Row::Overload => rows::overload::measure(effort, table).await,
         Row::Isolation => rows::isolation::measure(effort, table).await,
@@ -215,6 +237,7 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
         Row::Memory => rows::memory::measure(effort, table).await,
         Row::Many => rows::many::measure(effort, table).await,
         Row::Restart => rows::restart::measure(effort, table).await,
+        Row::History => rows::history::measure(effort, table).await,
         Row::Console => rows::console::measure(effort, table).await,
         Row::Lookups => rows::lookups::measure(effort, table).await,
         Row::Members => rows::members::measure(effort, table).await,

@@ -41,12 +41,17 @@ pub struct Node {
 impl Setup {
     /// Starts the node and waits until it is ready.
     pub async fn start(self) -> Node {
+        let node = self.start_unobserved();
+        node.wait_until_ready().await;
+        node
+    }
+
+    /// Starts the node, and does not wait.
+    pub fn start_unobserved(self) -> Node {
         let log = Lines::default();
         let process = self.run_with(&[], log.clone());
         let api = Api { base: Arc::default(), http: client(), tenant: None };
-        let node = Node { process: process.into(), keys: Mutex::default(), setup: self, api, log };
-        node.wait_until_ready().await;
-        node
+        Node { process: process.into(), keys: Mutex::default(), setup: self, api, log }
     }
 }
 
@@ -71,7 +76,8 @@ impl Node {
         Self::prepare().as_shipped().start().await
     }
 
-    async fn wait_until_listening(&self) {
+    /// Waits until the node has printed its address.
+    pub async fn wait_until_listening(&self) {
         let mut process = self.process.lock().await;
         let listening = process.wait_for_event("listening").await;
         if let Some(founded) = process.output.event("founded") {

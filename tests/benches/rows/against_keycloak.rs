@@ -257,7 +257,12 @@ pub(super) struct Comparison<'a> {
 
 impl Comparison<'_> {
     /// Warms Keycloak up, and measures both servers in turn. `target` is the lowest intended ratio of the rates.
-    pub async fn add<C: Client>(&mut self, work: &str, mut clients: [Vec<C>; 2], target: f64) {
+    pub async fn add<C: Client>(
+        &mut self,
+        work: &str,
+        mut clients: [Vec<C>; 2],
+        target: impl Into<Option<f64>>,
+    ) {
         let begun = Instant::now();
         while let Some(left) = self.effort.warm_up.checked_sub(begun.elapsed()) {
             let measured = self.servers[1].run(&mut clients[1], left.min(REPORT_INTERVAL)).await;
@@ -269,17 +274,26 @@ impl Comparison<'_> {
             self.servers[side].run(&mut clients[side], LEAD_IN).await;
             rounds[side].push(self.servers[side].run(&mut clients[side], self.effort.time).await);
         }
+        self.add_rounds(
+            &format!("{work}, {} connections", clients[0].len()),
+            rounds,
+            target.into(),
+        );
+    }
+
+    /// Adds a line for the rounds of both servers.
+    pub fn add_rounds(&mut self, work: &str, rounds: [Vec<Measured>; 2], target: Option<f64>) {
         let [ours, theirs] = rounds;
         let ratios = |(own, other): (&Measured, &Measured)| {
             (own.rate() / other.rate(), other.cpu_each() / own.cpu_each())
         };
         let (rates, costs): (Vec<f64>, Vec<f64>) = ours.iter().zip(&theirs).map(ratios).unzip();
         self.table.add(
-            &format!("{work}, {} connections", clients[0].len()),
+            work,
             summarize(&ours),
             format!("Keycloak: {}", summarize(&theirs)),
             format!("rate {}; CPU {}", spread(&rates), spread(&costs)),
-            &format!("rate at least {target}"),
+            &target.map_or_else(|| "–".to_owned(), |target| format!("rate at least {target}")),
         );
     }
 }

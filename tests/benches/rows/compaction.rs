@@ -7,9 +7,14 @@ use janua_tests::Node;
 /// Interval between two reads of the metrics. More frequent ones would add to the CPU time that is measured.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Starts a stopped node with a compaction. One is due if the file with its schedule is unreadable.
-pub async fn start_with_compaction(node: &Node) {
+/// Makes a compaction of a stopped node due. One is due if the file with its schedule is unreadable.
+pub fn schedule_compaction(node: &Node) {
     std::fs::write(node.data_dir().join("compaction"), "").expect("a data directory");
+}
+
+/// Starts a stopped node with a compaction.
+pub async fn start_with_compaction(node: &Node) {
+    schedule_compaction(node);
     node.restart().await;
 }
 

@@ -10,6 +10,7 @@ pub mod console;
 pub mod day;
 pub mod forward_auth;
 pub mod groups;
+pub mod history;
 pub mod instructions;
 pub mod isolation;
 pub mod login;
@@ -73,7 +74,10 @@ pub fn shipped() -> Setup {
 
 /// The same, with passwords that cost little, for rows that need many users or logins.
 fn cheap_logins() -> Setup {
-    let Argon2 { memory_kib, iterations } = CHEAP_HASH;
+    with_hash(CHEAP_HASH)
+}
+
+fn with_hash(Argon2 { memory_kib, iterations }: Argon2) -> Setup {
     shipped().with("passwords.memory_kib", memory_kib).with("passwords.iterations", iterations)
 }
 

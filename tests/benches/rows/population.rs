@@ -30,8 +30,13 @@ impl Population {
 
     /// Starts such a node with other settings.
     pub async fn with_setup(setup: Setup) -> Self {
+        Self::of(setup.with("tokens.access_ttl", "1d").start().await)
+    }
+
+    /// Creates a population without users at a running node.
+    pub fn of(node: Node) -> Self {
         Self {
-            node: setup.with("tokens.access_ttl", "1d").start().await,
+            node,
             login: vec![Login::new(Vec::new(), 0); LOGINS],
             me: (0..CONNECTIONS).map(|_| Me::with(Vec::new())).collect(),
             refresh: (0..CONNECTIONS).map(|_| Refresh::with(Vec::new())).collect(),

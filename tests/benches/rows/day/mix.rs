@@ -125,6 +125,13 @@ impl Crowd {
         (0..count).map(|user| FirstLogins { crowd: self.clone(), user, step: count }).collect()
     }
 
+    /// Returns clients that refresh the sessions of all users in turn, without end.
+    pub fn refreshes(self: &Arc<Self>, count: usize) -> Vec<Refreshes> {
+        let client =
+            |user| Refreshes { crowd: self.clone(), user, step: count, checks: Vec::new() };
+        (0..count).map(client).collect()
+    }
+
     fn account(&self, user: usize) -> MutexGuard<'_, Account> {
         self.accounts[user].lock().expect("no client has failed")
     }
@@ -199,6 +206,31 @@ impl Client for FirstLogins {
 
     fn answered(&mut self, answer: Answer) -> bool {
         let has_tokens = self.crowd.renew(self.user, &answer);
+        self.user += self.step;
+        has_tokens
+    }
+}
+
+/// A client that refreshes the sessions of its share of the users.
+pub struct Refreshes {
+    crowd: Arc<Crowd>,
+    user: usize,
+    step: usize,
+    /// A check of each new access token.
+    pub checks: Vec<Request<Full<Bytes>>>,
+}
+
+impl Client for Refreshes {
+    fn next(&mut self) -> Option<Request<Full<Bytes>>> {
+        if self.user >= self.crowd.accounts.len() {
+            self.user %= self.step;
+        }
+        Some(self.crowd.product.refresh(&self.crowd.account(self.user)))
+    }
+
+    fn answered(&mut self, answer: Answer) -> bool {
+        let has_tokens = self.crowd.renew(self.user, &answer);
+        self.checks.push(self.crowd.product.check(&self.crowd.account(self.user)));
         self.user += self.step;
         has_tokens
     }

@@ -23,17 +23,20 @@ use serde_json::json;
 use self::mix::{Crowd, Product};
 use super::clients::While;
 use super::compaction::{has_compacted, start_with_compaction, wait_for_compaction};
-use super::{CHEAP_HASH, CONNECTIONS, UNTIL_DONE, cheap_logins, import, run_at};
-use crate::Effort;
+use super::{CHEAP_HASH, CONNECTIONS, UNTIL_DONE, import, run_at, with_hash};
 use crate::load::{Pace, histogram, run};
 use crate::machine::{cpu_of, memory_of, output_of};
 use crate::table::Table;
+use crate::{Effort, keycloak};
 
 /// Number of users for comparison.
 const FEW: usize = 1000;
 
 /// Maximum number of active users.
 const ACTIVE: usize = 100_000;
+
+/// Number of connections with the default hash. With many more, logins would wait too long, and receive 503.
+const HASHING_CONNECTIONS: usize = 8;
 
 /// Number of requests in one turn, and number of turns for each second of the rounds.
 const TURN: usize = 50_000;
@@ -47,10 +50,10 @@ struct Tenant {
 
 impl Tenant {
     /// Imports users, and logs the active ones in. These are spread evenly over all users.
-    async fn prepare(users: usize) -> Self {
-        let node = start_node().await;
+    async fn prepare(users: usize, argon2: keycloak::Argon2) -> Self {
+        let node = start_node(argon2).await;
         let email = |number: usize| format!("user-{number}@example.com");
-        let (hash, begun) = (cheap_hash(), Instant::now());
+        let (hash, begun) = (hash_password(argon2), Instant::now());
         let describe = |number| {
             let user = json!({
                 "email": email(number), "emailVerified": true, "passwordHash": hash,
@@ -62,14 +65,15 @@ impl Tenant {
         eprintln!("  {users} users imported in {} s", begun.elapsed().as_secs());
         let active = (0..users).step_by(users.div_ceil(ACTIVE)).map(email).collect();
         let crowd = Crowd::new(Product::Janua, active);
-        let (logins, _) = run_at(&node, crowd.first_logins(CONNECTIONS), UNTIL_DONE).await;
+        let connections = if argon2 == CHEAP_HASH { CONNECTIONS } else { HASHING_CONNECTIONS };
+        let (logins, _) = run_at(&node, crowd.first_logins(connections), UNTIL_DONE).await;
         eprintln!("  {} users logged in: {}", logins.good, logins.summary());
         Self { node, crowd }
     }
 
     /// Copies the data of a stopped node to another stopped node.
     async fn copy(&self) -> Self {
-        let node = start_node().await;
+        let node = start_node(CHEAP_HASH).await;
         node.stop().await;
         std::fs::remove_dir_all(node.data_dir()).expect("a data directory");
         output_of(Command::new("cp").arg("-a").arg(self.node.data_dir()).arg(node.data_dir()));
@@ -78,13 +82,13 @@ impl Tenant {
 }
 
 /// Starts a node. Tokens stay valid for the whole measurement, also at a copy with another port.
-async fn start_node() -> Node {
-    let setup = cheap_logins().with("tokens.access_ttl", "1d");
+async fn start_node(argon2: keycloak::Argon2) -> Node {
+    let setup = with_hash(argon2).with("tokens.access_ttl", "1d");
     setup.with("http.public_url", "http://localhost").start().await
 }
 
-fn cheap_hash() -> String {
-    let params = Params::new(CHEAP_HASH.memory_kib, CHEAP_HASH.iterations, 1, None);
+fn hash_password(cost: keycloak::Argon2) -> String {
+    let params = Params::new(cost.memory_kib, cost.iterations, 1, None);
     let params = params.expect("valid parameters");
     let argon2 = Argon2::new(Algorithm::Argon2id, Version::V0x13, params);
     let hash = argon2.hash_password_with_salt(PASSWORD.as_bytes(), b"0123456789abcdef");
@@ -158,11 +162,11 @@ impl Day {
 
 /// Measures the row. A baseline creates the data, and has a day with a copy of it.
 pub async fn measure(effort: Effort, baseline: Option<&'static Path>, table: &mut Table) {
-    let few = Tenant::prepare(FEW).await;
+    let few = Tenant::prepare(FEW, CHEAP_HASH).await;
     few.node.stop().await;
     let mut others = vec![(format!("{FEW} users"), Day::begin(few).await)];
     program::substitute(baseline);
-    let many = Tenant::prepare(effort.users).await;
+    let many = Tenant::prepare(effort.users, CHEAP_HASH).await;
     many.node.stop().await;
     if baseline.is_some() {
         others.push(("baseline".into(), Day::begin(many.copy().await).await));
