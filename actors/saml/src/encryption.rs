@@ -5,16 +5,22 @@
 
 use std::collections::BTreeMap;
 
+use aws_lc_rs::rsa::OAEP_SHA1_MGF1SHA1;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use bergshamra::c14n::escape::escape_attr;
 use bergshamra::core::algorithm::{
-    AES128_CBC, AES128_GCM, AES192_CBC, AES192_GCM, AES256_CBC, AES256_GCM,
+    AES128_CBC, AES128_GCM, AES192_CBC, AES192_GCM, AES256_CBC, AES256_GCM, RSA_OAEP, SHA1,
 };
 use bergshamra::core::ns::{DSIG, ENC};
 use bergshamra::crypto::cipher;
+use zeroize::Zeroizing;
 
+use crate::failure::fault;
 use crate::oaep::Oaep;
+use crate::signer::key_info;
 use crate::xml::{self, Element};
-use crate::{Failure, Reason};
+use crate::{Certificate, Error, Failure, Reason};
 
 /// The permitted ciphers, in the order of preference.
 pub const CIPHERS: [&str; 6] =
@@ -72,6 +78,30 @@ impl<'a> Envelope<'a> {
         }
         Some(format!("<Decrypted{declarations}>{content}</Decrypted>"))
     }
+}
+
+/// The `EncryptedAssertion` for an assertion that declares its own namespaces.
+#[expect(clippy::disallowed_methods, reason = "the key of one message is never stored")]
+pub fn encrypt(assertion: &str, recipient: &Certificate) -> Result<String, Error> {
+    let mut key = Zeroizing::new([0_u8; 32]);
+    aws_lc_rs::rand::fill(&mut key[..]).map_err(fault)?;
+    let cipher = cipher::from_uri(AES256_GCM).map_err(fault)?;
+    let data = STANDARD.encode(cipher.encrypt(&key[..], assertion.as_bytes()).map_err(fault)?);
+    let public = recipient.encryption_key().ok_or_else(|| fault("no RSA key for encryption"))?;
+    let mut buffer = vec![0; public.ciphertext_size()];
+    let wrapped =
+        public.encrypt(&OAEP_SHA1_MGF1SHA1, &key[..], &mut buffer, None).map_err(fault)?;
+    let (wrapped, key_info) = (STANDARD.encode(wrapped), key_info(&recipient.der));
+    Ok(format!(
+        "<saml:EncryptedAssertion><xenc:EncryptedData xmlns:xenc=\"{ENC}\" Type=\"{ENC}Element\">\
+         <xenc:EncryptionMethod Algorithm=\"{AES256_GCM}\"/><ds:KeyInfo xmlns:ds=\"{DSIG}\">\
+         <xenc:EncryptedKey><xenc:EncryptionMethod Algorithm=\"{RSA_OAEP}\">\
+         <ds:DigestMethod Algorithm=\"{SHA1}\"/></xenc:EncryptionMethod>{key_info}\
+         <xenc:CipherData><xenc:CipherValue>{wrapped}</xenc:CipherValue></xenc:CipherData>\
+         </xenc:EncryptedKey></ds:KeyInfo>\
+         <xenc:CipherData><xenc:CipherValue>{data}</xenc:CipherValue></xenc:CipherData>\
+         </xenc:EncryptedData></saml:EncryptedAssertion>"
+    ))
 }
 
 /// The one failure for all faults between decryption and the first verified signature. Different

@@ -1,11 +1,11 @@
-//! Rejections of a response.
+//! Rejections of a message, and internal faults.
 
 use std::fmt::Display;
 
 /// Maximum length of the expected and of the received value in a message, in characters.
 const MAX_VALUE_LENGTH: usize = 480;
 
-/// The rule that a response violates.
+/// The rule that a message violates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reason {
     /// The document is too large, malformed or ambiguous.
@@ -60,7 +60,7 @@ impl Reason {
     }
 }
 
-/// A rejected response.
+/// A rejected request or response.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}: {message}", reason.as_str())]
 pub struct Failure {
@@ -77,4 +77,13 @@ pub struct Failure {
 /// The start of a stranger's text, without control characters. `length` counts characters.
 pub(crate) fn excerpt(text: &str, length: usize) -> String {
     text.chars().take(length).map(|letter| if letter.is_control() { ' ' } else { letter }).collect()
+}
+
+/// A fault of a library or of stored values. No request causes it.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("SAML: {0}")]
+pub struct Error(String);
+
+pub(crate) fn fault(cause: impl Display) -> Error {
+    Error(cause.to_string())
 }

@@ -1,4 +1,4 @@
-//! The metadata of an identity provider (Metadata §2.4.3).
+//! The metadata of an identity provider (Metadata §2.4.3), and the parts that all metadata has.
 
 use bergshamra::core::ns::DSIG;
 use url::Url;
@@ -7,14 +7,14 @@ use crate::Certificate;
 use crate::failure::excerpt;
 use crate::xml::{self, Element, METADATA, Malformed, limit};
 
-const REDIRECT_BINDING: &str = "urn:oasis:names:tc:SAML:2.0:bindings:HTTP-Redirect";
+pub(crate) const REDIRECT_BINDING: &str = "urn:oasis:names:tc:SAML:2.0:bindings:HTTP-Redirect";
 pub(crate) const POST_BINDING: &str = "urn:oasis:names:tc:SAML:2.0:bindings:HTTP-POST";
 
 /// Metadata §2.2.1.
 const MAX_ENTITY_ID_BYTES: usize = 1024;
 const MAX_URL_BYTES: usize = 2048;
 const MAX_CERTIFICATES: usize = 16;
-const MAX_CERTIFICATE_BYTES: usize = 8 * 1024;
+pub(crate) const MAX_CERTIFICATE_BYTES: usize = 8 * 1024;
 
 /// The values of an identity provider that a login needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -42,7 +42,7 @@ impl From<Malformed> for InvalidMetadata {
     }
 }
 
-fn lacks(part: &str) -> InvalidMetadata {
+pub fn lacks(part: &str) -> InvalidMetadata {
     InvalidMetadata(part.into())
 }
 
@@ -50,24 +50,31 @@ impl IdentityProvider {
     /// Reads metadata in UTF-8. It ignores unknown elements, `validUntil` and a signature.
     pub fn from_metadata(metadata: &[u8]) -> Result<Self, InvalidMetadata> {
         let document = xml::parse(xml::decode_text(metadata)?)?;
-        let all = Element::root(&document)?.tree();
-        let descriptors: Vec<_> = all.filter(|one| one.is(METADATA, "IDPSSODescriptor")).collect();
-        let [descriptor] = descriptors[..] else {
-            return Err(lacks("exactly one IDPSSODescriptor"));
-        };
-        let wish = descriptor.attribute("WantAuthnRequestsSigned").map(str::trim);
+        let descriptor = descriptor(Element::root(&document)?, "IDPSSODescriptor")?;
         let redirect = location(descriptor, REDIRECT_BINDING);
-        Ok(Self {
+        let provider = Self {
             entity_id: entity_id(descriptor)?,
             sso_url: sso_url(redirect.or_else(|| location(descriptor, POST_BINDING)))?,
             needs_post: redirect.is_none(),
-            wants_signed_requests: matches!(wish, Some("true" | "1")),
+            wants_signed_requests: descriptor.has_flag("WantAuthnRequestsSigned"),
             certificates: certificates(descriptor)?,
-        })
+        };
+        if provider.certificates.is_empty() {
+            return Err(lacks("a signing certificate"));
+        }
+        Ok(provider)
     }
 }
 
-fn entity_id(descriptor: Element<'_>) -> Result<String, InvalidMetadata> {
+/// The only descriptor with this name.
+pub fn descriptor<'a>(root: Element<'a>, name: &str) -> Result<Element<'a>, InvalidMetadata> {
+    match root.tree().filter(|one| one.is(METADATA, name)).collect::<Vec<_>>()[..] {
+        [descriptor] => Ok(descriptor),
+        _ => Err(lacks(&format!("exactly one {name}"))),
+    }
+}
+
+pub fn entity_id(descriptor: Element<'_>) -> Result<String, InvalidMetadata> {
     let entity = descriptor.parent().filter(|parent| parent.is(METADATA, "EntityDescriptor"));
     let id = entity.and_then(|entity| entity.attribute("entityID")).unwrap_or_default().trim();
     if id.is_empty() {
@@ -77,9 +84,17 @@ fn entity_id(descriptor: Element<'_>) -> Result<String, InvalidMetadata> {
     Ok(id.to_owned())
 }
 
-fn location<'a>(descriptor: Element<'a>, binding: &str) -> Option<&'a str> {
-    let mut services = descriptor.children(METADATA, "SingleSignOnService");
-    services.find(|service| service.attribute("Binding") == Some(binding))?.attribute("Location")
+/// The endpoints with this name and binding.
+pub fn services<'a>(
+    descriptor: Element<'a>,
+    name: &'a str,
+    binding: &'a str,
+) -> impl Iterator<Item = Element<'a>> {
+    descriptor.children(METADATA, name).filter(move |one| one.attribute("Binding") == Some(binding))
+}
+
+fn location<'a>(descriptor: Element<'a>, binding: &'a str) -> Option<&'a str> {
+    services(descriptor, "SingleSignOnService", binding).next()?.attribute("Location")
 }
 
 fn sso_url(location: Option<&str>) -> Result<String, InvalidMetadata> {
@@ -93,7 +108,7 @@ fn sso_url(location: Option<&str>) -> Result<String, InvalidMetadata> {
     Ok(location.to_owned())
 }
 
-fn certificates(descriptor: Element<'_>) -> Result<Vec<Certificate>, InvalidMetadata> {
+pub fn certificates(descriptor: Element<'_>) -> Result<Vec<Certificate>, InvalidMetadata> {
     let elements = descriptor
         .children(METADATA, "KeyDescriptor")
         .filter(|key| matches!(key.attribute("use"), None | Some("signing")))
@@ -110,9 +125,6 @@ fn certificates(descriptor: Element<'_>) -> Result<Vec<Certificate>, InvalidMeta
             certificates.push(certificate);
         }
         limit(certificates.len(), MAX_CERTIFICATES, "signing certificates")?;
-    }
-    if certificates.is_empty() {
-        return Err(lacks("a signing certificate"));
     }
     Ok(certificates)
 }

@@ -104,7 +104,7 @@ impl Oaep {
     }
 }
 
-/// RSADP (RFC 8017 §5.1.2) with a key in PKCS #8. Each [`KeyPair`](crate::KeyPair) has 2048 bits.
+/// RSADP (RFC 8017 §5.1.2) with a key in PKCS #8. The key of a service provider has 2048 bits.
 ///
 /// Invariant: a random factor blinds the ciphertext, so the private exponent meets no value that a sender has chosen.
 #[expect(clippy::disallowed_methods, reason = "the blinding factor does not change the result")]

@@ -134,7 +134,10 @@ impl Validation<'_> {
 
 /// Rejects comments, processing instructions, and ids that are repeated or `taken`, in the document
 /// of `root`. Returns its ids.
-fn check_nodes<'a>(root: Element<'a>, taken: &HashSet<&str>) -> Result<HashSet<&'a str>, Failure> {
+pub(crate) fn check_nodes<'a>(
+    root: Element<'a>,
+    taken: &HashSet<&str>,
+) -> Result<HashSet<&'a str>, Failure> {
     let document = root.document;
     for node in document.descendants(document.root()) {
         if document.comment_text(node).is_some() || document.pi_parts(node).is_some() {

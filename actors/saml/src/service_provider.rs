@@ -1,34 +1,17 @@
-//! The key, the metadata and the requests of a service provider.
+//! The metadata and the requests of a service provider.
 
-use std::fmt::Display;
-use std::io::Write;
-use std::time::Duration;
-
-use aws_lc_rs::rand::SystemRandom;
-use aws_lc_rs::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bergshamra::c14n::escape::{escape_attr, escape_text};
-use bergshamra::c14n::{C14nMode, canonicalize};
-use bergshamra::core::algorithm::{ENVELOPED_SIGNATURE, EXC_C14N, RSA_OAEP, RSA_SHA256, SHA256};
+use bergshamra::core::algorithm::RSA_OAEP;
 use bergshamra::core::ns::DSIG;
-use flate2::Compression;
-use flate2::write::DeflateEncoder;
 use janua_base::timestamp::Timestamp;
-use rcgen::{CertificateParams, DnType, PKCS_RSA_SHA256, RsaKeySize};
-use sha2::{Digest, Sha256};
-use time::OffsetDateTime;
-use url::{Url, form_urlencoded};
-use zeroize::Zeroizing;
 
-use crate::IdentityProvider;
 use crate::encryption::CIPHERS;
 use crate::metadata::POST_BINDING;
+use crate::signer::{key_info, redirect_url};
 use crate::xml::{ASSERTION, METADATA, PROTOCOL};
-
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
-/// Some identity providers reject an expired certificate, and a new one needs their administrator.
-const CERTIFICATE_DAYS: u32 = 20 * 365;
+use crate::{Error, IdentityProvider, Signer};
 
 /// The names of one service provider. A request has the first of each list; a response may have any.
 #[derive(Debug, Clone, Copy)]
@@ -37,14 +20,6 @@ pub struct ServiceProvider<'a> {
     pub entity_ids: &'a [&'a str],
     /// The URLs of the assertion consumer service.
     pub acs_urls: &'a [&'a str],
-}
-
-/// The key of a service provider, for signing and decryption.
-pub struct KeyPair {
-    /// RSA key in PKCS #8 DER.
-    pub private_key: Zeroizing<Vec<u8>>,
-    /// Self-signed X.509 certificate in DER.
-    pub certificate: Vec<u8>,
 }
 
 /// The variable parts of an `AuthnRequest` (Core §3.4.1).
@@ -60,31 +35,6 @@ pub struct AuthnRequest<'a> {
     pub now: Timestamp,
 }
 
-/// A fault of a library or of stored values. No request causes it.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("SAML: {0}")]
-pub struct Error(String);
-
-fn fault(cause: impl Display) -> Error {
-    Error(cause.to_string())
-}
-
-impl KeyPair {
-    /// Generates a key of 2048 bits. Call it off the runtime's threads.
-    pub fn generate(now: Timestamp) -> Result<Self, Error> {
-        let seconds = i64::try_from(now.unix_seconds()).map_err(fault)?;
-        let now = OffsetDateTime::from_unix_timestamp(seconds).map_err(fault)?;
-        let mut parameters = CertificateParams::default();
-        parameters.distinguished_name.push(DnType::CommonName, "Janua SAML service provider");
-        parameters.not_before = now - DAY;
-        parameters.not_after = now + DAY * CERTIFICATE_DAYS;
-        let key =
-            rcgen::KeyPair::generate_rsa_for(&PKCS_RSA_SHA256, RsaKeySize::_2048).map_err(fault)?;
-        let certificate = parameters.self_signed(&key).map_err(fault)?.der().to_vec();
-        Ok(Self { private_key: Zeroizing::new(key.serialize_der()), certificate })
-    }
-}
-
 impl ServiceProvider<'_> {
     pub(crate) fn entity_id(&self) -> &str {
         self.entity_ids.first().copied().unwrap_or_default()
@@ -94,7 +44,7 @@ impl ServiceProvider<'_> {
         self.acs_urls.first().copied().unwrap_or_default()
     }
 
-    /// The metadata document (Metadata §2.4.4), with the certificate of the [`KeyPair`].
+    /// The metadata document (Metadata §2.4.4), with the certificate of the [`KeyPair`](crate::KeyPair).
     pub fn metadata(&self, certificate: &[u8]) -> String {
         let entity_id = escape_attr(self.entity_id());
         let mut services = String::new();
@@ -105,10 +55,7 @@ impl ServiceProvider<'_> {
                 r#"<md:AssertionConsumerService Binding="{POST_BINDING}" Location="{url}" index="{index}" isDefault="{is_default}"/>"#
             );
         }
-        let key_info = format!(
-            "<ds:KeyInfo><ds:X509Data><ds:X509Certificate>{}</ds:X509Certificate></ds:X509Data></ds:KeyInfo>",
-            STANDARD.encode(certificate)
-        );
+        let key_info = key_info(certificate);
         let methods: String = (CIPHERS.iter().chain(&[RSA_OAEP]))
             .map(|method| format!("\n      <md:EncryptionMethod Algorithm=\"{method}\"/>"))
             .collect();
@@ -137,24 +84,12 @@ impl ServiceProvider<'_> {
         idp: &IdentityProvider,
         request: &AuthnRequest<'_>,
     ) -> Result<String, Error> {
-        let mut encoder = DeflateEncoder::new(Vec::new(), Compression::default());
-        encoder.write_all(self.request_xml(idp, request).as_bytes()).map_err(fault)?;
-        let mut query = form_urlencoded::Serializer::new(String::new())
-            .append_pair("SAMLRequest", &STANDARD.encode(encoder.finish().map_err(fault)?))
-            .append_pair("RelayState", request.relay_state)
-            .finish();
-        if idp.wants_signed_requests {
-            query = append(query, "SigAlg", RSA_SHA256);
-            let signature = sign(private_key, query.as_bytes())?;
-            query = append(query, "Signature", &signature);
-        }
-
-        let mut url = Url::parse(&idp.sso_url).map_err(fault)?;
-        if let Some(existing) = url.query().filter(|existing| !existing.is_empty()) {
-            query = format!("{existing}&{query}");
-        }
-        url.set_query(Some(&query));
-        Ok(url.into())
+        let signer = idp
+            .wants_signed_requests
+            .then(|| Signer::without_certificate(private_key))
+            .transpose()?;
+        let xml = self.request_xml(idp, request);
+        redirect_url(&idp.sso_url, "SAMLRequest", &xml, Some(request.relay_state), signer.as_ref())
     }
 
     /// The form field `SAMLRequest` (Bindings §3.5.4). It contains a signature only if `idp` wants this.
@@ -166,8 +101,7 @@ impl ServiceProvider<'_> {
     ) -> Result<String, Error> {
         let mut xml = self.request_xml(idp, request);
         if idp.wants_signed_requests {
-            let signature = enveloped_signature(private_key, request.id, &xml)?;
-            xml = xml.replace("</saml:Issuer>", &format!("</saml:Issuer>{signature}"));
+            xml = Signer::without_certificate(private_key)?.sign_xml(request.id, &xml)?;
         }
         Ok(STANDARD.encode(xml))
     }
@@ -187,34 +121,4 @@ impl ServiceProvider<'_> {
              </samlp:AuthnRequest>"
         )
     }
-}
-
-/// The `Signature` element for a document whose root has this `ID` (Core §5.4).
-fn enveloped_signature(private_key: &[u8], id: &str, xml: &str) -> Result<String, Error> {
-    let canonical =
-        |xml: &str| canonicalize::<&str>(xml, C14nMode::Exclusive, None, &[]).map_err(fault);
-    let (id, digest) = (escape_attr(id), STANDARD.encode(Sha256::digest(canonical(xml)?)));
-    let info = format!(
-        "<ds:SignedInfo xmlns:ds=\"{DSIG}\"><ds:CanonicalizationMethod Algorithm=\"{EXC_C14N}\"/>\
-         <ds:SignatureMethod Algorithm=\"{RSA_SHA256}\"/><ds:Reference URI=\"#{id}\"><ds:Transforms>\
-         <ds:Transform Algorithm=\"{ENVELOPED_SIGNATURE}\"/><ds:Transform Algorithm=\"{EXC_C14N}\"/>\
-         </ds:Transforms><ds:DigestMethod Algorithm=\"{SHA256}\"/>\
-         <ds:DigestValue>{digest}</ds:DigestValue></ds:Reference></ds:SignedInfo>"
-    );
-    let value = sign(private_key, &canonical(&info)?)?;
-    Ok(format!(
-        "<ds:Signature xmlns:ds=\"{DSIG}\">{info}<ds:SignatureValue>{value}</ds:SignatureValue></ds:Signature>"
-    ))
-}
-
-/// RSA-SHA256, in Base64.
-fn sign(private_key: &[u8], message: &[u8]) -> Result<String, Error> {
-    let key = RsaKeyPair::from_pkcs8(private_key).map_err(fault)?;
-    let mut signature = vec![0; key.public_modulus_len()];
-    key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), message, &mut signature).map_err(fault)?;
-    Ok(STANDARD.encode(signature))
-}
-
-fn append(query: String, name: &str, value: &str) -> String {
-    form_urlencoded::Serializer::for_suffix(query, 0).append_pair(name, value).finish()
 }

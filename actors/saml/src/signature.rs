@@ -8,6 +8,7 @@ use bergshamra::core::algorithm::{
     EXC_C14N_WITH_COMMENTS, RSA_SHA256, RSA_SHA384, RSA_SHA512, SHA256, SHA384, SHA512,
 };
 use bergshamra::core::ns::DSIG;
+use bergshamra::crypto::sign;
 use bergshamra::dsig::verify::verify_all_document;
 use bergshamra::{DsigContext, KeysManager, VerifyResult};
 
@@ -21,7 +22,7 @@ const DIGESTS: [&str; 3] = [SHA256, SHA384, SHA512];
 const CANONICALIZATIONS: [&str; 2] = [EXC_C14N, EXC_C14N_WITH_COMMENTS];
 
 /// Maximum number of keys that are tried for a signature.
-const MAX_CANDIDATES: usize = 3;
+pub const MAX_CANDIDATES: usize = 3;
 
 /// 2048 bits. The cryptographic library enforces it; this value only selects the reason.
 const MIN_RSA_BYTES: usize = 256;
@@ -45,7 +46,7 @@ pub fn verify(
     }
     let count = root.tree().filter(|element| element.is(DSIG, "Signature")).count();
     if count != signatures.len() {
-        let expected = "at most one Signature in the Response and one in the Assertion";
+        let expected = "at most one Signature in the message and one in an Assertion";
         return Err(Reason::Signature.failure(expected, "another Signature"));
     }
     if signatures.is_empty() {
@@ -67,6 +68,25 @@ pub fn verify(
         }
     }
     Ok(true)
+}
+
+/// Verifies the `signature` of a query, in Base64 (Bindings §3.4.4.1).
+pub fn verify_query(
+    query: &str,
+    method: &str,
+    signature: &str,
+    trusted: &[Certificate],
+) -> Result<(), Failure> {
+    let algorithm = sign::from_uri(method).ok().filter(|_| METHODS.contains(&method));
+    let expected = "a signature with SHA-256 or stronger";
+    let algorithm = algorithm.ok_or_else(|| Reason::Algorithm.failure(expected, method))?;
+    let signature = xml::decode_base64(signature).unwrap_or_default();
+    let mut keys = trusted.iter().filter_map(|one| one.key()?.to_signing_key().ok()?);
+    if keys.any(|key| algorithm.verify(&key, query.as_bytes(), &signature).unwrap_or(false)) {
+        return Ok(());
+    }
+    let expected = "a signature with a certificate of the application";
+    Err(Reason::Signature.failure(expected, "another key or a changed query"))
 }
 
 /// True if a signature is valid and its reference led to `parent`. Equal text is not sufficient:

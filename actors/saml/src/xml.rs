@@ -45,6 +45,18 @@ pub fn decode_base64(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text.split_ascii_whitespace().collect::<String>()).ok()
 }
 
+/// True if XML 1.0 can carry all characters of `text`.
+pub fn is_xml_text(text: &str) -> bool {
+    text.chars()
+        .all(|letter| matches!(letter, '\t' | '\n' | '\r' | ' '..='\u{fffd}' | '\u{10000}'..))
+}
+
+/// Escapes text for an element or an attribute, with all that a parser could take for a line end.
+pub fn escape(text: impl AsRef<str>) -> String {
+    let text = escape_attr(text.as_ref()).replace('>', "&gt;").replace('\u{85}', "&#x85;");
+    text.replace('\u{2028}', "&#x2028;").replace('\u{2029}', "&#x2029;")
+}
+
 /// Parses the result of [`decode_text`].
 pub fn parse(text: &str) -> Result<Document<'_>, Malformed> {
     check_cost(text)?;
@@ -125,6 +137,11 @@ impl<'a> Element<'a> {
     pub fn attribute(self, name: &str) -> Option<&'a str> {
         let found = self.data.attributes.iter().find(|one| one.name.matches(None, name));
         found.map(|attribute| &*attribute.value)
+    }
+
+    /// True if a boolean attribute is present and true.
+    pub fn has_flag(self, name: &str) -> bool {
+        matches!(self.attribute(name).map(str::trim), Some("true" | "1"))
     }
 
     /// All text below the element, without ASCII white space at its ends. Other white space

@@ -99,8 +99,8 @@ pub fn encrypt(plaintext: &str, template: &str, session_key: &str, pem: &str) ->
     format!("<saml:EncryptedAssertion>{data}</saml:EncryptedAssertion>")
 }
 
-/// Processes the file `template`. Returns the result without its XML declaration.
-fn xmlsec1(arguments: &[&str], files: &[(&str, &str)]) -> String {
+/// Processes the file `template`. Returns the result, if any, without its XML declaration.
+pub fn xmlsec1(arguments: &[&str], files: &[(&str, &str)]) -> String {
     let directory = tempfile::tempdir().expect("a directory");
     for (name, content) in files {
         fs::write(directory.path().join(name), content).expect("a file");
@@ -112,7 +112,7 @@ fn xmlsec1(arguments: &[&str], files: &[(&str, &str)]) -> String {
     let output = output.expect("xmlsec1 is missing: run `tests/peers/provide xmlsec1`");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).expect("UTF-8");
-    text.split_once("?>").expect("a declaration").1.trim().to_owned()
+    text.split_once("?>").unwrap_or_default().1.trim().to_owned()
 }
 
 /// A key and its self-signed certificate, in PEM.

@@ -17,7 +17,7 @@ use crate::provider::{ASSERTION, ENCRYPTION, encrypt, response, signed, validate
 const REQUEST: AuthnRequest<'static> =
     AuthnRequest { id: "_request", relay_state: "a/b", forces_login: false, now: NOW };
 
-fn parameter(url: &str, name: &str) -> Option<String> {
+pub fn parameter(url: &str, name: &str) -> Option<String> {
     let url = Url::parse(url).expect("a URL");
     url.query_pairs().find(|(key, _)| key == name).map(|(_, value)| value.into())
 }
