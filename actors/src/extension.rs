@@ -62,6 +62,11 @@ pub trait Extension: Any + Send + Sync {
         Ok(())
     }
 
+    /// Counts the SAML applications of a tenant. They stop working when its issuer changes.
+    fn count_saml_clients(&self, _view: &View<'_>) -> Result<usize, RequestError> {
+        Ok(0)
+    }
+
     /// Continues unfinished work. Each node calls it periodically, when it maintains its tenants.
     fn maintain<'a>(&'a self, _node: &'a Arc<LocalNode>) -> BoxFuture<'a, ()> {
         Box::pin(async {})

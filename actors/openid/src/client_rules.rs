@@ -149,9 +149,10 @@ impl Provider {
         settings: &ClientSettings,
         source: UrlSource,
     ) -> Result<(), RequestError> {
-        let mut details = match &settings.sdk {
-            Some(sdk) => crate::sdk_rules::check(settings, sdk),
-            None => crate::forward_auth::rules::check(settings),
+        let mut details = match (&settings.sdk, &settings.saml) {
+            (Some(sdk), _) => crate::sdk_rules::check(settings, sdk),
+            (None, Some(saml)) => crate::saml_rules::check(settings, saml),
+            (None, None) => crate::forward_auth::rules::check(settings),
         };
         let mut check = |field: &str, result: Check| {
             details.extend(result.err().map(|rule| Detail::new(field, rule)));

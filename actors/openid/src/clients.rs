@@ -20,6 +20,7 @@ use janua_state::frame::view::View;
 
 use crate::client_rules::knows_scope;
 use crate::redirect_patterns::is_at_pattern;
+use crate::saml_rules::NOT_WITH_SAML;
 use crate::sdk_rules::{NOT_WITH_SDK, require_same_kind};
 use crate::{ErrorCode, OAuthError, Provider, RequestedServers};
 
@@ -41,6 +42,7 @@ impl ChosenCredentials {
         }
         let rule = match self.secret.as_ref().map(|secret| secret.expose().chars().count()) {
             Some(_) if settings.sdk.is_some() => NOT_WITH_SDK,
+            Some(_) if settings.saml.is_some() => NOT_WITH_SAML,
             Some(_) if !settings.auth_method.has_secret() => "needs an authMethod with a secret",
             None | Some(32..=256) => return Ok(()),
             Some(_) => "must have 32 to 256 characters",
@@ -120,13 +122,13 @@ pub fn explain_organization(error: RequestError) -> RequestError {
 }
 
 impl Provider {
-    /// Finds the client with a `client_id`, if it may act now. The provider serves no application with an SDK.
+    /// Finds the client with a `client_id`, if it may act now. OAuth serves no application with `sdk` or `saml`.
     pub async fn client(&self, client_id: &str) -> Result<Client, OAuthError> {
         if !client_id.contains("://") {
             let found = self.read(|view| Client::find(view, client_id)).await?;
             if let Some(client) =
                 found.filter(|it| it.can_act(self.now()) && it.client_id() == client_id)
-                && client.settings.sdk.is_none()
+                && client.settings.kind_field().is_none()
             {
                 return Ok(client);
             }
@@ -240,9 +242,15 @@ impl Provider {
             let payer = self.payer(registration.is_some());
             let source = context.authorization.principal.url_source();
             self.check_with_addresses(&settings, &ClientSettings::default(), payer, source).await?;
-            if settings.sdk.is_none() {
+            if settings.kind_field().is_none() {
                 // The first login then need not wait for them.
                 self.current_keys().await?;
+            } else {
+                let records = self.tenant.read().await?;
+                let view = self.tenant.view(&records);
+                if let Some(add) = self.first_saml_certificate(&view, &settings).await? {
+                    self.tenant.propose(&context.for_step(), add).await?;
+                }
             }
             let (id, chosen_id) = (self.new_id(ClientId::new), chosen.client_id);
             let secret = chosen.secret.unwrap_or_else(|| self.new_client_secret(&settings));

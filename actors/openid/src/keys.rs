@@ -20,7 +20,7 @@ use crate::Provider;
 use crate::jwt::Header;
 
 /// Maximum number of key sets in memory.
-const MAX_CACHED: usize = 1024;
+pub(crate) const MAX_CACHED: usize = 1024;
 
 /// Maximum number of attempts to generate keys while the tenant's signing key is being replaced.
 const MAX_ATTEMPTS: usize = 4;

@@ -27,6 +27,8 @@ mod realm;
 mod redirect_patterns;
 mod resources;
 mod role_claims;
+mod saml_certificates;
+mod saml_rules;
 mod sdk_rules;
 mod token;
 mod trusted_issuers;
@@ -45,7 +47,9 @@ use janua_base::error::StorageError;
 use janua_base::payer::Payer;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
-use janua_openid_state::{Client, Failure, Logout, ProviderSettings, ResourceServer, Verdict};
+use janua_openid_state::{
+    Client, EntityIdOwner, Failure, Logout, ProviderSettings, ResourceServer, Verdict,
+};
 use janua_services::outbound::{DeliveryClient, DeliverySettings};
 use janua_state::frame::effect::Effect;
 use janua_state::frame::record::Record;
@@ -75,6 +79,7 @@ pub use self::jwt::{CLIENT_ALGORITHMS, claimed_response_mode};
 use self::logout::{LogoutMessage, LogoutSender};
 pub use self::realm::REALM_PATHS;
 pub use self::resources::NewResourceServer;
+pub use self::saml_certificates::encrypt_saml_key;
 pub use self::sdk_rules::require_same_kind;
 pub use self::token::{TokenGrant, TokenRequest, Tokens};
 pub use self::trusted_issuers::TrustedIssuerFields;
@@ -113,6 +118,7 @@ pub fn extension(options: ProviderOptions) -> ExtensionFactory {
         Ok(Arc::new(Shared {
             options,
             keys: keys::KeyCache::default(),
+            saml_signers: saml_certificates::SignerCache::default(),
             client_keys: client_keys::ClientKeys::default(),
             documents: documents::Documents::default(),
             polls: device::Polls::default(),
@@ -229,6 +235,7 @@ impl Provider {
 pub(crate) struct Shared {
     options: ProviderOptions,
     keys: keys::KeyCache,
+    saml_signers: saml_certificates::SignerCache,
     client_keys: client_keys::ClientKeys,
     documents: documents::Documents,
     polls: device::Polls,
@@ -278,6 +285,10 @@ impl Extension for Shared {
             let name = client.filter(|it| !it.is_self_registered()).map(|it| it.settings.name);
             Ok(Some(WaitingClient { id, name }))
         })
+    }
+
+    fn count_saml_clients(&self, view: &View<'_>) -> Result<usize, RequestError> {
+        Ok(view.list::<EntityIdOwner>(())?.len())
     }
 
     fn check_settings(&self, view: &View<'_>, settings: &Settings) -> Result<(), RequestError> {

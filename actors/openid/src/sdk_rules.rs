@@ -31,7 +31,8 @@ pub(crate) fn check(settings: &ClientSettings, sdk: &Sdk) -> Vec<Detail> {
     if !is_callback_path(&sdk.callback_path) {
         details.push(Detail::new("sdk.callbackPath", PATH_RULE));
     }
-    details.extend(protocol_fields(settings).map(|field| Detail::new(field, NOT_WITH_SDK)));
+    let foreign = protocol_fields(settings, ClientSettings::for_sdk());
+    details.extend(foreign.map(|field| Detail::new(field, NOT_WITH_SDK)));
     for (index, claim) in settings.claims.iter().enumerate() {
         if !claim.targets.contains(&ClaimTarget::AccessToken) {
             let rule = "must contain accessToken; a session has no other token";
@@ -46,14 +47,17 @@ pub(crate) fn check(settings: &ClientSettings, sdk: &Sdk) -> Vec<Detail> {
 }
 
 /// The fields of other kinds of clients that differ from their defaults. A request may repeat a response.
-fn protocol_fields(own: &ClientSettings) -> impl Iterator<Item = &'static str> {
-    let usual = ClientSettings::for_sdk();
+pub(crate) fn protocol_fields(
+    own: &ClientSettings,
+    usual: ClientSettings,
+) -> impl Iterator<Item = &'static str> {
     macro_rules! differing {
         ($($name:literal = $field:ident,)*) => {
             [$((own.$field != usual.$field).then_some($name),)*]
         };
     }
     let fields = differing! {
+        "saml" = saml,
         "forwardAuth" = forward_auth,
         "authMethod" = auth_method,
         "grantTypes" = grant_types,
@@ -90,13 +94,17 @@ fn protocol_fields(own: &ClientSettings) -> impl Iterator<Item = &'static str> {
     fields.into_iter().flatten()
 }
 
-/// Rejects a change that adds or removes `sdk`.
+/// Rejects a change that adds or removes `sdk` or `saml`.
 pub fn require_same_kind(
     before: &ClientSettings,
     after: &ClientSettings,
 ) -> Result<(), RequestError> {
-    if before.sdk.is_some() == after.sdk.is_some() {
+    let field = if before.sdk.is_some() != after.sdk.is_some() {
+        "sdk"
+    } else if before.saml.is_some() != after.saml.is_some() {
+        "saml"
+    } else {
         return Ok(());
-    }
-    Err(RequestError::field("sdk", "cannot be added or removed; create another client"))
+    };
+    Err(RequestError::field(field, "cannot be added or removed; create another client"))
 }

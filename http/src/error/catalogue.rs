@@ -158,7 +158,7 @@ catalogue! {
     /// Only its source changes the resource.
     ManagedResource(ManagedResource, ManagedBySource, MfaGroupInUse) = row(S::CONFLICT, "managed_resource",
         "A directory manages this resource; change it there");
-    /// The plan of a configuration document deletes resources.
+    /// The plan of a configuration document deletes resources, or the SAML certificate is active.
     DeletionNotAllowed() = row(S::CONFLICT, "deletion_not_allowed",
         "The document omits resources of its source; add them, or set allowDelete");
     /// The source has applied a higher revision.
@@ -193,10 +193,10 @@ catalogue! {
         "Another organization has this externalId; find it with GET /organizations?externalId=");
     /// Another user, client or resource server has the identifier.
     IdentifierTaken(IdentifierTaken) = row(S::CONFLICT, "identifier_taken",
-        "This externalId, clientId, identifier, host or callback URL is in use; choose another one");
-    /// Passkeys or connections depend on the tenant's public URL. The details have their numbers.
+        "This externalId, clientId, entityId, identifier, host or callback URL is in use; choose another one");
+    /// Passkeys, connections or SAML clients depend on the tenant's URLs. The details have their numbers.
     DomainInUse(DomainInUse) = row(S::CONFLICT, "domain_in_use",
-        "Passkeys or connections would stop working; set force to change publicUrl anyway");
+        "Passkeys, connections or SAML clients would stop working; set force to change the URL anyway");
     /// The organization would have no owner.
     LastOwner(LastOwner, OwnerNotDeletable, LastOperator) = row(S::CONFLICT, "last_owner",
         "The organization needs an owner; make another member the owner first")

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     AccessRule, AccessTokenType, AuthMethod, ClientId, ExchangeRule, ForwardAuth, GrantType,
-    ResourceServerId, RightsHistory, RoleClaims, Sdk, SubjectSource, Username, Workload,
+    ResourceServerId, RightsHistory, RoleClaims, Saml, Sdk, SubjectSource, Username, Workload,
 };
 
 /// Origin of a client. Append-only.
@@ -73,6 +73,8 @@ pub struct ClientSettings {
     pub forward_auth: Option<ForwardAuth>,
     /// Set for the whole life of an application with an SDK, and never for another client.
     pub sdk: Option<Sdk>,
+    /// Set for the whole life of a SAML application, and never for another client.
+    pub saml: Option<Box<Saml>>,
     /// Public keys: a JWK Set in text form.
     pub jwks: Option<String>,
     pub jwks_uri: Option<String>,
@@ -131,6 +133,7 @@ impl Default for ClientSettings {
             backchannel_logout_uri: None,
             forward_auth: None,
             sdk: None,
+            saml: None,
             jwks: None,
             jwks_uri: None,
             federation: Vec::new(),
@@ -171,9 +174,14 @@ impl ClientSettings {
         Self { is_enabled: false, ..self.clone() }
     }
 
+    /// The field that makes the client an application without OAuth, for its whole life.
+    pub fn kind_field(&self) -> Option<&'static str> {
+        self.sdk.as_ref().map(|_| "sdk").or(self.saml.as_ref().map(|_| "saml"))
+    }
+
     /// Removes the privileges that a self-registered client never has.
     pub(crate) fn restrict(&mut self) {
-        (self.forward_auth, self.sdk) = (None, None);
+        (self.forward_auth, self.sdk, self.saml) = (None, None, None);
         (self.is_first_party, self.requires_pkce) = (false, true);
         self.grant_types.retain(|grant_type| !grant_type.is_for_services());
         self.exchanges.clear();

@@ -154,7 +154,7 @@ impl Command for UpdateClient {
         if client.revision != self.revision {
             return Err(Rejection::Stale.into());
         }
-        if client.settings.sdk.is_some() != self.settings.sdk.is_some() {
+        if client.settings.kind_field() != self.settings.kind_field() {
             return Err(Rejection::InvalidInput.into());
         }
         if client.settings.organization != self.settings.organization {
@@ -264,6 +264,7 @@ impl Client {
         self.set_unused(context, false)?;
         self.publish(context, false)?;
         self.update_lists(context, false)?;
+        self.index_entity_id(context, false)?;
         self.replace_secret(context, None)?;
         context.delete::<Self>(self.id);
         if let Some(chosen) = &self.chosen_id {
@@ -298,6 +299,7 @@ impl Client {
     fn save(&self, context: &mut ApplyContext<'_, '_>, event: EventType) -> Result<(), ApplyError> {
         context.record(self.event(event));
         self.update_lists(context, true)?;
+        self.index_entity_id(context, true)?;
         self.publish(context, true)?;
         Ok(context.put::<Self>(self.id, self)?)
     }
@@ -328,6 +330,7 @@ impl Client {
             .with("backchannelLogoutUri", &settings.backchannel_logout_uri)
             .with("forwardAuth", &settings.forward_auth)
             .with("sdk", &settings.sdk)
+            .with("saml", &settings.saml)
             .with("jwksUri", &settings.jwks_uri)
             .with("logoUrl", &settings.logo_url)
             .with("homeUrl", &settings.home_url)

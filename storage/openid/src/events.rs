@@ -16,6 +16,8 @@ const SERVER_ID: DetailType = DetailType::text(
 );
 const ISSUER_ID: DetailType =
     DetailType::text("issuerId", "Id of the trusted issuer", "iss_01jhmvcca0000000000000000t");
+const CERTIFICATE_ID: DetailType =
+    DetailType::text("certificateId", "Id of the certificate", "crt_01jhmvcca0000000000000000c");
 const REASON: DetailType = DetailType::text(
     "reason",
     "The rule, such as `not_allowed`, `ip_not_allowed` or `client_disabled`",
@@ -34,6 +36,10 @@ const fn of_server(name: &'static str, description: &'static str) -> EventType {
 
 const fn of_issuer(name: &'static str, description: &'static str) -> EventType {
     EventType::new(name, description).about("issuerId").with(&[ISSUER_ID])
+}
+
+const fn of_certificate(name: &'static str, description: &'static str) -> EventType {
+    EventType::new(name, description).about("certificateId").with(&[CERTIFICATE_ID])
 }
 
 const fn of_grant(name: &'static str, description: &'static str) -> EventType {
@@ -61,6 +67,12 @@ pub(crate) const ISSUER_UPDATED: EventType =
     of_issuer("trusted_issuer.updated", "Trusted issuer changed");
 pub(crate) const ISSUER_DELETED: EventType =
     of_issuer("trusted_issuer.deleted", "Trusted issuer deleted");
+pub(crate) const CERTIFICATE_CREATED: EventType =
+    of_certificate("saml_certificate.created", "SAML certificate created");
+pub(crate) const CERTIFICATE_ACTIVATED: EventType =
+    of_certificate("saml_certificate.activated", "SAML certificate activated");
+pub(crate) const CERTIFICATE_DELETED: EventType =
+    of_certificate("saml_certificate.deleted", "SAML certificate deleted");
 pub(crate) const GRANT_CREATED: EventType =
     of_grant("grant.created", "Client authorized by a user");
 pub(crate) const GRANT_UPDATED: EventType =
@@ -83,6 +95,9 @@ pub(crate) const ALL: &[EventType] = &[
     ISSUER_CREATED,
     ISSUER_UPDATED,
     ISSUER_DELETED,
+    CERTIFICATE_CREATED,
+    CERTIFICATE_ACTIVATED,
+    CERTIFICATE_DELETED,
     GRANT_CREATED,
     GRANT_UPDATED,
     GRANT_REVOKED,

@@ -31,6 +31,8 @@ mod refresh;
 mod resource;
 mod rights;
 mod role_claims;
+mod saml;
+mod saml_certificates;
 mod scope_groups;
 mod sdk;
 mod settings;
@@ -76,6 +78,11 @@ pub use self::resource::{
 };
 pub use self::rights::{Epochs, RightsHistory};
 pub use self::role_claims::{GroupRole, RoleClaim, RoleClaimName, RoleClaims};
+pub use self::saml::{AttributeFormat, EntityIdOwner, NameIdFormat, Saml, SamlAttribute};
+pub use self::saml_certificates::{
+    ActivateSamlCertificate, AddSamlCertificate, DeleteSamlCertificate, SamlCertificate, SamlKey,
+    SamlKeys,
+};
 pub use self::sdk::Sdk;
 pub use self::settings::ProviderSettings;
 pub use self::single_use::{Spend, SpendInLogin, SpentId};
@@ -101,6 +108,9 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<UpdateTrustedIssuer>(),
         CommandType::of::<DeleteTrustedIssuer>(),
         CommandType::of::<AddKeys>(),
+        CommandType::of::<AddSamlCertificate>(),
+        CommandType::of::<ActivateSamlCertificate>(),
+        CommandType::of::<DeleteSamlCertificate>(),
         CommandType::of::<Push>(),
         CommandType::of::<OpenPushed>(),
         CommandType::of::<RecordDenial>(),
@@ -130,6 +140,8 @@ pub static CAPABILITY: Capability = Capability {
         RecordType::of::<resource::OpenScope>(),
         RecordType::of::<TrustedIssuer>(),
         RecordType::of::<IssuerKeys>(),
+        RecordType::of::<EntityIdOwner>(),
+        RecordType::of::<SamlKeys>(),
         RecordType::of::<Grant>(),
         RecordType::of::<grant::ClientUser>(),
         RecordType::of::<PushedRequest>(),
@@ -175,4 +187,6 @@ janua_base::declare_ids! {
     TrustedIssuerId = "iss_";
     /// A user's authorization of a client.
     GrantId = "grt_";
+    /// A certificate of the SAML identity provider.
+    SamlCertificateId = "crt_";
 }

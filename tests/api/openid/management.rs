@@ -17,7 +17,7 @@ async fn a_client_has_defaults_and_its_secret_is_shown_once() {
         "id": id, "name": "App", "source": "api", "authMethod": "client_secret_basic",
         "grantTypes": ["authorization_code", "refresh_token"], "redirectUris": [CALLBACK],
         "backchannelLogoutUri": null, "jwks": null, "jwksUri": null, "forwardAuth": null,
-        "sdk": null, "logoUrl": null, "firstParty": false, "organizationId": null,
+        "sdk": null, "saml": null, "logoUrl": null, "firstParty": false, "organizationId": null,
         "requirePkce": false, "requirePar": false, "requireDpop": false,
         "requireVerifiedEmail": true, "username": "username", "idTokenAlgorithm": "RS256",
         "accessTokenAlgorithm": "RS256", "clientId": id, "homeUrl": null, "subject": "id",

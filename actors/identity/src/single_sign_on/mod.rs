@@ -11,6 +11,6 @@ pub use connections::Connections;
 pub use discovery::Discovery;
 pub use domains::{Domains, txt_name, without_scheme};
 pub use saml::{
-    MetadataSource, NextPage, PostedResponse, REQUEST_PAGE, RequestForm, Saml, ServiceProviderUrls,
-    extension,
+    MetadataSource, NextPage, PostedResponse, REQUEST_PAGE, RequestForm, Saml, SamlRuntime,
+    ServiceProviderUrls, extension,
 };

@@ -229,12 +229,12 @@ impl<'a> TenantConfiguration<'a> {
         let (cached, records) = (self.tenant.cached().await?, self.tenant.read().await?);
         let (view, texts) = (self.tenant.view(&records), &cached.settings.texts);
         let (command, settings) = self.command(context, &cached, &view, texts, changes).await?;
+        let (node, mut claim) = (self.tenant.node(), None);
         if let Some(url) = changes.url.as_ref().filter(|url| **url != cached.urls.own.url) {
-            let node = self.tenant.node();
             if Recovery::of(node).is_running().await? {
                 return Err(RequestError::Recovering(ShardId(0)));
             }
-            let claim =
+            claim =
                 url.as_ref().map(|url| TenantHost::new(&cached.tenant, url, command.revision + 1));
             if let Some(claim) = &claim
                 && let Some(known) =
@@ -243,12 +243,12 @@ impl<'a> TenantConfiguration<'a> {
             {
                 return Err(Rejection::IdentifierTaken.into());
             }
-            if !changes.is_forced {
-                domains::require_unused(self.tenant, &cached, url.as_deref(), &settings).await?;
-            }
-            if let Some(claim) = claim {
-                Hosts::of(node).claim(claim).await?;
-            }
+        }
+        if let Some(address) = command.address.as_ref().filter(|_| !changes.is_forced) {
+            domains::require_unused(self.tenant, &cached, address, &settings).await?;
+        }
+        if let Some(claim) = claim {
+            Hosts::of(node).claim(claim).await?;
         }
         PreparedCommand::new(&command)
     }

@@ -30,18 +30,20 @@ pub(super) fn changed_address(
     Ok(PublicAddress { url, issuer_path })
 }
 
-/// Rejects another public URL with `DomainInUse` if passkeys or connections depend on the present one.
+/// Rejects another address with `DomainInUse` if passkeys, connections or SAML clients depend on the present one.
 ///
 /// Decision: `apply` does not repeat this count, which has no bound.
 pub(super) async fn require_unused(
     tenant: &TenantRef,
     before: &CachedTenant,
-    url: Option<&str>,
+    address: &PublicAddress,
     settings: &Settings,
 ) -> Result<(), RequestError> {
-    let (old, new, urls) = (&before.settings.webauthn, &settings.webauthn, before.urls.clone());
+    let (old, new, urls) = (&before.settings.webauthn, &settings.webauthn, &before.urls);
+    let (base, changes_url) = (urls.base_at(address.url.as_deref()), address.url != urls.own.url);
     let strands_passkeys =
-        old.rp_id != new.rp_id || (old.covers(&urls.base) && !new.covers(urls.base_at(url)));
+        changes_url && (old.rp_id != new.rp_id || (old.covers(&urls.base) && !new.covers(base)));
+    let ended_url = urls.own.url.clone().filter(|_| changes_url);
     let (records, owner) = (tenant.read().await?, tenant.clone());
     let count = move || {
         let (view, mut passkeys, mut connections) = (owner.view(&records), 0, 0);
@@ -52,15 +54,21 @@ pub(super) async fn require_unused(
             })?;
         }
         view.scan((), None, |one: Connection| {
-            connections += u32::from(one.base_url.is_some() && one.base_url == urls.own.url);
+            connections += usize::from(one.base_url.is_some() && one.base_url == ended_url);
             ControlFlow::Continue(())
         })?;
-        Ok([("passkeys", passkeys), ("connections", connections)])
+        let mut counts = vec![("passkeys", passkeys), ("connections", connections)];
+        for extension in owner.node().extensions() {
+            if let clients @ 1.. = extension.count_saml_clients(&view)? {
+                counts.push(("samlClients", clients));
+            }
+        }
+        Ok(counts)
     };
-    let counts: [(&str, u32); 2] = tenant.scan(tenant.payer(None), count).await?;
+    let counts: Vec<(&str, usize)> = tenant.scan(tenant.payer(None), count).await?;
     if counts.iter().all(|(_, count)| *count == 0) {
         return Ok(());
     }
-    let details = counts.map(|(kind, count)| Detail::new(kind, count.to_string()));
-    Err(RequestError::Rejected(Rejection::DomainInUse, details.into()))
+    let details = counts.into_iter().map(|(kind, count)| Detail::new(kind, count.to_string()));
+    Err(RequestError::Rejected(Rejection::DomainInUse, details.collect()))
 }

@@ -309,7 +309,7 @@ pub struct ConfigureRequest {
     #[garde(skip)]
     #[schema(example = "/realms/acme", value_type = Option<String>)]
     issuer_path: Option<Option<String>>,
-    /// True to change `publicUrl` even if passkeys or connections stop working.
+    /// True to change `publicUrl` or `issuerPath` even if passkeys, connections or SAML clients stop working.
     #[garde(skip)]
     #[schema(example = false)]
     force: Option<bool>,

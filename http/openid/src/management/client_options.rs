@@ -90,6 +90,25 @@ mirror! {
     }
 }
 
+mirror! {
+    /// Kind of a NameID: the client's `sub`, the verified address, the username, or a new value each time.
+    SamlNameId = records::NameIdFormat {
+        Persistent = "persistent",
+        Email = "email",
+        Username = "username",
+        Transient = "transient",
+    }
+}
+
+mirror! {
+    /// The `NameFormat` of a SAML attribute.
+    SamlAttributeFormat = records::AttributeFormat {
+        Basic = "basic",
+        Uri = "uri",
+        Unspecified = "unspecified",
+    }
+}
+
 /// Signature algorithm of tokens.
 #[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
 pub enum TokenAlgorithm {

@@ -5,7 +5,7 @@ use janua_base::secret::Secret;
 use janua_http::error::{Detail, Error};
 use janua_http::request::json;
 use janua_http::types::fields::CustomClaim;
-use janua_openid_actors::{ChosenCredentials, RequestedResource, RequestedServers};
+use janua_openid_actors::{ChosenCredentials, Provider, RequestedResource, RequestedServers};
 use janua_openid_state::{
     self as records, AccessRule, ClientSettings, ExchangeRule, Source, Workload,
 };
@@ -23,6 +23,7 @@ use super::client_options::{
     ClientUsername, TokenAlgorithm,
 };
 use super::client_roles::ClientRoleClaims;
+use super::client_saml::{ClientSaml, SamlApplication};
 use super::client_sdk::ClientSdk;
 
 /// A resource server that a client may use.
@@ -90,6 +91,10 @@ pub struct ClientRequest {
     /// `enabled` besides.
     #[serde(deserialize_with = "json::nullable_object")]
     sdk: Option<Option<ClientSdk>>,
+    /// Makes a new client a SAML application, for its whole life. It accepts the same fields as one
+    /// with `sdk`, except `claims`, and also `organizationId` and `subject`.
+    #[serde(deserialize_with = "json::nullable_object")]
+    saml: Option<Option<ClientSaml>>,
     /// Public keys for `private_key_jwt`, as a JWK Set.
     #[serde(deserialize_with = "json::nullable")]
     #[schema(value_type = Option<Object>)]
@@ -208,6 +213,14 @@ pub(super) fn set<T: Clone>(field: &mut T, value: &Option<T>) {
 }
 
 impl ClientRequest {
+    /// Replaces `saml.metadataXml` by the fields that it fills.
+    pub async fn with_metadata(mut self, provider: &Provider) -> Result<Self, Error> {
+        if let Some(Some(saml)) = &mut self.saml {
+            saml.read_metadata(provider).await?;
+        }
+        Ok(self)
+    }
+
     /// Returns a function that applies all fields but `resources`, `exchanges` and the credentials.
     pub fn changes(&self) -> Result<impl Fn(&mut ClientSettings) + Sync, Error> {
         let organization = match &self.organization_id {
@@ -245,6 +258,11 @@ impl ClientRequest {
             match &self.sdk {
                 Some(Some(change)) => change.apply(client),
                 Some(None) => client.sdk = None,
+                None => {}
+            }
+            match &self.saml {
+                Some(Some(change)) => change.apply(client.saml.get_or_insert_default().as_mut()),
+                Some(None) => client.saml = None,
                 None => {}
             }
             set(&mut client.name, &self.name);
@@ -293,6 +311,9 @@ impl ClientRequest {
         if matches!(self.sdk, Some(Some(_))) {
             return ClientSettings::for_sdk();
         }
+        if matches!(self.saml, Some(Some(_))) {
+            return ClientSettings::for_saml();
+        }
         let mut settings = ClientSettings::default();
         if matches!(self.forward_auth, Some(Some(_)))
             && self.secret.is_none()
@@ -324,7 +345,7 @@ impl ClientRequest {
     }
 }
 
-/// An application: an OAuth client, or one that uses forward authentication or an SDK.
+/// An application: an OAuth client, or one that uses forward authentication, an SDK or SAML.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 #[schema(as = OAuthClient)]
@@ -371,6 +392,8 @@ pub struct Client {
     /// Origin and callback of an application with an SDK; `null` for any other client.
     #[schema(value_type = Option<ClientSdk>)]
     sdk: Option<records::Sdk>,
+    /// Settings of a SAML application; `null` for any other client.
+    pub saml: Option<SamlApplication>,
     /// Public keys for `private_key_jwt`, as a JWK Set; `null` if none are stored.
     #[schema(value_type = Option<Object>)]
     jwks: Option<Value>,
@@ -480,6 +503,7 @@ impl From<records::Client> for Client {
             backchannel_logout_uri: settings.backchannel_logout_uri,
             forward_auth: settings.forward_auth,
             sdk: settings.sdk,
+            saml: settings.saml.map(|saml| SamlApplication::new(*saml)),
             jwks: settings.jwks.and_then(|text| serde_json::from_str(&text).ok()),
             jwks_uri: settings.jwks_uri,
             logo_url: settings.logo_url,

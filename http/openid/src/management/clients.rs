@@ -17,13 +17,14 @@ use janua_openid_state::{
     self as records, ClientId, CreateClient, DeleteClient, RotateSecret, UpdateClient,
 };
 use janua_state::frame::command::Rejection;
+use janua_state::frame::view::View;
 use janua_state::identity::api_keys::ApiKeyKind;
 use janua_state::identity::groups::Group;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::client_types::{Client, ClientRequest};
-use super::{READ, WRITE, client_access, client_sdk};
+use super::{READ, WRITE, client_access, client_saml, client_sdk};
 use crate::protocol::provider;
 
 const SECTION: &str = records::Client::SECTION;
@@ -127,15 +128,14 @@ async fn list(
     Filtered(query, page): Filtered<ClientQuery>,
 ) -> Result<Data<Clients>, Error> {
     let list = ListId::new(&call, "clients", &query.search);
-    let (mut clients, page) = list.split::<_, Client>(
+    let (stored, page) = list.split::<_, records::Client>(
         provider(&call)?
             .clients(query.search.as_deref().unwrap_or_default(), &list.request(page)?)
             .await?,
     );
     let records = call.tenant()?.read().await?;
-    for one in &mut clients {
-        one.managed_by = call.tenant()?.view(&records).managed_by(SECTION, &one.id)?;
-    }
+    let (provider, view) = (provider(&call)?, call.tenant()?.view(&records));
+    let clients = stored.iter().map(|it| listed(&provider, &view, it)).collect::<Result<_, _>>()?;
     Ok(Data(Clients { clients, page }))
 }
 
@@ -143,13 +143,14 @@ async fn create(
     call: Call,
     StrictJson(body, _): StrictJson<ClientRequest, Client>,
 ) -> Result<Created<ClientWithSecret>, Error> {
+    let body = body.with_metadata(&provider(&call)?).await?;
     let mut settings = body.defaults(false);
     body.changes()?(&mut settings);
     let (client, secret) = provider(&call)?
         .create_client(&call.context(), settings, &body.servers(), body.credentials())
         .await?;
     let secret = ClientSecret::of(&client, secret);
-    Ok(Created(ClientWithSecret { client: client.into(), secret }))
+    Ok(Created(ClientWithSecret { client: shown(&call, client).await?, secret }))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Client>, Error> {
@@ -157,11 +158,20 @@ async fn show(call: Call, _: Empty) -> Result<Data<Client>, Error> {
     Ok(Data(shown(&call, found).await?))
 }
 
+fn listed(provider: &Provider, view: &View<'_>, stored: &records::Client) -> Result<Client, Error> {
+    let mut listed = Client::from(stored.clone());
+    if let Some(saml) = &mut listed.saml {
+        saml.complete(view, provider, stored)?;
+    }
+    listed.managed_by = view.managed_by(SECTION, &listed.id)?;
+    Ok(listed)
+}
+
 async fn shown(call: &Call, stored: records::Client) -> Result<Client, Error> {
-    let refused = provider(call)?.refused_uris(&stored);
-    let mut shown = Client::from(stored);
-    shown.refused_redirect_uris = refused;
-    shown.managed_by = call.managed_by(SECTION, &shown.id).await?;
+    let (provider, tenant) = (provider(call)?, call.tenant()?);
+    let records = tenant.read().await?;
+    let mut shown = listed(&provider, &tenant.view(&records), &stored)?;
+    shown.refused_redirect_uris = provider.refused_uris(&stored);
     Ok(shown)
 }
 
@@ -169,6 +179,7 @@ async fn update(
     call: Call,
     StrictJson(body, _): StrictJson<ClientRequest, Client>,
 ) -> Result<Data<ClientWithSecret>, Error> {
+    let body = body.with_metadata(&provider(&call)?).await?;
     let (id, change, servers) = (client_of_path(&call).await?, body.changes()?, body.servers());
     body.credentials().require_unchanged(&provider(&call)?.stored_client(id).await?)?;
     let (client, secret) =
@@ -225,6 +236,9 @@ impl Section for ClientSection {
                     fields.insert("homeUrl".into(), serde_json::Value::Null);
                 }
             }
+            if let Some(fields) = resource.fields.as_object_mut().filter(|_| shown.saml.is_some()) {
+                fields.retain(|name, _| client_saml::FIELDS.contains(&name.as_str()));
+            }
             found.push(
                 resource.with_secret(if has_sdk { SECRET_KEY } else { "secret" }, client.secret),
             );
@@ -239,6 +253,7 @@ impl Section for ClientSection {
         fields: ClientRequest,
     ) -> Result<String, Error> {
         let provider = Provider::of(plan.tenant)?;
+        let fields = fields.with_metadata(&provider).await?;
         let before = match id.and_then(|id| id.parse().ok()) {
             Some(id) => plan.view().get::<records::Client>(id)?,
             None => None,
@@ -254,6 +269,10 @@ impl Section for ClientSection {
         let has_given_secret = chosen.secret.is_some() || given_key.is_some();
         let plain =
             provider.plan_client(&plan.view(), &mut settings, &former, &servers, chosen).await?;
+        let first = provider.first_saml_certificate(&plan.view(), &settings).await?;
+        if let Some(add) = first {
+            plan.run(add)?;
+        }
         let plain = given_key.unwrap_or(plain);
         let secret = plain.hash();
         let saved = if let Some(records::Client { id, revision, .. }) = before {

@@ -6,11 +6,13 @@ mod client_delegation;
 mod client_forward_auth;
 mod client_options;
 mod client_roles;
+mod client_saml;
 mod client_sdk;
 mod client_types;
 mod clients;
 mod grants;
 mod resource_servers;
+mod saml_certificates;
 mod trusted_issuers;
 mod user_applications;
 
@@ -34,6 +36,7 @@ pub(crate) fn capability() -> Capability {
         clients::endpoints(),
         resource_servers::endpoints(),
         trusted_issuers::endpoints(),
+        saml_certificates::endpoints(),
         claims::endpoints(),
         grants::endpoints(),
         user_applications::endpoints(),
@@ -47,5 +50,6 @@ pub(crate) fn capability() -> Capability {
         .with_path_example("clientId", "cli_01jhmz5ajs9p9tbgc0n4d5x9xq")
         .with_path_example("resourceServerId", "res_01jhmz5ajs9p9tbgc0n4d5x9xq")
         .with_path_example("issuerId", "iss_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .with_path_example("certificateId", "crt_01jhmz5ajs9p9tbgc0n4d5x9xq")
         .with_path_example("grantId", "grt_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }

@@ -14,7 +14,7 @@ use janua_base::timestamp::Timestamp;
 use super::metadata::ScheduledRefresh;
 
 /// State of SAML on one node.
-pub(super) struct SamlRuntime {
+pub struct SamlRuntime {
     /// The pool for XML and keys.
     pub pool: Scans,
 }

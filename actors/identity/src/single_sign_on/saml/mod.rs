@@ -19,8 +19,7 @@ use janua_state::identity::single_sign_on::Connection;
 use janua_state::identity::single_sign_on::saml::{IdpMetadata, SamlSettings, Warning};
 use zeroize::Zeroizing;
 
-use self::extension::SamlRuntime;
-pub use self::extension::extension;
+pub use self::extension::{SamlRuntime, extension};
 pub use self::metadata::MetadataSource;
 pub(super) use self::metadata::read_metadata;
 pub use self::requests::{REQUEST_PAGE, RequestForm};

@@ -36,7 +36,8 @@ Examples:
 const COLUMNS: &[Column] = &[
     ("ID", |client| text(&client["id"])),
     ("AUTH METHOD", |client| {
-        if client["sdk"].is_object() { "sdk".into() } else { text(&client["authMethod"]) }
+        let kind = ["sdk", "saml"].into_iter().find(|kind| client[*kind].is_object());
+        kind.map_or_else(|| text(&client["authMethod"]), String::from)
     }),
     ("SOURCE", |client| text(&client["source"])),
     ("STATUS", |client| if client["enabled"] == true { "enabled" } else { "disabled" }.into()),

@@ -127,7 +127,7 @@ pub enum TenantCommand {
         /// Display name
         #[arg(long)]
         name: Option<String>,
-        /// Change publicUrl even if passkeys or connections stop working
+        /// Change publicUrl or issuerPath even if passkeys, connections or SAML clients stop working
         #[arg(long)]
         force: bool,
         #[command(flatten)]

@@ -15,7 +15,7 @@ pub const RETURNING: [&str; 12] = [
     "memberships, roles, permissions and consents that were withdrawn",
     "access of users who were suspended or locked",
     "users, organizations and tenants that were deleted, with their erased personal data",
-    "settings of tenants and organizations, and the recovery key of backups",
+    "settings of tenants and organizations, SAML certificates, and the recovery key of backups",
 ];
 
 /// The pause, and the command that ends it.

@@ -13,7 +13,8 @@ use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_hooks_state::Hook;
 use janua_ldap_state::LdapConnection;
-use janua_openid_state::Client;
+use janua_openid_actors::encrypt_saml_key;
+use janua_openid_state::{Client, SamlKeys};
 use janua_saml::KeyPair;
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::features::mfa::{Factors, Totp};
@@ -50,6 +51,7 @@ pub struct KeyChange {
     clock: Box<dyn Clock>,
     exposed: BTreeMap<&'static str, u64>,
     certificates: u64,
+    has_new_idp_certificate: bool,
     has_ended_secret_key: bool,
 }
 
@@ -65,6 +67,7 @@ impl KeyChange {
             clock,
             exposed,
             certificates: 0,
+            has_new_idp_certificate: false,
             has_ended_secret_key: false,
         }
     }
@@ -104,6 +107,12 @@ impl KeyChange {
                 self.count("directorySecrets", true);
                 self.reencrypt(LdapConnection::PASSWORD_CONTEXT, &mut connection.bind_password)
             }),
+            Some(SamlKeys::KIND) => edit(&value, |keys: &mut SamlKeys| {
+                let pair = KeyPair::generate_for_identity_provider(self.clock.now());
+                keys.0 = vec![encrypt_saml_key(pair.map_err(damaged)?, &self.key, &*self.clock)?];
+                self.has_new_idp_certificate = true;
+                Ok(())
+            }),
             Some(EndedSecretKey::KIND) => edit(&value, |key: &mut EndedSecretKey| {
                 self.has_ended_secret_key = true;
                 self.reencrypt(Tenant::KEY_CONTEXT, &mut key.0)
@@ -142,6 +151,10 @@ impl KeyChange {
         if let count @ 1.. = self.certificates {
             text +=
                 &format!("New SAML certificates: {count}. Give each to its identity provider.\n");
+        }
+        report["newSamlCertificate"] = self.has_new_idp_certificate.into();
+        if self.has_new_idp_certificate {
+            text += "It signs with a new SAML certificate. Give it to each SAML application.\n";
         }
         if self.has_other_id {
             text += "Its webhooks, hooks, emails and text messages have random secrets. Set your own.\n";
@@ -263,12 +276,13 @@ mod tests {
     use super::*;
 
     /// The number of encrypted fields that a change of the key converts in each record.
-    const CONVERTED: [(u16, usize); 8] = [
+    const CONVERTED: [(u16, usize); 9] = [
         (Connection::KIND, 1),
         (EndedSecretKey::KIND, 1),
         (Factors::KIND, 2),
         (Hook::KIND, 2),
         (LdapConnection::KIND, 1),
+        (SamlKeys::KIND, 1),
         (StoredTokens::KIND, 2),
         (Tenant::KIND, 1),
         (Webhook::KIND, 3),

@@ -1,0 +1,118 @@
+//! Rules for a client with `saml`.
+
+use janua_actors::custom_claims::MAX_CLAIMS;
+use janua_actors::error::{Detail, REQUIRED, RequestError};
+use janua_expressions::Expression;
+use janua_openid_state::{ClientSettings, Saml, SamlAttribute};
+use janua_saml::identity_provider::Application;
+use janua_saml::{Certificate, is_xml_text};
+
+use crate::sdk_rules::protocol_fields;
+use crate::{Provider, check_redirect_uri};
+
+const MAX_ACS_URLS: usize = 20;
+const MAX_CERTIFICATES: usize = 16;
+const MAX_PEM_BYTES: usize = 12 * 1024;
+const MAX_ENTITY_ID_BYTES: usize = 1024;
+const MAX_NAME_BYTES: usize = 256;
+const MAX_RELAY_STATE_BYTES: usize = 2048;
+
+/// Rule that a field of the OpenID provider breaks.
+pub(crate) const NOT_WITH_SAML: &str = "must not be set for a client with saml";
+
+type Check = Result<(), String>;
+
+fn require(is_met: bool, rule: &str) -> Check {
+    if is_met { Ok(()) } else { Err(rule.into()) }
+}
+
+fn check_text(text: &str, max: usize) -> Check {
+    require(!text.is_empty(), REQUIRED)?;
+    require(text.len() <= max, &format!("must have at most {max} bytes"))?;
+    let is_plain = is_xml_text(text) && !text.contains(char::is_control) && text.trim() == text;
+    require(is_plain, "must be plain text without surrounding spaces")
+}
+
+fn check_url(url: &str) -> Check {
+    let is_web = url.starts_with("https://") || url.starts_with("http://");
+    require(is_web, "must be an https URL, or an http URL on loopback")?;
+    Ok(check_redirect_uri(url)?)
+}
+
+fn check_expression(text: &str, has_user_input: bool) -> Check {
+    Expression::compile(text, has_user_input).map(drop).map_err(|error| error.to_string())
+}
+
+/// Responses and events repeat the text, so it must not also contain a private key.
+fn parse_certificate(pem: &str) -> Option<Certificate> {
+    let is_single = pem.len() <= MAX_PEM_BYTES && pem.matches("-----BEGIN").count() == 1;
+    is_single.then_some(pem).and_then(Certificate::from_pem)
+}
+
+/// Lists the invalid fields.
+pub(crate) fn check(settings: &ClientSettings, saml: &Saml) -> Vec<Detail> {
+    let usual = ClientSettings {
+        saml: settings.saml.clone(),
+        organization: settings.organization,
+        subject: settings.subject,
+        ..ClientSettings::for_saml()
+    };
+    let foreign = protocol_fields(settings, usual).chain(settings.claims.first().map(|_| "claims"));
+    let mut details: Vec<_> = foreign.map(|field| Detail::new(field, NOT_WITH_SAML)).collect();
+    let mut check = |field: &str, result: Check| {
+        details.extend(result.err().map(|rule| Detail::new(format!("saml.{field}"), rule)));
+    };
+    let Saml { acs_urls, certificates, .. } = saml;
+    check("entityId", check_text(&saml.entity_id, MAX_ENTITY_ID_BYTES));
+    let rule = "must have 1 to 20 entries";
+    check("acsUrls", require((1..=MAX_ACS_URLS).contains(&acs_urls.len()), rule));
+    for (index, url) in acs_urls.iter().take(MAX_ACS_URLS).enumerate() {
+        check(&format!("acsUrls[{index}]"), check_url(url));
+    }
+    check("sloUrl", saml.slo_url.as_deref().map_or(Ok(()), check_url));
+    let rule = "must have at most 16 entries";
+    check("certificates", require(certificates.len() <= MAX_CERTIFICATES, rule));
+    for (index, pem) in certificates.iter().take(MAX_CERTIFICATES).enumerate() {
+        let rule = "must be one X.509 certificate in PEM";
+        check(&format!("certificates[{index}]"), require(parse_certificate(pem).is_some(), rule));
+    }
+    if saml.requires_signed_requests {
+        check("requireSignedRequests", require(!certificates.is_empty(), "needs a certificate"));
+    }
+    if let Some(pem) = &saml.encryption_certificate {
+        let is_usable = parse_certificate(pem).is_some_and(|it| it.allows_encryption());
+        let rule = "must be one X.509 certificate in PEM, with an RSA key of 2048 to 8192 bits";
+        check("encryptionCertificate", require(is_usable, rule));
+    }
+    if let Some(expression) = &saml.name_id_value {
+        check("nameIdValue", check_expression(expression, false));
+    }
+    if let Some(state) = &saml.default_relay_state {
+        check("defaultRelayState", check_text(state, MAX_RELAY_STATE_BYTES));
+    }
+    check_attributes(&saml.attributes, &mut check);
+    details
+}
+
+fn check_attributes(all: &[SamlAttribute], check: &mut impl FnMut(&str, Check)) {
+    check("attributes", require(all.len() <= MAX_CLAIMS, "must have at most 30 entries"));
+    for (index, attribute) in all.iter().take(MAX_CLAIMS).enumerate() {
+        let field = |name: &str| format!("attributes[{index}].{name}");
+        let is_unique = all[..index].iter().all(|other| other.name != attribute.name);
+        check(&field("name"), check_text(&attribute.name, MAX_NAME_BYTES));
+        check(&field("name"), require(is_unique, "must occur only once"));
+        check(&field("value"), check_expression(&attribute.value, attribute.has_user_input));
+        if let Some(name) = &attribute.friendly_name {
+            check(&field("friendlyName"), check_text(name, MAX_NAME_BYTES));
+        }
+    }
+}
+
+impl Provider {
+    /// Parses the metadata of an application.
+    pub async fn read_saml_metadata(&self, xml: String) -> Result<Application, RequestError> {
+        let read = move || Application::from_metadata(xml.as_bytes());
+        let application = self.run_in_saml_pool(read).await?;
+        application.map_err(|error| RequestError::field("saml.metadataXml", error.to_string()))
+    }
+}

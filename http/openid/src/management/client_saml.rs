@@ -1,0 +1,169 @@
+//! The field `saml` of a client.
+
+use janua_http::error::Error;
+use janua_http::request::json;
+use janua_openid_actors::Provider;
+use janua_openid_state::{Client, Saml, SamlAttribute, SamlKeys};
+use janua_state::frame::view::View;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::client_options::{SamlAttributeFormat, SamlNameId};
+use super::client_types::set;
+
+/// Fields that a configuration document can set if the client has `saml`.
+pub(super) const FIELDS: [&str; 10] = [
+    "clientId",
+    "name",
+    "saml",
+    "logoUrl",
+    "homeUrl",
+    "access",
+    "organizationId",
+    "subject",
+    "requireVerifiedEmail",
+    "enabled",
+];
+
+/// A SAML application. In a change, absent fields stay.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ClientSaml {
+    /// Metadata of the application. It fills those of `entityId`, `acsUrls`, `certificates` and
+    /// `sloUrl` that the request omits, and is not stored.
+    #[schema(write_only, example = "<EntityDescriptor …")]
+    metadata_xml: Option<String>,
+    /// Entity id of the application, unique in the tenant.
+    #[schema(max_length = 1024, example = "https://wiki.example.com/sp")]
+    entity_id: Option<String>,
+    /// Exact URLs that receive responses by POST. A request that names no URL receives the first.
+    #[schema(min_items = 1, max_items = 20, example = json!(["https://wiki.example.com/acs"]))]
+    acs_urls: Option<Vec<String>>,
+    /// Certificates of the application, as PEM. Any of them may sign its requests.
+    #[serde(deserialize_with = "json::clearable")]
+    #[schema(max_items = 16, example = json!(["-----BEGIN CERTIFICATE-----…"]))]
+    certificates: Option<Vec<String>>,
+    /// URL that receives logout responses by Redirect.
+    #[serde(deserialize_with = "json::nullable")]
+    #[schema(max_length = 2048, example = "https://wiki.example.com/slo")]
+    slo_url: Option<Option<String>>,
+    /// True if login requests need a signature; false by default.
+    require_signed_requests: Option<bool>,
+    /// Certificate for which assertions are encrypted, as PEM.
+    #[serde(deserialize_with = "json::nullable")]
+    #[schema(example = "-----BEGIN CERTIFICATE-----…")]
+    encryption_certificate: Option<Option<String>>,
+    /// Kind of the NameID; `persistent` by default.
+    name_id: Option<SamlNameId>,
+    /// A CEL expression for the value of the NameID. It cannot read `user.metadata`.
+    #[serde(deserialize_with = "json::nullable")]
+    #[schema(max_length = 2048, example = "user.externalId")]
+    name_id_value: Option<Option<String>>,
+    /// Attributes of assertions. `null` restores the defaults: `id`, `email` if it is verified,
+    /// `firstName`, `lastName` and `groups`.
+    #[serde(deserialize_with = "json::nullable")]
+    #[schema(value_type = Option<Vec<ClientSamlAttribute>>, max_items = 30)]
+    attributes: Option<Option<Vec<SamlAttribute>>>,
+    /// The `RelayState` of a login that begins at `startUrl`.
+    #[serde(deserialize_with = "json::nullable")]
+    #[schema(max_length = 2048, example = "/dashboard")]
+    default_relay_state: Option<Option<String>>,
+}
+
+/// An attribute of assertions.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ClientSamlAttribute {
+    /// The `Name` of the attribute, unique in the client.
+    #[schema(max_length = 256, example = "groups")]
+    name: String,
+    /// A CEL expression. A list results in several values.
+    #[schema(max_length = 2048, example = "user.groups")]
+    value: String,
+    /// The `NameFormat` of the attribute; `basic` by default.
+    #[schema(required = false)]
+    name_format: SamlAttributeFormat,
+    /// The `FriendlyName` of the attribute.
+    #[schema(max_length = 256, example = "Groups")]
+    friendly_name: Option<String>,
+    /// True if the expression may read `user.metadata`, which users can change.
+    #[schema(required = false)]
+    user_input: bool,
+}
+
+impl ClientSaml {
+    /// Fills absent fields from `metadataXml`.
+    pub async fn read_metadata(&mut self, provider: &Provider) -> Result<(), Error> {
+        let Some(xml) = self.metadata_xml.take() else { return Ok(()) };
+        let found = provider.read_saml_metadata(xml).await?;
+        self.entity_id.get_or_insert(found.entity_id);
+        self.acs_urls.get_or_insert(found.acs_urls);
+        self.certificates.get_or_insert(found.certificates.iter().map(|it| it.to_pem()).collect());
+        self.slo_url.get_or_insert(found.slo_url);
+        Ok(())
+    }
+
+    /// Applies the fields of the request.
+    pub fn apply(&self, saml: &mut Saml) {
+        set(&mut saml.entity_id, &self.entity_id);
+        set(&mut saml.acs_urls, &self.acs_urls);
+        set(&mut saml.certificates, &self.certificates);
+        set(&mut saml.slo_url, &self.slo_url);
+        set(&mut saml.requires_signed_requests, &self.require_signed_requests);
+        set(&mut saml.encryption_certificate, &self.encryption_certificate);
+        set(&mut saml.name_id, &self.name_id.map(Into::into));
+        set(&mut saml.name_id_value, &self.name_id_value);
+        set(&mut saml.default_relay_state, &self.default_relay_state);
+        if let Some(attributes) = self.attributes.clone() {
+            saml.attributes = attributes.unwrap_or_else(SamlAttribute::defaults);
+        }
+    }
+}
+
+/// A SAML application, with the values to enter in it.
+#[derive(Default, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SamlApplication {
+    #[serde(flatten)]
+    #[schema(value_type = ClientSaml)]
+    fields: Saml,
+    /// Entity id of the tenant, which is its OpenID issuer.
+    #[schema(example = "https://auth.example.com/tenants/acme")]
+    idp_entity_id: String,
+    /// URL of the tenant's metadata.
+    #[schema(example = "https://auth.example.com/tenants/acme/saml/metadata")]
+    idp_metadata_url: String,
+    /// URL for requests of logins and logouts.
+    #[schema(example = "https://auth.example.com/tenants/acme/saml")]
+    idp_sso_url: String,
+    /// The active certificate of the tenant, as PEM.
+    #[schema(example = "-----BEGIN CERTIFICATE-----…")]
+    idp_certificate: String,
+    /// URL that begins a login at Janua.
+    #[schema(example = "https://auth.example.com/tenants/acme/saml/start/wiki")]
+    start_url: String,
+}
+
+impl SamlApplication {
+    /// Creates the form for a configuration document, which omits the tenant's values.
+    pub fn new(fields: Saml) -> Self {
+        Self { fields, ..Self::default() }
+    }
+
+    /// Adds the tenant's values.
+    pub fn complete(
+        &mut self,
+        view: &View<'_>,
+        provider: &Provider,
+        client: &Client,
+    ) -> Result<(), Error> {
+        let keys = SamlKeys::read(view)?;
+        self.idp_certificate =
+            keys.active().map(|it| it.certificate.pem.clone()).unwrap_or_default();
+        self.idp_entity_id = provider.issuer();
+        self.idp_metadata_url = provider.saml_metadata_url();
+        self.idp_sso_url = provider.saml_url();
+        self.start_url = provider.saml_start_url(client);
+        Ok(())
+    }
+}
