@@ -207,3 +207,26 @@ async fn a_sign_out_ends_sessions_and_tokens_but_no_api_key_and_no_epoch() {
     other.session.expect_active().await;
     alice.log_in().await.expect_active().await;
 }
+
+#[tokio::test]
+async fn only_a_copy_and_a_new_key_replace_the_saml_certificates() {
+    let (node, path) = (Node::start().await, "/tenant/saml/certificates");
+    let list = async |tenant: &str| {
+        send(&node, tenant, Method::GET, path, json!({})).await.data()["certificates"].clone()
+    };
+    for _ in 0..2 {
+        node.manage(Method::POST, path, json!({})).await.expect_ok(201);
+    }
+    let (before, backup) = (list("default").await, Backup::of_tenant(&node, "default").await);
+    let replace = || backup.restore_tenant(&node, "default").and("--replace").and("--no-save");
+    replace().run().await.expect_success();
+    assert_eq!(list("default").await, before);
+
+    let copy = backup.restore_tenant(&node, "default").and("--as=staging");
+    for (restore, tenant) in [(copy, "staging"), (replace().and("--new-key"), "default")] {
+        assert_eq!(restore.run().await.expect_success().json()["newSamlCertificate"], true);
+        let after = list(tenant).await;
+        assert!(after[0]["active"] == true && after[1].is_null(), "{after}");
+        assert_ne!(after[0]["certificate"], before[0]["certificate"]);
+    }
+}

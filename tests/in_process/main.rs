@@ -31,6 +31,7 @@ mod proof_of_work;
 mod protocols;
 mod restores;
 mod round_trips;
+mod saml_clients;
 mod schemas;
 mod scim_syntax;
 mod scopes;

@@ -32,8 +32,9 @@ const SECTIONS: [(&str, &str); 12] = [
 ];
 
 /// Paths below which resources belong to the operator, to users or to organizations.
-/// A logo is a file, and the document holds only its URL.
-const OTHER_PATHS: [&str; 9] = [
+/// A logo is a file, and the document holds only its URL. Nor does it hold the keys that sign.
+const OTHER_PATHS: [&str; 10] = [
+    "/tenant/saml/",
     "/tenant/logos/",
     "/admin/",
     "/users/",

@@ -4,7 +4,7 @@
 #   BOOLEAN       true or false              %             a digit
 # Each secret contains S3CRET. TENANT becomes the id of the tenant.
 #
-# Fields without random values: tenant, revision, env, file, privateKey, ldapConnection, and the ids userIds, organizationIds and organizationId.
+# Fields without random values: tenant, revision, env, file, privateKey, metadataXml, ldapConnection, and the ids userIds, organizationIds and organizationId.
 source: git
 settings~:
   applicationUrl~: https://app%.example.com/
@@ -168,6 +168,40 @@ clients~:
     homeUrl~: *url
     access~: {allow~: {groups~groups: *groups}}
     enabled~: BOOLEAN
+  payroll~:
+    name: Payroll
+    subject~: {oneOf: [id, externalId, formerId]}
+    access~: {allow~: {groups~groups: *groups}}
+    saml:
+      entityId: urn:payroll:%
+      acsUrls: [https://b%.example.com/acs, https://a.example.com/acs]
+      sloUrl~: *url
+      nameId~: {oneOf: [persistent, email, username, transient]}
+      nameIdValue~: user.externalId
+      attributes~: {oneOf: [[], [{name: role, value: "'%'", nameFormat~: uri, friendlyName~: Role, userInput~: BOOLEAN}]]}
+      defaultRelayState~: /page%
+      encryptionCertificate~: &application |
+        -----BEGIN CERTIFICATE-----
+        MIIDBTCCAe2gAwIBAgIUZvr0Z4/rkUQdjfM/q24kLCQcQg0wDQYJKoZIhvcNAQEL
+        BQAwEjEQMA4GA1UEAwwHc3AudGVzdDAeFw0yNjEyMjYxMzQ5MzZaFw0zNjEyMjMx
+        MzQ5MzZaMBIxEDAOBgNVBAMMB3NwLnRlc3QwggEiMA0GCSqGSIb3DQEBAQUAA4IB
+        DwAwggEKAoIBAQCry8Aqe6O4l6O1ojyorJ1dilnY2QAnPZ64k2r+1PxSg2i/Y6N4
+        +wL5cA0PIYcFvhCqSlMRwpkAtOzrxHMZuEXYP7X+QC7jM6skf5SeLFyqiNiyGDm4
+        XN4RnP1QHX0xKNbrqwMdHKCdVhyxoH76hUzFdTlrqZyoyL9oCEDph1Cy8abSA9TL
+        QJhD8GCTToT9uxMFsgEcsFSFF9nvUPXQOI8b2uhmDYHxWRuwAlwCU/+nPV/8Bk17
+        Eb3ysXzdION/+6DKx6c0dwGKO88vmFQiaYleMAS9ltw73ccU+0tsYN2eOUVwuoCP
+        BBYbiMnIECMB5zmRqImHGi7JHP+/NZ90TGWZAgMBAAGjUzBRMB0GA1UdDgQWBBTY
+        aDr0zjvSBIl1iexdSFwGiiLEKTAfBgNVHSMEGDAWgBTYaDr0zjvSBIl1iexdSFwG
+        iiLEKTAPBgNVHRMBAf8EBTADAQH/MA0GCSqGSIb3DQEBCwUAA4IBAQCSo8lzoPSW
+        zJM7IdrjP+1i8Hl27f4jjyj6VchQgzs4wnPc9hD2uqAl0pvDSgw2PWAfoSoHZ5R3
+        ltdtalpau3Ac2eHEt00XyC6G1rzc8O3jSRA6WvDIDUYa0I9QCoKBxYbGSGB+/Gv/
+        tWXCEQyLz2jf0bsKE9FHUbk+3yGqpQLZVy3LS8mf/Ludoz19sb6kqX2du+QkMvrv
+        R3tNh7oOyky6YLei52fqQnowv3VhIMq+gEInd489Rl1B4aOuEK2EO6nCu52/3Tsd
+        LaqW2PhhauId2dBV/XTKOkXDMCULJGlSsR+kRq9w2Gk4GZXHoOHGI8UEhzpnlihb
+        pf7f1JEEqBdB
+        -----END CERTIFICATE-----
+      certificates~signed: [*application]
+      requireSignedRequests~signed: BOOLEAN
   job~issuers:
     name: Job
     authMethod: federated_jwt

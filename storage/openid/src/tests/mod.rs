@@ -4,6 +4,7 @@ mod admission;
 mod clients;
 mod families;
 mod forward_auth;
+mod saml_clients;
 mod strangers;
 mod workloads;
 
