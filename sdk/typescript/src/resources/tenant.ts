@@ -69,4 +69,22 @@ export class CurrentTenant extends Resource {
   rotateSigningKey(options?: CallOptions) {
     return this.request('POST /tenant/signing-keys/rotate', {}, options);
   }
+
+  samlCertificates(options?: CallOptions) {
+    return this.request('GET /tenant/saml/certificates', {}, options);
+  }
+
+  /** Adds a certificate to the SAML metadata. Without a body, Janua generates it. */
+  addSamlCertificate(body: Body<'POST /tenant/saml/certificates'> = {}, options?: CallOptions) {
+    return this.request('POST /tenant/saml/certificates', { body }, options);
+  }
+
+  activateSamlCertificate(certificateId: string, options?: CallOptions) {
+    const path = { certificateId };
+    return this.request('POST /tenant/saml/certificates/{certificateId}/activate', { path }, options);
+  }
+
+  deleteSamlCertificate(certificateId: string, options?: CallOptions) {
+    return this.request('DELETE /tenant/saml/certificates/{certificateId}', { path: { certificateId } }, options);
+  }
 }
