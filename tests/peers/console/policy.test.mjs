@@ -244,6 +244,30 @@ test('find out why a user cannot sign in', async () => {
   }
 });
 
+test('the page of a user offers only the emails that the tenant allows', async () => {
+  const { id, api } = await start('mails');
+  const user = await api('POST /users', { email: 'ada@example.com', emailVerified: true });
+  await visitor.open(`${id}/users/${user.id}`);
+  async function change(settings) {
+    await api('PATCH /tenant', { settings });
+    await visitor.reload();
+  }
+  for (const [reset, kinds] of [
+    [true, ['Password reset', 'Magic link']],
+    [false, ['Magic link']],
+  ]) {
+    await change({ passwords: { reset } });
+    await visitor.button('Send email').click();
+    await dialog.waitFor();
+    assert.deepEqual(await dialog.locator('.option .name').allInnerTexts(), kinds);
+    await confirm();
+    await visitor.see('Email sent to ada@example.com.');
+  }
+  await change({ login: { methods: ['password'] } });
+  await visitor.card('Profile').waitFor();
+  assert.equal(await visitor.button('Send email').count(), 0);
+});
+
 test('give a role to a team, see why a user has it, and limit scopes to it', async () => {
   const { id, api } = await start('nested');
   const role = await api('POST /groups', { name: 'Editors' });

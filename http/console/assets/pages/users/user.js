@@ -71,7 +71,7 @@ function Overview({ id, tenant }) {
   const { user, sessions, organizations } = query.data;
   // The sessions of applications end with that of their browser, and share its row.
   const logins = sessions.filter(({ browserSessionId }) => !sessions.some(({ id }) => id === browserSessionId));
-  const actions = userActions({ ...user, sessionCount: logins.length });
+  const actions = userActions({ ...user, sessionCount: logins.length }, tenant.settings);
   const name = fullName(user) || loginName(user);
   const picture = html`<${Avatar} name=${name} kind="large" />`;
   const lead = html`<div class="actions">${name !== loginName(user) && loginName(user)}${userStatus(user)}</div>`;
@@ -82,7 +82,7 @@ function Overview({ id, tenant }) {
     Boolean(user.email) &&
     !user.ldapConnectionId &&
     [actions.sendWelcome, actions.createPasswordLink].map((one) => actionButton(one, 'plain small'));
-  const hasLink = !user.ldapConnectionId || (Boolean(user.email) && !user.emailVerified);
+  const hasLink = user.email ? mailKinds(user, tenant.settings).length > 0 : !user.ldapConnectionId;
   return html`
     <${Page} title=${name} lead=${lead} picture=${picture} parent=${parent} actions=${hasLink && actionButton(user.email ? actions.sendMail : actions.createPasswordLink)}>
       <${Pending} query=${query} />
@@ -192,8 +192,12 @@ function loginMethods({ user, mfa, passkeys, identities }, actions) {
   ];
 }
 
-/** @param {Api.ManagedUser} user */
-function userActions(user) {
+/**
+ * @param {Api.ManagedUser} user
+ * @param {Tenant['settings']} settings
+ */
+function userActions(user, settings) {
+  const kinds = mailKinds(user, settings);
   const path = { userId: user.id };
   const endsSessions = plural(user.sessionCount, 'Ends {count} session.', 'Ends {count} sessions.');
   return {
@@ -296,8 +300,8 @@ function userActions(user) {
       icon: 'mail',
       description: t('The link goes to {email}. You do not see it.', { email: loginName(user) }),
       obstacle: user.status === 'suspended' ? t('A suspended user receives no emails.') : undefined,
-      initial: { kind: user.emailVerified && !user.ldapConnectionId ? 'password_reset' : 'verification' },
-      fields: [{ name: 'kind', label: t('Kind of email'), type: 'radios', choices: mailKinds(user) }],
+      initial: { kind: kinds[0]?.value },
+      fields: [{ name: 'kind', label: t('Kind of email'), type: 'radios', choices: kinds }],
       success: t('Email sent to {email}.', { email: loginName(user) }),
     }),
     createPasswordLink: action({
@@ -431,15 +435,20 @@ function credentialActions(userId) {
 }
 
 /**
- * @param {Api.ManagedUser} user
- * @returns {Choice[]}
+ * Returns the kinds of email that the tenant's settings allow for a user.
+ * @type {(user: Api.ManagedUser, settings: Tenant['settings']) => Choice[]}
  */
-function mailKinds({ emailVerified, ldapConnectionId }) {
-  const verification = { value: 'verification', label: t('Verification'), hint: t('Confirms the email address.') };
-  if (ldapConnectionId) return [verification];
+function mailKinds({ emailVerified, ldapConnectionId }, { login, passwords }) {
+  const methods = ldapConnectionId ? [] : login.methods;
+  const hasReset = methods.includes('password') && passwords.reset;
+  const hasMagicLink = methods.includes('magicLink');
   return [
-    ...(emailVerified ? [] : [verification]),
-    { value: 'password_reset', label: t('Password reset'), hint: t('Lets the user choose a new password.') },
-    { value: 'magic_link', label: t('Magic link'), hint: t('Signs the user in once.') },
-  ];
+    !emailVerified && { value: 'verification', label: t('Verification'), hint: t('Confirms the email address.') },
+    hasReset && {
+      value: 'password_reset',
+      label: t('Password reset'),
+      hint: t('Lets the user choose a new password.'),
+    },
+    hasMagicLink && { value: 'magic_link', label: t('Magic link'), hint: t('Signs the user in once.') },
+  ].filter((kind) => kind !== false);
 }
