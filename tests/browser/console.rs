@@ -83,6 +83,13 @@ fn an_application_is_connected_restricted_and_impersonated_by_clicking() {
 }
 
 #[test]
+#[ignore = "needs Chromium, curl and Node.js"]
+fn a_saml_application_is_connected_by_clicking() {
+    require(Requirement::Curl);
+    pass("saml.test.mjs");
+}
+
+#[test]
 #[ignore = "needs Chromium and Node.js"]
 fn managed_resources_and_settings_name_their_source() {
     pass("managed.test.mjs");

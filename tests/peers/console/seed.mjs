@@ -60,6 +60,8 @@ export async function seed(node, slug, mark = (text) => text) {
     sdk: { origin: 'https://shop.acme.example' },
     access: { mfa: 'required' },
   });
+  const saml = { entityId: 'https://hr.acme.example/sp', acsUrls: ['https://hr.acme.example/acs'] };
+  const payroll = await api('POST /clients', { name: mark('Payroll'), saml });
 
   const users = await seedUsers(tenant, mark);
   const group = await seedGroup(tenant, users, mark);
@@ -75,7 +77,7 @@ export async function seed(node, slug, mark = (text) => text) {
   );
   const [event] = (await api('POST /audit/events', {})).events;
   const mail = await until('a mail', async () => (await node.api('GET /admin/outbox')).mails[0]);
-  return { tenant, user, group, organization, connection, client, shop, webhook, delivery, event, mail };
+  return { tenant, user, group, organization, connection, client, shop, payroll, webhook, delivery, event, mail };
 }
 
 async function seedUsers({ api, send }, mark) {
@@ -172,7 +174,7 @@ export const LISTS = [
 export const OPERATOR_PAGES = ['tenants', 'cluster', 'backups', 'email/outbox', 'audit/console'];
 
 /** Returns the addresses of the pages of a tenant, with every tab. */
-export function tenantPages({ user, group, organization, connection, client, shop, webhook, delivery, event }) {
+export function tenantPages({ user, group, organization, connection, client, shop, payroll, webhook, delivery, event }) {
   const tabs = (page, ...names) => names.map((name) => `${page}/${name}`);
   return [
     ...LISTS.map((page) => (page === 'audit' ? `audit?row=${event.id}` : page)),
@@ -192,9 +194,11 @@ export function tenantPages({ user, group, organization, connection, client, sho
     ),
     ...tabs(`applications/${client.id}`, 'proxy', 'credentials', 'access', 'claims', 'delegation', 'settings', 'grants'),
     ...tabs(`applications/${shop.id}`, 'setup', 'settings'),
+    ...tabs(`applications/${payroll.id}`, 'setup', 'attributes', 'settings'),
     ...tabs(`webhooks/${webhook.id}`, `deliveries?row=${delivery.id}`, 'settings'),
     ...tabs('sign-in', 'methods', 'providers', 'registration', 'security', 'tokens'),
     ...tabs('administrators', 'team', 'account'),
+    'applications?view=saml',
     'applications?view=settings',
     'branding',
     'configuration',

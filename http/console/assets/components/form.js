@@ -268,6 +268,7 @@ function Control({
         <select ...${shared}>${choices.map(({ value, label, isDisabled }) => html`<option value=${value} disabled=${isDisabled}>${label}</option>`)}</select>`;
     case 'textarea':
     case 'lines':
+    case 'pem':
     case 'json': {
       const rows = Math.min(Math.max(input.split('\n').length + 1, type === 'json' ? 4 : 2), 14);
       return html`<textarea ...${typed} class=${type === 'textarea' ? '' : 'mono'} rows=${rows} />`;

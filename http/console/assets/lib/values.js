@@ -51,6 +51,11 @@ export const FIELD_TYPES = {
     format: (value) => (value ?? []).join('\n'),
     parse: (/** @type {string} */ input) => input.split('\n').flatMap((line) => line.trim() || []),
   },
+  /** A list of PEM blocks. */
+  pem: {
+    format: (value) => (value ?? []).join('\n'),
+    parse: (/** @type {string} */ input) => input.split(/(?=-----BEGIN)/).flatMap((block) => block.trim() || []),
+  },
   json: {
     format: (value) => (value ? JSON.stringify(value, null, 2) : ''),
     parse: (input) => (input.trim() ? JSON.parse(input) : null),

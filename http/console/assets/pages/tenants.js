@@ -156,7 +156,7 @@ function tenantActions(tenant) {
         fields: [
           { name: 'publicUrl', label: t('Public URL'), placeholder: 'https://login.example.com' },
           { name: 'issuerPath', label: t('Issuer path of Keycloak'), placeholder: '/realms/example' },
-          { name: 'force', label: t('Change it even if passkeys or connections stop working'), type: 'checkbox' },
+          { name: 'force', label: t('Change it even if passkeys, connections or SAML logins fail'), type: 'checkbox' },
         ],
         success: t('Saved {name}.', { name }),
       }),

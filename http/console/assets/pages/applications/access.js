@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 
 import { Card, FormCard, person, status } from '../../components/index.js';
 import { action, html, link, request, t, useDebounced, useQuery } from '../../lib/index.js';
+import { SAML_SESSIONS } from './saml.js';
 import { OfflineAccess } from './scope-groups.js';
 
 /** @type {Record<string, string>} */
@@ -58,7 +59,7 @@ const FIELDS = [
     name: 'access.impersonation',
     label: t('Allow impersonation'),
     type: 'checkbox',
-    hint: t('The application recognizes it only by the claim “act”.'),
+    hint: t('Tokens show it only by the claim “act”, and SAML assertions not at all.'),
   },
 ];
 
@@ -72,7 +73,7 @@ export function Access({ client }) {
     role: 'admin',
     label: t('Save'),
     title: t('Access rule'),
-    description: t('Saving ends the tokens of all logins that do not meet the rule.'),
+    description: client.saml ? SAML_SESSIONS : t('Saving ends the tokens of all logins that do not meet the rule.'),
     current: { access: saved, local: { audience } },
     fields: FIELDS,
     body({ local, access }) {
@@ -82,7 +83,7 @@ export function Access({ client }) {
     },
     success: t('Saved {name}.', { name }),
   });
-  const hasTokens = !client.sdk && client.grantTypes.includes('refresh_token');
+  const hasTokens = !client.sdk && !client.saml && client.grantTypes.includes('refresh_token');
   return html`
     <${FormCard} action=${save} />
     <${Check} clientId=${clientId} />

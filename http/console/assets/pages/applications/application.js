@@ -27,6 +27,8 @@ import { Delegation } from './delegation.js';
 import { ForwardAuth } from './forward-auth.js';
 import { clientStatus } from './list.js';
 import { RedirectPatterns } from './redirect-patterns.js';
+import { SamlAttributes } from './saml-attributes.js';
+import { SAML_FIELDS, SAML_SESSIONS, SamlSetup } from './saml.js';
 import { SdkSetup } from './sdk.js';
 
 /** @typedef {{ client: import('./list.js').Client, tenant: Tenant, params: PageProps['params'] }} TabProps */
@@ -47,6 +49,19 @@ const SDK_TABS = [
   ...TABS.filter(({ name }) => ['access', 'claims', 'settings'].includes(name)),
 ];
 
+const SAML_TABS = [
+  { name: 'setup', label: t('Setup'), component: SamlSetup },
+  { name: 'attributes', label: t('Attributes'), component: SamlAttributes },
+  ...TABS.filter(({ name }) => ['access', 'settings'].includes(name)),
+];
+
+/** @param {TabProps['client']} client */
+function tabsOf({ saml, sdk, forwardAuth }) {
+  if (saml) return SAML_TABS;
+  if (sdk) return SDK_TABS;
+  return forwardAuth ? PROXY_TABS : TABS;
+}
+
 /** @param {PageProps} props */
 export function Application({ tenant, id, tab, params }) {
   const query = useQuery(request('GET /clients/{clientId}', { path: { clientId: id } }));
@@ -61,7 +76,7 @@ export function Application({ tenant, id, tab, params }) {
       parent=${{ href: link('applications'), label: t('Applications') }}
       actions=${shown?.homeUrl && html`<${ExternalLink} href=${shown.homeUrl}>${t('Open application')}<//>`}
     >
-      ${loaded(query, (client) => tabs(client.sdk ? SDK_TABS : client.forwardAuth ? PROXY_TABS : TABS, { selected: tab, href, props: { client, tenant, params } }))}
+      ${loaded(query, (client) => tabs(tabsOf(client), { selected: tab, href, props: { client, tenant, params } }))}
     <//>`;
 }
 
@@ -164,6 +179,27 @@ function Grants({ client, params: { cursor } }) {
 
 const choices = (/** @type {string[]} */ ...values) => values.map((value) => ({ value, label: value }));
 
+/** @type {Fields[number]} */
+const ORGANIZATION = {
+  name: 'organizationId',
+  label: t('Restrict to an organization'),
+  type: 'organizations',
+  isSingle: true,
+};
+
+/** @type {Fields[number]} */
+const SUBJECT = {
+  name: 'subject',
+  label: t('Subject in tokens'),
+  type: 'select',
+  isHalf: true,
+  choices: [
+    { value: 'id', label: t('User ID') },
+    { value: 'externalId', label: t('External ID') },
+    { value: 'formerId', label: t('ID before the import') },
+  ],
+};
+
 /** @type {Fields} */
 const PROFILE = [
   { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
@@ -190,7 +226,7 @@ const GENERAL = [
     isHalf: true,
   },
   { name: 'backchannelLogoutUri', label: t('Back-channel logout URI'), type: 'url' },
-  { name: 'organizationId', label: t('Restrict to an organization'), type: 'organizations', isSingle: true },
+  ORGANIZATION,
   {
     name: 'firstParty',
     label: t('First-party: skip the consent page'),
@@ -273,17 +309,7 @@ const PROTOCOL = [
       { value: 'id', label: t('User ID') },
     ],
   },
-  {
-    name: 'subject',
-    label: t('Subject in tokens'),
-    type: 'select',
-    isHalf: true,
-    choices: [
-      { value: 'id', label: t('User ID') },
-      { value: 'externalId', label: t('External ID') },
-      { value: 'formerId', label: t('ID before the import') },
-    ],
-  },
+  SUBJECT,
   {
     name: 'defaultScopes',
     label: t('Scopes added to every request'),
@@ -320,11 +346,21 @@ const PROTOCOL = [
   { name: 'requireDpop', label: t('Require DPoP'), type: 'checkbox' },
 ];
 
+/** @param {TabProps['client']} client */
+function formsOf({ saml, sdk }) {
+  const general = (/** @type {Fields} */ fields) => ({ title: t('General'), fields });
+  const nameId = { ...SUBJECT, label: t('Persistent NameID') };
+  if (saml) return [general([...PROFILE, ORGANIZATION]), { title: 'SAML', fields: [...SAML_FIELDS, nameId] }];
+  if (!sdk) return [general(GENERAL), { title: t('Protocol'), fields: PROTOCOL }];
+  const description = t('Logins return to it. Change it in your code too.');
+  return [general(PROFILE), { title: t('Callback URL'), description, fields: CALLBACK }];
+}
+
 /** @param {TabProps} props */
 function Settings({ client }) {
   const { name, enabled } = client;
   const path = { clientId: client.id };
-  const apis = client.sdk ? undefined : request('GET /resource-servers', { query: { limit: 100 } });
+  const apis = client.sdk || client.saml ? undefined : request('GET /resource-servers', { query: { limit: 100 } });
   const servers = useQuery(apis).data?.resourceServers;
 
   /** @param {Pick<Action<'PATCH /clients/{clientId}'>, 'title' | 'description' | 'fields' | 'current' | 'body'>} form */
@@ -338,6 +374,7 @@ function Settings({ client }) {
       success: t('Saved {name}.', { name }),
       ...form,
     });
+  const samlEffect = client.saml && SAML_SESSIONS;
   const toggle = action({
     operation: 'PATCH /clients/{clientId}',
     path,
@@ -346,7 +383,7 @@ function Settings({ client }) {
     isDestructive: enabled,
     worksWhenManaged: enabled,
     description: enabled
-      ? t('Ends all tokens of the application, and rejects its logins.')
+      ? (samlEffect ?? t('Ends all tokens of the application, and rejects its logins.'))
       : t('The application can sign users in again.'),
     body: () => ({ enabled: !enabled }),
     success: t('Saved {name}.', { name }),
@@ -357,17 +394,13 @@ function Settings({ client }) {
     role: 'admin',
     label: t('Delete application'),
     isDestructive: true,
-    description: t('Ends all tokens and grants of the application for good.'),
+    description: samlEffect ?? t('Ends all tokens and grants of the application for good.'),
     confirmation: name,
     success: t('Deleted {name}.', { name }),
     next: () => link('applications'),
   });
-  const protocol = client.sdk
-    ? { title: t('Callback URL'), description: t('Logins return to it. Change it in your code too.'), fields: CALLBACK }
-    : { title: t('Protocol'), fields: PROTOCOL };
   return html`
-    <${FormCard} action=${section({ title: t('General'), fields: client.sdk ? PROFILE : GENERAL })} />
-    <${FormCard} action=${section(protocol)} />
+    ${formsOf(client).map((form) => html`<${FormCard} action=${section(form)} />`)}
     ${servers?.length ? html`<${FormCard} action=${section(apiAccess(client, servers))} />` : null}
     ${actionCard(t('Danger zone'), [toggle, remove])}`;
 }

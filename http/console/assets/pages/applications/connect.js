@@ -1,8 +1,9 @@
-/** The one dialog that connects an application: with an SDK, with OpenID Connect, or behind a proxy. */
+/** The one dialog that connects an application: with an SDK, with OpenID Connect or SAML, or behind a proxy. */
 
 import { CodeBlock, CopyField, logoOf, Secret, ShownOnce } from '../../components/index.js';
 import { action, html, link, t } from '../../lib/index.js';
 import { FRAMEWORKS, PRODUCTS, SDK_CALLBACK } from './frameworks.js';
+import { connectSaml, SAML } from './saml.js';
 
 /** @typedef {{ label: string, hint: string, icon: IconName, settings: Partial<BodyOf<'POST /clients'>> }} Preset */
 
@@ -59,7 +60,8 @@ const PRESETS = [WEB, SINGLE_PAGE, NATIVE, SERVICE];
  * Returns the preset that is closest to a client. The server stores none.
  * @param {import('./list.js').Client} client
  */
-export function presetOf({ authMethod, grantTypes, redirectUris, forwardAuth, sdk }) {
+export function presetOf({ authMethod, grantTypes, redirectUris, forwardAuth, sdk, saml }) {
+  if (saml) return SAML;
   if (sdk) return SDK;
   if (forwardAuth) return PROXY;
   if (authMethod !== 'none') return grantTypes.includes('authorization_code') ? WEB : SERVICE;
@@ -92,6 +94,7 @@ export function connectApplication(tenant) {
       { label: t('Your code, with an SDK'), actions: FRAMEWORKS.map((one) => connectFramework(tenant, one)) },
       { label: t('Products'), actions: [...PRODUCTS.map((one) => connectProduct(tenant, one)), connectProxy] },
       { label: t('Anything else, with OpenID Connect'), actions: PRESETS.map((one) => createClient(tenant, one)) },
+      { label: 'SAML 2.0', actions: [connectSaml(issuerOf(tenant))] },
     ],
   };
 }

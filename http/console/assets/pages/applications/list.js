@@ -21,8 +21,9 @@ import {
 import { action, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
 import { placesOf, saveSection } from '../settings/section.js';
 import { Claims } from './claims.js';
-import { callbackOf, connectApplication, presetOf } from './connect.js';
+import { callbackOf, connectApplication, issuerOf, presetOf } from './connect.js';
 import { TrustedIssuers, trustIssuer } from './issuers.js';
+import { SamlProvider } from './saml.js';
 import { ScopeGroups } from './scope-groups.js';
 
 /** @typedef {Output<'GET /clients/{clientId}'>} Client */
@@ -39,7 +40,7 @@ const COLUMNS = [
   },
   {
     label: t('Client ID or callback'),
-    cell: (client) => html`<${Id} value=${callbackOf(client) ?? client.clientId} />`,
+    cell: (client) => html`<${Id} value=${callbackOf(client) ?? client.saml?.entityId ?? client.clientId} />`,
   },
   { label: t('Status'), cell: clientStatus },
   { label: t('Created'), cell: (client) => time(client.createdAt) },
@@ -49,6 +50,7 @@ const TABS = [
   { name: '', label: t('Applications'), component: Clients },
   { name: 'apis', label: t('APIs'), component: ResourceServers },
   { name: 'issuers', label: t('Trusted issuers'), component: TrustedIssuers },
+  { name: 'saml', label: 'SAML', component: SamlProvider },
   { name: 'settings', label: t('Settings'), component: Settings },
 ];
 
@@ -58,8 +60,8 @@ export function Applications(props) {
   const ofView = { apis: createResourceServer, issuers: trustIssuer }[view ?? ''];
   const create = view !== 'settings' && actionButton(ofView ?? connectApplication(props.tenant), 'primary');
   return html`
-    <${Page} title=${t('Applications')} lead=${t('Software that signs users in, with an SDK or with OpenID Connect.')} actions=${create}>
-      ${tabs(TABS, { selected: view, href: (view) => link('applications', { view }), props })}
+    <${Page} title=${t('Applications')} lead=${t('Software that signs users in, with an SDK, OpenID Connect or SAML.')} actions=${create}>
+      ${tabs(TABS, { selected: view, href: (view) => link('applications', { view }), props: { ...props, issuer: issuerOf(props.tenant) } })}
     <//>`;
 }
 
@@ -137,6 +139,7 @@ const SECTIONS = [OTHER_URLS, PROVIDER];
 export const applicationPlaces = () => [
   { label: t('APIs'), params: { view: 'apis' } },
   { label: t('Trusted issuers'), params: { view: 'issuers' } },
+  { label: t('SAML certificates'), params: { view: 'saml' } },
   ...SECTIONS.flatMap((section) => placesOf(section, { params: { view: 'settings' } })),
 ];
 

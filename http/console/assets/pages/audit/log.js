@@ -165,6 +165,7 @@ const SUBJECTS = {
   webhook: t('Webhooks'),
   client: t('Applications'),
   resource_server: t('APIs'),
+  saml_certificate: t('SAML certificates'),
   trusted_issuer: t('Trusted issuers'),
   grant: t('Grants'),
   tenant: t('Tenant'),

@@ -1,0 +1,121 @@
+/** SAML applications, and the tenant as their identity provider. */
+
+import { actionButton, Card, CopyField, Id, rowActions, status, table, time } from '../../components/index.js';
+import { action, html, link, request, t, useQuery } from '../../lib/index.js';
+
+export const SAML = { icon: /** @type {IconName} */ ('signIn'), label: t('SAML application') };
+
+export const SAML_SESSIONS = t('Applies to new logins. Janua cannot end the sessions that the application keeps.');
+
+const isShown = (/** @type {Values} */ values) => !values.saml.metadataXml;
+
+/** @type {FieldOf<'POST /clients'>[]} */
+const METADATA = [
+  { name: 'saml.metadataXml', label: t('Metadata of the application (XML, optional)'), type: 'textarea' },
+  { name: 'saml.entityId', label: t('Entity ID of the application'), isRequired: true, isShown },
+  { name: 'saml.acsUrls', label: t('ACS URLs'), type: 'lines', hint: t('One per line.'), isRequired: true, isShown },
+];
+
+const NAME_IDS = ['persistent', 'email', 'username', 'transient'].map((value) => ({ value, label: value }));
+
+/** @type {FieldOf<'PATCH /clients/{clientId}'>[]} */
+export const SAML_FIELDS = [
+  ...METADATA,
+  { name: 'saml.sloUrl', label: t('Logout URL'), type: 'url', isShown },
+  { name: 'saml.certificates', label: t('Signing certificates (PEM)'), type: 'pem', isShown },
+  { name: 'saml.requireSignedRequests', label: t('Require signed requests'), type: 'checkbox' },
+  { name: 'saml.encryptionCertificate', label: t('Encryption certificate (PEM)'), type: 'textarea' },
+  { name: 'saml.nameId', label: t('NameID format'), type: 'select', choices: NAME_IDS, isHalf: true },
+  { name: 'saml.nameIdValue', label: t('CEL expression for the NameID'), placeholder: t('Automatic'), isHalf: true },
+  { name: 'saml.defaultRelayState', label: t('RelayState of the start URL'), isHalf: true },
+];
+
+/** @param {string} issuer */
+export function connectSaml(issuer) {
+  const hint = t('If the application needs the certificate first, see Applications → SAML.');
+  const before = () =>
+    html`<${CopyField} label=${t('Metadata URL of the identity provider')} value="${issuer}/saml/metadata" hint=${hint} />`;
+  return action({
+    ...SAML,
+    operation: 'POST /clients',
+    role: 'admin',
+    submitLabel: t('Connect'),
+    description: t('Every user can sign in to it until you restrict its access.'),
+    fields: [{ name: 'name', label: t('Name'), isRequired: true, before }, ...METADATA],
+    next: ({ id }) => link(`applications/${id}`),
+  });
+}
+
+/** @param {{ issuer: string, certificate?: string | null }} props */
+function ProviderValues({ issuer, certificate }) {
+  return html`
+    <${Card} title=${t('Identity provider')} description=${t('Enter the metadata URL in the application, or else the other values.')}>
+      <div class="stack">
+        <${CopyField} label=${t('Metadata URL')} value="${issuer}/saml/metadata" />
+        <${CopyField} label=${t('Entity ID')} value=${issuer} />
+        <${CopyField} label=${t('Login and logout URL')} value="${issuer}/saml" />
+        ${certificate && html`<${CopyField} label=${t('Certificate')} value=${certificate} />`}
+      </div>
+    <//>`;
+}
+
+/** @param {import('./application.js').TabProps} props */
+export function SamlSetup({ client: { saml } }) {
+  return html`
+    <${ProviderValues} issuer=${saml?.idpEntityId} certificate=${saml?.idpCertificate} />
+    <${Card} title=${t('Login that begins at Janua')}><${CopyField} label=${t('Start URL')} value=${saml?.startUrl} /><//>`;
+}
+
+const addCertificate = action({
+  operation: 'POST /tenant/saml/certificates',
+  role: 'admin',
+  label: t('Add certificate'),
+  description: t('Leave both fields empty to generate one.'),
+  fields: [
+    { name: 'certificate', label: `${t('Certificate')} (PEM)`, type: 'textarea' },
+    { name: 'privateKey', label: `${t('Private key')} (PEM)`, type: 'textarea', isSecret: true },
+  ],
+});
+
+/** @param {string} certificateId */
+function certificateActions(certificateId) {
+  const shared = /** @type {const} */ ({ path: { certificateId }, role: 'admin' });
+  return rowActions(
+    action({
+      ...shared,
+      operation: 'POST /tenant/saml/certificates/{certificateId}/activate',
+      label: t('Activate'),
+      description: t('Logins fail at every application that does not have this certificate yet.'),
+    }),
+    action({
+      ...shared,
+      operation: 'DELETE /tenant/saml/certificates/{certificateId}',
+      label: t('Delete'),
+      isDestructive: true,
+      description: t('Removes the certificate from the metadata, and deletes its private key.'),
+    }),
+  );
+}
+
+/** @param {{ issuer: string }} props */
+export function SamlProvider({ issuer }) {
+  const query = useQuery(request('GET /tenant/saml/certificates', {}));
+  const rows = query.data?.certificates;
+  const description = t('Give a new certificate to every application before you activate it.');
+  return html`
+    <${Card} title=${t('Certificates')} description=${description} actions=${actionButton(addCertificate)}>
+      ${table({
+        query,
+        rows,
+        columns: [
+          { label: 'ID', cell: ({ id }) => html`<${Id} value=${id} />` },
+          { label: t('Status'), cell: ({ active }) => (active ? status('good', t('Active')) : t('Inactive')) },
+          { label: t('Expires'), cell: ({ expiresAt }) => time(expiresAt) },
+          { label: t('Actions'), isActions: true, cell: ({ id, active }) => !active && certificateActions(id) },
+        ],
+        details: { id: ({ id }) => id, content: (row) => html`<${CopyField} label="PEM" value=${row.certificate} />` },
+        empty: { icon: 'key', text: t('Add a certificate now, or let the first SAML application create one.') },
+      })}
+    <//>
+    <${ProviderValues} issuer=${issuer} certificate=${rows?.find(({ active }) => active)?.certificate} />`;
+}
