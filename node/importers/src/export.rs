@@ -43,6 +43,11 @@ pub trait Source {
         None
     }
 
+    /// The `privateKey` and the `certificate` that the SAML applications of the source trust.
+    fn saml_key(&self) -> Option<&Value> {
+        None
+    }
+
     /// Adds the values that other parts of the export have for a user.
     fn complete(&self, _: &mut ExportedUser) {}
 

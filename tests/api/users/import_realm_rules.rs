@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 const SECRET: &str = "Zk3mP9aQEAGUZ8KqW2xv7NdR5tYb1LcH";
 const PASSWORD: &str = "lantern-ada-42";
 
-fn with(mut object: Value, fields: Value) -> Value {
+pub fn with(mut object: Value, fields: Value) -> Value {
     for (name, value) in fields.as_object().into_iter().flatten() {
         object[name] = value.clone();
     }
@@ -30,7 +30,7 @@ fn password() -> Value {
     realm["users"][0]["credentials"][0].take()
 }
 
-fn user(name: &str, fields: Value) -> Value {
+pub fn user(name: &str, fields: Value) -> Value {
     let usual = json!({
         "id": name, "username": name, "email": format!("{name}@example.com"), "enabled": true,
         "credentials": [password()],
@@ -51,18 +51,18 @@ fn sorted(list: &Value) -> String {
     Vec::from_iter(BTreeSet::from_iter(names)).join(" ")
 }
 
-struct MovedRealm {
-    node: Node,
-    report: String,
-    document: Value,
+pub struct MovedRealm {
+    pub node: Node,
+    pub report: String,
+    pub document: Value,
 }
 
 impl MovedRealm {
-    async fn of(fields: Value) -> Self {
+    pub async fn of(fields: Value) -> Self {
         Self::at(Node::start().await, fields, &[]).await
     }
 
-    async fn at(node: Node, fields: Value, options: &[&str]) -> Self {
+    pub async fn at(node: Node, fields: Value, options: &[&str]) -> Self {
         let usual = json!({ "realm": "r", "users": [user("ada", Value::Null)], "clients": [client("shop", Value::Null)] });
         let [input, output] = ["realm.json", "document.json"].map(|it| node.directory().join(it));
         fs::write(&input, with(usual, fields).to_string()).expect("a file");
@@ -87,7 +87,7 @@ impl MovedRealm {
         Janua::command(line.split(' ')).against(&self.node).run().await.expect_success();
     }
 
-    fn expect_note(&self, note: &str) {
+    pub fn expect_note(&self, note: &str) {
         assert!(self.report.contains(note), "{note}: {}", self.report);
     }
 

@@ -5,6 +5,7 @@ mod import_command;
 mod import_passkeys;
 mod import_realm;
 mod import_realm_rules;
+mod import_saml;
 mod imports;
 mod managed;
 mod required_actions;

@@ -215,7 +215,7 @@ impl<'a> ClientClaims<'a> {
     }
 
     /// Joins the parts of a claim to one expression that compiles.
-    fn fit(&mut self, name: &str, mut parts: Vec<Part>) -> Option<String> {
+    pub fn fit(&mut self, name: &str, mut parts: Vec<Part>) -> Option<String> {
         while !parts.is_empty() {
             let mut candidates = (0..=MAX_OPEN_PARTS).rev().map(|open| self.join(&parts, open));
             if let Some(fitting) = candidates.find(|it| Expression::compile(it, false).is_ok()) {

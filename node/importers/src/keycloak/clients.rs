@@ -13,6 +13,7 @@ use super::flows::Flow;
 use super::mappers::Mappers;
 use super::realm::{Realm, is_off, is_true, names, texts};
 use super::roles::{self, RoleSet};
+use super::saml::is_saml;
 use super::scopes::{self, ClientScope};
 use super::settings::required_action;
 use crate::export::Notes;
@@ -49,48 +50,62 @@ const ACCESS_RULES: [(&str, &str); 3] = [
 /// Returns the entry of a client, or the reason why it has none.
 pub fn translate(client: &Value, realm: &Realm, notes: &mut Notes) -> Result<Value, &'static str> {
     let id = client["clientId"].as_str().unwrap_or_default();
-    if client["protocol"].as_str().is_some_and(|protocol| protocol != "openid-connect") {
-        return Err("it uses SAML or another protocol than OpenID Connect");
-    }
-    if is_true(&client["bearerOnly"]) {
-        return Err("it is bearer-only; an API that verifies tokens needs no client");
-    }
-    if !ClientId::can_be_chosen(id) {
-        return Err("its id must match [A-Za-z0-9._-]{3,64}");
-    }
     let name = text(&client["name"]).filter(|name| !name.starts_with("${") && name.len() <= 100);
     let entry = json!({
-        "name": name.as_deref().unwrap_or(id),
-        "firstParty": !is_true(&client["consentRequired"]),
+        "name": name.unwrap_or_else(|| format!("{id:.100}")),
         // The import stores Keycloak's id of a user there, so `sub` stays.
         "subject": "formerId",
         "requireVerifiedEmail": is_true(&realm.fields["verifyEmail"]),
-        "accessTokenType": if is_true(&client["attributes"]["access.token.header.type.rfc9068"]) { "at+jwt" } else { "JWT" },
     });
     let mut translation = Translation { client, realm: &realm.fields, entry, notes };
-    translation.add_credentials()?;
-    translation.add_grants();
+    match client["protocol"].as_str() {
+        _ if is_true(&client["bearerOnly"]) => {
+            return Err("it is bearer-only; an API that verifies tokens needs no client");
+        }
+        Some("saml") => translation.add_saml(realm)?,
+        None | Some("openid-connect") if ClientId::can_be_chosen(id) => {
+            translation.add_openid(realm)?
+        }
+        None | Some("openid-connect") => return Err("its id must match [A-Za-z0-9._-]{3,64}"),
+        Some(_) => return Err("it uses another protocol than OpenID Connect and SAML"),
+    }
     translation.add_urls();
-    translation.add_token_options();
-    translation.add_claims(realm);
     translation.add_access();
-    translation.notes.extend(used(client, &LOST_OPTIONS).into_iter().map(String::from));
     Ok(translation.entry)
 }
 
-struct Translation<'a> {
-    client: &'a Value,
-    realm: &'a Value,
-    entry: Value,
-    notes: &'a mut Notes,
+/// A client, and its entry so far.
+pub struct Translation<'a> {
+    pub client: &'a Value,
+    pub realm: &'a Value,
+    pub entry: Value,
+    pub notes: &'a mut Notes,
 }
 
 impl Translation<'_> {
-    fn attribute(&self, name: &str) -> Option<String> {
+    fn add_openid(&mut self, realm: &Realm) -> Result<(), &'static str> {
+        self.entry["firstParty"] = json!(!is_true(&self.client["consentRequired"]));
+        let has_type = self.has("access.token.header.type.rfc9068");
+        self.entry["accessTokenType"] = json!(if has_type { "at+jwt" } else { "JWT" });
+        self.add_credentials()?;
+        self.add_grants();
+        self.add_token_options();
+        self.add_claims(realm);
+        self.notes.extend(used(self.client, &LOST_OPTIONS).into_iter().map(String::from));
+        Ok(())
+    }
+
+    /// Denies all users, because of a rule without a translation.
+    pub fn close(&mut self, rule: &str) {
+        self.entry["access"]["allow"] = json!({ "groups": [] });
+        self.notes.decide(format!("{rule}; it admits nobody until you set `access.allow`"));
+    }
+
+    pub fn attribute(&self, name: &str) -> Option<String> {
         text(&self.client["attributes"][name])
     }
 
-    fn has(&self, attribute: &str) -> bool {
+    pub fn has(&self, attribute: &str) -> bool {
         is_true(&self.client["attributes"][attribute])
     }
 
@@ -177,9 +192,10 @@ impl Translation<'_> {
             }
             self.entry["postLogoutRedirectUris"] = json!(uris);
         }
+        let logout = self.attribute("backchannel.logout.url").filter(|_| !is_saml(self.client));
         for (field, description, url) in [
             ("homeUrl", "home URL", text(&self.client["baseUrl"])),
-            ("backchannelLogoutUri", "logout URL", self.attribute("backchannel.logout.url")),
+            ("backchannelLogoutUri", "logout URL", logout),
         ] {
             if let Some(url) = url.and_then(|url| self.url(description, &url)) {
                 self.entry[field] = json!(url);
@@ -194,9 +210,10 @@ impl Translation<'_> {
     }
 
     /// Resolves a URL. An invalid one becomes a note.
-    fn url(&mut self, description: &str, url: &str) -> Option<String> {
+    pub fn url(&mut self, description: &str, url: &str) -> Option<String> {
         let url = self.resolve(url);
-        if let Err(rule) = check_uri(&url) {
+        let has_scheme = !is_saml(self.client) || url.starts_with("http");
+        if let Err(rule) = check_uri(&url).and(has_scheme.then_some(()).ok_or("must use https")) {
             self.notes.push(format!("{description} {url}: {rule}"));
             return None;
         }
@@ -283,7 +300,7 @@ impl Translation<'_> {
     }
 
     /// The roles in the scope mappings of the client and of its default scopes; `None` if it sees all.
-    fn visible_roles(&mut self, realm: &Realm, scopes: &[ClientScope<'_>]) -> Option<RoleSet> {
+    pub fn visible_roles(&mut self, realm: &Realm, scopes: &[ClientScope<'_>]) -> Option<RoleSet> {
         let mut visible = realm.hierarchy.scope_of(self.client, self.realm)?;
         for scope in scopes.iter().filter(|scope| scope.roles.is_some()) {
             if scope.is_default {
@@ -345,8 +362,7 @@ impl Translation<'_> {
             if has_own { "its own browser flow" } else { "the browser flow of the realm" };
         let rules = used(self.client, &ACCESS_RULES).into_iter().map(String::from);
         for rule in rules.chain(names(description, flow.unknown.iter().copied())) {
-            self.entry["access"]["allow"] = json!({ "groups": [] });
-            self.notes.decide(format!("{rule}; it admits nobody until you set `access.allow`"));
+            self.close(&rule);
         }
         let is_default = |action: &&str| is_true(&required_action(realm, action)["defaultAction"]);
         if flow.needs_passkey {
@@ -369,12 +385,14 @@ fn check_uri(uri: &str) -> Result<(), &'static str> {
     }
 }
 
+/// True if an option has any value that does not turn it off.
+pub fn is_on(value: &Value) -> bool {
+    let is_negative = |word: String| matches!(word.as_str(), "false" | "0" | "not required");
+    is_true(value) || !text(value).is_none_or(is_negative)
+}
+
 /// Returns the descriptions of the options that a client uses.
-fn used(client: &Value, options: &[(&'static str, &str)]) -> Vec<&'static str> {
-    let is_on = |value: &Value| {
-        let is_negative = |word: String| matches!(word.as_str(), "false" | "0" | "not required");
-        is_true(value) || !text(value).is_none_or(is_negative)
-    };
+pub fn used(client: &Value, options: &[(&'static str, &str)]) -> Vec<&'static str> {
     let used = options.iter().filter(|(_, pointer)| client.pointer(pointer).is_some_and(is_on));
     used.map(|(description, _)| *description).collect()
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::realm::is_true;
-use super::roles::{Role, RoleSet};
+use super::roles::{self, Role, RoleSet};
 use crate::user::elements;
 
 const PASSWORDS: [&str; 2] = ["auth-username-password-form", "auth-password-form"];
@@ -174,11 +174,5 @@ fn narrow(users: &Users, realm: &Value, subflow: &str) -> Users {
         let config = &configs.find(|it| it["alias"] == step["authenticatorConfig"])?["config"];
         config["condUserRole"].as_str().filter(|_| !is_true(&config["negate"]))
     });
-    let Some(role) = role else { return users.clone() };
-    // The name of a client's role begins with the id of the client and a dot.
-    let clients = elements(&realm["clients"]).iter().filter_map(|it| it["clientId"].as_str());
-    let of_clients = clients
-        .chain(["realm-management"])
-        .filter_map(|id| Some(Role::new(Some(id), role.strip_prefix(id)?.strip_prefix('.')?)));
-    Users::WithRole(of_clients.max().unwrap_or_else(|| Role::new(None, role)))
+    role.map_or(users.clone(), |name| Users::WithRole(roles::named(realm, name)))
 }

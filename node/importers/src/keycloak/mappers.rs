@@ -105,7 +105,58 @@ impl Mappers<'_> {
         Ok(vec![Part { path: path_of(&name), ..part }])
     }
 
-    fn attribute(&self, config: &Value) -> Result<Part, &'static str> {
+    /// Translates one of `all` mappers of a SAML client to the values of its attribute.
+    pub fn translate_saml(
+        &self,
+        mapper: &Value,
+        all: &[&Value],
+    ) -> Result<Vec<Part>, &'static str> {
+        let config = &mapper["config"];
+        Ok(match mapper["protocolMapper"].as_str().unwrap_or_default() {
+            "saml-user-attribute-mapper" | "saml-user-property-mapper" => {
+                let name = &config["user.attribute"];
+                vec![self.attribute(&json!({ "user.attribute": name, "multivalued": true }))?]
+            }
+            "saml-group-membership-mapper" => vec![self.groups(config)],
+            "saml-hardcode-attribute-mapper" => {
+                vec![list(literal(&json!([config["attribute.value"]])))]
+            }
+            "saml-role-list-mapper" => self.saml_roles(all)?,
+            // These change the list of roles, or the NameID.
+            "saml-hardcode-role-mapper"
+            | "saml-role-name-mapper"
+            | "saml-user-attribute-nameid-mapper" => Vec::new(),
+            "saml-organization-membership-mapper"
+                if !is_true(&self.realm.fields["organizationsEnabled"]) =>
+            {
+                Vec::new()
+            }
+            _ => return Err("its type has no translation"),
+        })
+    }
+
+    /// Lists the roles of the realm and of all clients, with those that other mappers add or rename.
+    fn saml_roles(&self, all: &[&Value]) -> Result<Vec<Part>, &'static str> {
+        let (mut role_scope, mut parts) = (self.role_scope.clone(), Vec::new());
+        for mapper in all {
+            let option = |name: &str| mapper["config"][name].as_str().unwrap_or_default();
+            if mapper["protocolMapper"] == "saml-hardcode-role-mapper" {
+                parts.push(list(format!("[{}]", quote(option("role")))));
+            } else if mapper["protocolMapper"] == "saml-role-name-mapper" {
+                let role = roles::named(&self.realm.fields, option("role"));
+                if role_scope.get_or_insert_with(|| self.realm.roles.clone()).remove(&role) {
+                    let (group, name) = (quote(&role.group()), quote(option("new.role.name")));
+                    parts.push(list(format!("{group} in user.groups ? [{name}] : []")));
+                }
+            }
+        }
+        let (rest, config) =
+            (Self { role_scope, ..*self }, json!({ "claim.name": "Role", "multivalued": true }));
+        Ok([parts, rest.roles(&config, false)?, rest.roles(&config, true)?].concat())
+    }
+
+    /// Translates a mapper of a user's property or attribute.
+    pub fn attribute(&self, config: &Value) -> Result<Part, &'static str> {
         let name = config["user.attribute"].as_str().unwrap_or_default();
         let field = match name {
             // Janua has no username with `@`, so anybody can register one as an email address.
@@ -255,6 +306,10 @@ impl Mappers<'_> {
             ..Part::default()
         }
     }
+}
+
+fn list(expression: String) -> Part {
+    Part { expression, is_list: true, ..Part::default() }
 }
 
 /// Translates the mapper of organizations.

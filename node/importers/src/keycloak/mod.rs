@@ -10,6 +10,7 @@ mod passkeys;
 mod profile;
 mod realm;
 mod roles;
+mod saml;
 mod scopes;
 mod settings;
 
@@ -52,6 +53,7 @@ pub struct Keycloak {
     passkey_ids: HashSet<Vec<u8>>,
     /// True if a flow demands a passkey only of the users who have one. Janua has no such rule.
     has_optional_passkey_factor: bool,
+    saml_key: Option<Value>,
 }
 
 /// Reference to a member. A user can choose a username that equals the id of another user.
@@ -82,6 +84,12 @@ impl Source for Keycloak {
         let mut clients = elements(&fields["clients"]).iter().chain([&Value::Null]);
         self.has_optional_passkey_factor =
             clients.any(|client| Flow::of_login(fields, client).has_optional_passkey_factor);
+        if elements(&fields["clients"]).iter().any(saml::is_saml) {
+            self.saml_key = saml::signing_key(fields);
+            if self.saml_key.is_none() {
+                self.notes.decide("the export has no usable RSA key; give Janua's certificate to each SAML application");
+            }
+        }
         if self.needs_users {
             self.notes.extend(omissions(&self.realm.fields));
         }
@@ -96,6 +104,10 @@ impl Source for Keycloak {
 
     fn relying_party(&self) -> Option<String> {
         text(&self.realm.fields["webAuthnPolicyPasswordlessRpId"])
+    }
+
+    fn saml_key(&self) -> Option<&Value> {
+        self.saml_key.as_ref()
     }
 
     fn complete(&self, user: &mut ExportedUser) {
@@ -384,7 +396,9 @@ fn add_app_metadata(user: &mut ExportedUser, record: &Value) {
         match record.get(field) {
             Some(Value::Object(entries)) if !entries.is_empty() => {
                 let mut entries = Vec::from_iter(entries);
-                entries.sort_by_cached_key(|(name, value)| name.len() + value.to_string().len());
+                entries.sort_by_cached_key(|(name, value)| {
+                    (!name.starts_with(saml::NAME_ID_PREFIX), name.len() + value.to_string().len())
+                });
                 for (name, value) in entries {
                     add(&[field, name], value);
                 }

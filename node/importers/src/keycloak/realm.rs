@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::flows::Flow;
 use super::nesting::Nesting;
 use super::roles::{self, Hierarchy, Role, RoleSet};
-use super::{clients, ldap, scopes, settings};
+use super::{clients, ldap, saml, scopes, settings};
 use crate::export::{Configuration, Notes, is_valid_group_name};
 use crate::user::{elements, flag, text};
 
@@ -222,7 +222,7 @@ pub fn translate(
     if realm.keeps_former_usernames() {
         notes.push("usernames with @: tokens keep them, so a new user without a username has the user id as preferred_username".into());
     }
-    if !configuration.clients.is_empty() {
+    if configuration.clients.values().any(|client| client["saml"].is_null()) {
         notes.extend(TOKEN_NOTES.map(String::from));
     }
     notes.extend(untranslated(&realm.fields));
@@ -291,10 +291,11 @@ fn section(
     let mut section = Map::new();
     for (name, entry) in entries(&realm.fields, list) {
         let mut own = Notes::default();
+        let key = if saml::is_saml(entry) { saml::client_id(name) } else { name.into() };
         match translate(entry, realm, &mut own) {
-            Ok(_) if section.contains_key(name) => own.decide("left out: the name is taken"),
+            Ok(_) if section.contains_key(&key) => own.decide("left out: the name is taken"),
             Ok(entry) => {
-                section.insert(name.to_owned(), entry);
+                section.insert(key, entry);
             }
             Err(reason) if is_true(&entry["bearerOnly"]) => own.push(format!("left out: {reason}")),
             Err(reason) => own.decide(format!("left out: {reason}")),

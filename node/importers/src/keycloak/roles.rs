@@ -22,6 +22,15 @@ pub fn offline() -> Role {
     Role::new(None, "offline_access")
 }
 
+/// Reads the name of a role in an option. That of a client's role begins with the id of the client and a dot.
+pub fn named(realm: &Value, name: &str) -> Role {
+    let clients = elements(&realm["clients"]).iter().filter_map(|it| it["clientId"].as_str());
+    let of_clients = clients
+        .chain(["realm-management"])
+        .filter_map(|id| Some(Role::new(Some(id), name.strip_prefix(id)?.strip_prefix('.')?)));
+    of_clients.max().unwrap_or_else(|| Role::new(None, name))
+}
+
 /// True if some roles may leave no room for the other claims of a token.
 pub fn may_exceed_token(roles: &RoleSet) -> bool {
     const MAX_BYTES: usize = 7680;

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::realm::{Realm, is_true, texts};
 use super::roles::{self, RoleSet};
+use super::saml::is_saml;
 use crate::export::Notes;
 use crate::user::elements;
 
@@ -31,7 +32,7 @@ fn assigned<'a>(client: &'a Value, realm: &'a Value) -> Vec<(&'a str, bool)> {
     let lists = if has_own { own } else { inherited };
     let [mut defaults, mut optional] = lists.map(|list| Vec::from_iter(texts(list)));
     if !has_own && !realm["clientScopes"].is_array() {
-        defaults.extend(["profile", "email", "roles"]);
+        defaults.extend(["profile", "email", "roles", "role_list"]);
         optional.extend(["phone", OFFLINE_ACCESS, ORGANIZATION]);
     }
     let defaults = defaults.into_iter().map(|name| (name, true));
@@ -92,10 +93,11 @@ impl<'a> ClientScope<'a> {
                 || (name == ORGANIZATION && !is_true(&realm.fields["organizationsEnabled"]))
                 || all.iter().any(|other| other.name == name);
             let found = elements(definitions).iter().find(|scope| scope["name"] == name);
-            let Some(definition) = found.filter(|_| !is_ignored) else { continue };
+            let found = found.filter(|scope| !is_ignored && is_saml(scope) == is_saml(client));
+            let Some(definition) = found else { continue };
             if has_lost_limit(realm, name) {
                 notes.decide(format!("client scope {name}, with its claims: it depends on roles"));
-            } else if !is_name(name) {
+            } else if !is_name(name) && !is_saml(client) {
                 notes.push(format!("client scope {name}, with its claims: the name is invalid"));
             } else {
                 all.push(Self { name, is_default, roles: required_roles(realm, name), definition });

@@ -71,7 +71,15 @@ impl Upload {
             self.allow_missing_email().await?;
         }
         let needs_placeholder = self.is_dry_run && !was_email_optional;
-        summary.add_omissions(&export.source.omissions());
+        let mut notes = export.source.omissions();
+        if let Some(key) = export.source.saml_key()
+            && !self.add_saml_key(key).await?
+        {
+            let note =
+                "the realm's SAML certificate is not active, because the tenant has SAML clients";
+            notes.decisions.push(note.into());
+        }
+        summary.add_omissions(&notes);
         let groups = groups::import(&export.source.groups(), self).await?;
         let mut organizations = HashMap::new();
         for organization in export.source.organizations() {
@@ -129,6 +137,27 @@ impl Upload {
             "Some users have no valid email address, so the import turns on usernames.emailOptional.",
         );
         Ok(())
+    }
+
+    /// Adds a SAML key, and activates it unless applications depend on another. Returns true if it is active.
+    async fn add_saml_key(&self, key: &Value) -> Result<bool, Failure> {
+        const PATH: &str = "/tenant/saml/certificates";
+        let present = self.send(Method::GET, PATH, |request| request).await?;
+        let active = elements(&present["certificates"]).iter().find(|it| it["active"] == true);
+        if active.is_some_and(|it| it["certificate"] == key["certificate"]) {
+            return Ok(true);
+        }
+        let clients = self.node.list("/clients", &[], None).await?.items;
+        let can_activate = clients.iter().all(|client| client["saml"].is_null());
+        if !self.is_dry_run {
+            let added = self.send(Method::POST, PATH, |request| request.json(key)).await?;
+            if can_activate {
+                let path = format!("{PATH}/{}/activate", added["id"].as_str().unwrap_or_default());
+                self.send(Method::POST, &path, |request| request).await?;
+            }
+        }
+        print_error("The import gives the tenant the SAML certificate of the realm.");
+        Ok(can_activate)
     }
 
     /// Gives the tenant the issuer of the source and the domain of its passkeys, and says so.

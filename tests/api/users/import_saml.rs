@@ -1,0 +1,234 @@
+//! The SAML applications of a moved realm keep their certificate, NameIDs and attributes.
+
+use std::fs;
+
+use janua_tests::Node;
+use janua_tests::command::Janua;
+use janua_tests::program::workspace;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::import_realm_rules::{MovedRealm, user, with};
+
+const WIKI: &str = "https://wiki.example.com/sp";
+const ACS: &str = "https://wiki.example.com/acs";
+const CERTIFICATES: &str = "/tenant/saml/certificates";
+
+/// The content of a block of PEM on one line, as Keycloak stores it.
+fn block(pem: &str, index: usize) -> String {
+    pem.split("-----").nth(2 + 4 * index).expect("a block").replace('\n', "")
+}
+
+fn key_provider(name: &str, fields: Value) -> Value {
+    let path = workspace().join(format!("actors/saml/tests/saml/keys/{name}.pem"));
+    let pem = fs::read_to_string(path).expect("a key");
+    let config = json!({ "privateKey": [block(&pem, 0)], "certificate": [block(&pem, 1)] });
+    json!({ "providerId": "rsa-generated", "config": with(config, fields) })
+}
+
+fn certificate(name: &str) -> Value {
+    key_provider(name, Value::Null)["config"]["certificate"][0].take()
+}
+
+fn client(id: &str, attributes: Value, mappers: &[(&str, Value)]) -> Value {
+    let mappers = mappers.iter().map(|(kind, config)| {
+        json!({ "name": kind, "protocolMapper": format!("saml-{kind}-mapper"), "config": config })
+    });
+    json!({
+        "clientId": id, "protocol": "saml", "redirectUris": ["https://wiki.example.com/*", ACS],
+        "attributes": attributes, "protocolMappers": Vec::from_iter(mappers),
+    })
+}
+
+fn realm_with_keys() -> Value {
+    let keys = [
+        key_provider("version1", json!({ "priority": ["100"] })),
+        key_provider("idp", json!({ "priority": ["99"] })),
+        key_provider("idp", json!({ "priority": ["200"], "active": ["false"] })),
+        key_provider("idp", json!({ "priority": ["200"], "keyUse": ["ENC"] })),
+    ];
+    json!({
+        "realm": "r", "users": [], "clients": [client(WIKI, Value::Null, &[])],
+        "components": { "org.keycloak.keys.KeyProvider": keys },
+    })
+}
+
+/// For each certificate of the tenant: true if it is the realm's, and true if it is active.
+async fn certificates(node: &Node) -> Vec<(bool, bool)> {
+    let list = node.manage(Method::GET, CERTIFICATES, Value::Null).await.expect_ok(200);
+    let describe = |it: &Value| {
+        let content = block(it["certificate"].as_str().expect("PEM"), 0);
+        (certificate("version1") == content, it["active"] == true)
+    };
+    list.data()["certificates"].as_array().expect("a list").iter().map(describe).collect()
+}
+
+async fn assertion(moved: &MovedRealm, entity_id: &str, name: &str) -> String {
+    let mut clients = moved.document["clients"].as_object().into_iter().flatten();
+    let (id, _) = clients.find(|(_, it)| it["saml"]["entityId"] == entity_id).expect("the client");
+    let path = format!("/users?email={name}@example.com");
+    let users = moved.node.manage(Method::GET, &path, Value::Null).await;
+    let body = json!({ "clientId": id, "userId": users.data()["users"][0]["id"] });
+    let preview = moved.node.manage(Method::POST, "/claims/preview", body).await.expect_ok(200);
+    preview.data()["assertion"].as_str().unwrap_or_default().to_owned()
+}
+
+/// The sorted texts of the elements with a name.
+fn texts(xml: &str, element: &str) -> String {
+    let end = format!("</saml:{element}");
+    let mut all = Vec::from_iter(xml.split('>').filter_map(|it| it.strip_suffix(end.as_str())));
+    all.sort_unstable();
+    all.join(" ")
+}
+
+#[tokio::test]
+async fn each_user_keeps_the_name_id() {
+    let (own, shared) =
+        (format!("saml.persistent.name.id.for.{WIKI}"), "saml.persistent.name.id.for.*");
+    let mapper = json!({
+        "mapper.nameid.format": "urn:oasis:names:tc:SAML:1.1:nameid-format:unspecified", "user.attribute": "badge",
+    });
+    let moved = MovedRealm::of(json!({
+        "users": [
+            user("ada", json!({ "emailVerified": true, "attributes": { own: ["G-1"], shared: ["G-2"], "badge": ["7"] } })),
+            user("bob", json!({ "username": "bob@former.example", "attributes": { shared: ["G-3"] } })),
+            user("eve", json!({ "id": "5a1e" })),
+        ],
+        "clients": [
+            client(WIKI, json!({ "saml_name_id_format": "persistent", "saml_force_name_id_format": "true" }), &[]),
+            client("mail", json!({ "saml_name_id_format": "email" }), &[]),
+            client("chat", Value::Null, &[]),
+            client("door", Value::Null, &[("user-attribute-nameid", mapper)]),
+        ],
+    })).await;
+    for (id, expected) in [
+        (WIKI, ["G-1", "G-3", "5a1e"]),
+        ("mail", ["ada@example.com", "", ""]),
+        ("chat", ["ada", "bob@former.example", "eve"]),
+        ("door", ["7", "", ""]),
+    ] {
+        for (name, expected) in ["ada", "bob", "eve"].into_iter().zip(expected) {
+            assert_eq!(texts(&assertion(&moved, id, name).await, "NameID"), expected, "{id}");
+        }
+        assert_eq!(moved.report.contains(&format!("{id}: it does not force")), id != WIKI);
+    }
+    moved.expect_note("chat: ACS URL https://wiki.example.com/*: has a wildcard");
+    moved.expect_note("no usable RSA key");
+}
+
+#[tokio::test]
+async fn an_address_as_username_is_a_name_id_only_if_it_was_one_or_is_verified() {
+    let moved = MovedRealm::of(json!({
+        "registrationEmailAsUsername": true,
+        "users": [user("ada", json!({ "username": "ada@example.com" }))],
+        "clients": [client(WIKI, Value::Null, &[])],
+    }))
+    .await;
+    for (email, is_verified) in [("bob@example.com", true), ("eve@example.com", false)] {
+        let body = json!({ "email": email, "emailVerified": is_verified });
+        moved.node.manage(Method::POST, "/users", body).await.expect_ok(201);
+    }
+    for (name, expected) in [("ada", "ada@example.com"), ("bob", "bob@example.com"), ("eve", "")] {
+        assert_eq!(texts(&assertion(&moved, WIKI, name).await, "NameID"), expected);
+    }
+}
+
+#[tokio::test]
+async fn mappers_and_the_default_role_list_become_attributes() {
+    let mappers = [
+        (
+            "user-property",
+            json!({ "attribute.name": "urn:mail", "attribute.nameformat": "URI Reference", "user.attribute": "email" }),
+        ),
+        ("user-attribute", json!({ "attribute.name": "urn:mail", "user.attribute": "aliases" })),
+        (
+            "group-membership",
+            json!({ "attribute.name": "member", "friendly.name": "Teams", "full.path": "true" }),
+        ),
+        ("hardcode-attribute", json!({ "attribute.name": "plan", "attribute.value": "gold" })),
+        ("hardcode-role", json!({ "role": "guest" })),
+        ("role-name", json!({ "role": "admin", "new.role.name": "root" })),
+        ("javascript", json!({ "attribute.name": "script" })),
+    ];
+    let moved = MovedRealm::of(json!({
+        "users": [user("ada", json!({
+            "groups": ["/staff"], "realmRoles": ["admin", "reader"], "clientRoles": { WIKI: ["edit"] },
+            "attributes": { "aliases": ["a1", "a2"] },
+        }))],
+        "clients": [
+            client(WIKI, Value::Null, &mappers),
+            client("plain", Value::Null, &[]),
+            with(client("limited", Value::Null, &mappers[5..]), json!({ "fullScopeAllowed": false })),
+            with(client("bare", Value::Null, &[]), json!({ "defaultClientScopes": [] })),
+        ],
+        "scopeMappings": [{ "client": "limited", "roles": ["reader"] }],
+    })).await;
+    for (id, expected) in [
+        (WIKI, "/staff a1 a2 ada@example.com edit gold guest reader root"),
+        ("plain", "admin edit reader"),
+        ("limited", "reader"),
+        ("bare", ""),
+    ] {
+        assert_eq!(texts(&assertion(&moved, id, "ada").await, "AttributeValue"), expected);
+    }
+    let xml = assertion(&moved, WIKI, "ada").await;
+    for part in ["Name=\"Role\"", "attrname-format:uri", "FriendlyName=\"Teams\""] {
+        assert!(xml.contains(part), "{part}: {xml}");
+    }
+    moved.expect_note("mapper javascript: its type has no translation");
+}
+
+#[tokio::test]
+async fn a_client_whose_protection_cannot_move_admits_nobody() {
+    let protected = json!({
+        "saml.client.signature": "true", "saml.signing.certificate": certificate("sp"),
+        "saml.encrypt": "true", "saml.encryption.certificate": certificate("sp"),
+    });
+    let broken = |id: &str, fields: Value| client(id, with(protected.clone(), fields), &[]);
+    let mapper = json!({ "mapper.nameid.format": "unspecified", "user.attribute": "lastName" });
+    let moved = MovedRealm::of(json!({ "clients": [
+        client("intact", protected.clone(), &[]),
+        broken("signed", json!({ "saml.signing.certificate": "AAAA" })),
+        broken("encrypted", json!({ "saml.encryption.certificate": certificate("weak") })),
+        broken("format", json!({ "saml_name_id_format": "${FORMAT}" })),
+        broken("level", json!({ "minimum.acr.value": "gold" })),
+        client("chosen", Value::Null, &[("user-attribute-nameid", mapper.clone())]),
+        client("custom", Value::Null, &[("custom-nameid", mapper)]),
+    ] }))
+    .await;
+    let clients = &moved.document["clients"];
+    for id in ["signed", "encrypted", "format", "level", "chosen", "custom"] {
+        assert_eq!(clients[id]["access"]["allow"], json!({ "groups": [] }), "{id}");
+    }
+    assert!(clients["intact"]["access"].is_null());
+    assert_eq!(clients["intact"]["saml"]["requireSignedRequests"], true);
+    assert!(clients["intact"]["saml"]["encryptionCertificate"].is_string());
+}
+
+#[tokio::test]
+async fn the_key_of_the_realm_is_added_once_and_not_in_a_dry_run() {
+    let node = Node::start().await;
+    node.manage(Method::POST, CERTIFICATES, json!({})).await.expect_ok(201);
+    let file = node.directory().join("realm.json");
+    fs::write(&file, realm_with_keys().to_string()).unwrap();
+    let import = Janua::command(["users", "import", "--from", "keycloak", "--dry-run"]);
+    import.and(&file).against(&node).run().await.expect_success();
+    assert_eq!(certificates(&node).await, [(false, true)]);
+    let first = MovedRealm::at(node, realm_with_keys(), &[]).await;
+    let second = MovedRealm::at(first.node, realm_with_keys(), &[]).await;
+    assert_eq!(certificates(&second.node).await, [(false, false), (true, true)]);
+    assert_eq!((first.report, first.document), (second.report, second.document));
+}
+
+#[tokio::test]
+async fn the_saml_clients_of_a_tenant_keep_their_certificate() {
+    let mut node = Node::start().await;
+    let body = json!({ "name": "Chat", "saml": { "entityId": "urn:chat", "acsUrls": [ACS] } });
+    node.manage(Method::POST, "/clients", body).await.expect_ok(201);
+    for _ in 0..2 {
+        let moved = MovedRealm::at(node, realm_with_keys(), &[]).await;
+        moved.expect_note("SAML certificate is not active");
+        node = moved.node;
+    }
+    assert_eq!(certificates(&node).await, [(false, true), (true, false)]);
+}
