@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 const DENIED: &str = "impersonation_not_allowed";
 
 /// The reviewed exceptions from the rule that an impersonated session may send exactly the requests that change nothing.
-const EXCEPTIONS: [&str; 15] = [
+const EXCEPTIONS: [&str; 16] = [
     "GET /users/me/export",
     "GET /ui/data/export",
     "POST /auth/refresh",
@@ -31,6 +31,7 @@ const EXCEPTIONS: [&str; 15] = [
     "POST /tenants/{tenantId}/oauth/authorize",
     "POST /tenants/{tenantId}/oauth/logout",
     "POST /tenants/{tenantId}/oauth/end_session",
+    "POST /tenants/{tenantId}/saml",
 ];
 
 #[tokio::test]

@@ -45,15 +45,18 @@ impl Provider {
         })
     }
 
-    /// Lists the name and the `homeUrl` of each client that admits the current user.
+    /// Lists the name and the `homeUrl`, or else `startUrl`, of each client that admits the current user.
     pub async fn homes(
         &self,
         caller: &SessionCaller,
     ) -> Result<Vec<(String, String)>, RequestError> {
-        let (tenant, user) = (self.tenant.clone(), caller.active.user.clone());
-        let records = tenant.read().await?;
-        let payer = Payer::of_user(tenant.number(), caller.user());
-        self.tenant.scan(payer, move || Ok(Client::homes_of(&tenant.view(&records), &user)?)).await
+        let (provider, user) = (self.clone(), caller.active.user.clone());
+        let records = self.tenant.read().await?;
+        let list = move || {
+            let view = provider.tenant.view(&records);
+            Ok(Client::homes_of(&view, &user, |client| provider.saml_start_url(client))?)
+        };
+        self.tenant.scan(Payer::of_user(self.tenant.number(), caller.user()), list).await
     }
 
     /// Records that a client refuses a browser. Beyond the user's budget, the denial has no event.

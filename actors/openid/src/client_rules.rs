@@ -136,6 +136,7 @@ impl Provider {
     pub fn allows_callback(&self, client: &Client, uri: &str) -> bool {
         self.allows_redirect(client, &client.settings.redirect_uris, uri)
             || client.is_forward_callback(uri)
+            || client.settings.saml.iter().flat_map(|saml| &saml.acs_urls).any(|url| url == uri)
     }
 
     /// True if a logout may lead to a URI.

@@ -2,15 +2,19 @@
 
 use std::borrow::Cow;
 
-use janua_actors::custom_claims::{ClaimInputs, ClaimResults, CustomClaims, TokenKind};
+use janua_actors::custom_claims::{
+    ClaimInputs, ClaimResults, CustomClaims, MAX_OUTPUT_BYTES, TokenKind,
+};
 use janua_actors::error::RequestError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_openid_state::{Client, ClientSettings, LiveFamily, ResourceServer, UserClaims, scopes};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::{Member, Organization};
+use janua_state::identity::roles::Grants;
 use janua_state::identity::sessions::Method;
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use janua_state::identity::users::User;
+use serde_json::Value;
 
 use crate::Provider;
 use crate::claims::MAX_TOKEN_CLAIMS_BYTES;
@@ -22,6 +26,14 @@ const REQUIRED_CLAIMS_BYTES: usize = 2048;
 /// The tokens that receive the claims of a client.
 pub(crate) fn token_kind(settings: &ClientSettings) -> TokenKind {
     if settings.sdk.is_some() { TokenKind::Session } else { TokenKind::Provider }
+}
+
+/// Returns a text as it is, and any other result as JSON.
+pub(crate) fn to_text(value: Value) -> String {
+    match value {
+        Value::String(text) => text,
+        other => other.to_string(),
+    }
 }
 
 /// The parties and scopes of some tokens.
@@ -45,7 +57,7 @@ impl<'a> TokenParties<'a> {
         let client_id = client.client_id();
         let in_access_token = scopes.iter().map(|name| name.len() + 1).sum::<usize>()
             + resource.map_or(0, |server| server.identifier.len());
-        let in_id_token = nonce.map_or(0, |text| serde_json::Value::from(text).to_string().len());
+        let in_id_token = nonce.map_or(0, |text| Value::from(text).to_string().len());
         let used = REQUIRED_CLAIMS_BYTES + client_id.len() + in_access_token.max(in_id_token);
         let membership = user.and_then(|user| user.organization.as_ref());
         ClaimInputs {
@@ -60,7 +72,7 @@ impl<'a> TokenParties<'a> {
             login: user.map(|user| (user.methods.as_slice(), user.authenticated)),
             client_id: Some(client_id),
             scopes,
-            room: Some(MAX_TOKEN_CLAIMS_BYTES.saturating_sub(used)),
+            room: Some(MAX_TOKEN_CLAIMS_BYTES.saturating_sub(used).min(MAX_OUTPUT_BYTES)),
         }
     }
 }
@@ -111,13 +123,31 @@ impl Provider {
         Ok(added)
     }
 
+    /// Reads the roles and permissions of a user, if there is an organization and the user is an active member.
+    pub(crate) async fn grants_in(
+        &self,
+        organization: Option<OrganizationId>,
+        user: UserId,
+    ) -> Result<Option<Grants>, RequestError> {
+        let Some(id) = organization else { return Ok(None) };
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
+        let member = view.get::<Member>((id, user))?.filter(|member| !member.is_suspended);
+        Ok(member.map(|member| view.grants(&member)).transpose()?)
+    }
+
     /// Evaluates claims as if the user had signed in with a password now, and had granted all scopes of the client.
+    /// The second result is the unsigned assertion of a SAML application.
     pub async fn preview_claims(
         &self,
         preview: ClaimPreview,
-    ) -> Result<ClaimResults, RequestError> {
+    ) -> Result<(ClaimResults, Option<String>), RequestError> {
         let settings = preview.client.as_ref().map(|client| &client.settings);
         let claims = match (preview.claims, settings) {
+            (Some(_), Some(settings)) if settings.saml.is_some() => {
+                return Err(RequestError::field("claims", "must be absent for a SAML application"));
+            }
             (Some(claims), _) => claims,
             (None, Some(settings)) => settings.claims.clone(),
             (None, None) => self.tenant.settings().await?.tokens.claims.clone(),
@@ -125,18 +155,9 @@ impl Provider {
         let user = self.read(|view| view.get::<User>(preview.user)).await?;
         let user = user.ok_or(Rejection::NotFound)?;
         let only = settings.and_then(|settings| settings.organization);
-        let (organization, mut grants) = (preview.organization.or(only), None);
-        if let Some(id) = organization {
-            let records = self.tenant.read().await?;
-            let view = self.tenant.view(&records);
-            view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
-            if let Some(member) = view.get::<Member>((id, preview.user))?
-                && !member.is_suspended
-                && only.is_none_or(|only| only == id)
-            {
-                grants = Some(view.grants(&member)?);
-            }
-        }
+        let organization = preview.organization.or(only);
+        let grants = self.grants_in(organization, preview.user).await?;
+        let grants = grants.filter(|_| only.is_none() || only == organization);
         let mut granted = Vec::new();
         if let Some(settings) = settings {
             granted.extend(scopes::STANDARD.map(String::from));
@@ -153,7 +174,12 @@ impl Provider {
             scopes: &granted,
             room: None,
         };
+        if let Some(client) = &preview.client
+            && let Some(saml) = &client.settings.saml
+        {
+            return self.preview_assertion(client, saml, inputs).await;
+        }
         let kind = settings.map_or(TokenKind::Session, token_kind);
-        CustomClaims::of(&self.tenant).preview(claims, kind, &inputs).await
+        Ok((CustomClaims::of(&self.tenant).preview(claims, kind, &inputs).await?, None))
     }
 }

@@ -28,6 +28,7 @@ mod redirect_patterns;
 mod resources;
 mod role_claims;
 mod saml_certificates;
+mod saml_messages;
 mod saml_rules;
 mod sdk_rules;
 mod token;
@@ -50,6 +51,7 @@ use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
     Client, EntityIdOwner, Failure, Logout, ProviderSettings, ResourceServer, Verdict,
 };
+pub use janua_saml::identity_provider::{Login as SamlLogin, Purpose as SamlPurpose};
 use janua_services::outbound::{DeliveryClient, DeliverySettings};
 use janua_state::frame::effect::Effect;
 use janua_state::frame::record::Record;
@@ -80,6 +82,7 @@ use self::logout::{LogoutMessage, LogoutSender};
 pub use self::realm::REALM_PATHS;
 pub use self::resources::NewResourceServer;
 pub use self::saml_certificates::encrypt_saml_key;
+pub use self::saml_messages::SamlTarget;
 pub use self::sdk_rules::require_same_kind;
 pub use self::token::{TokenGrant, TokenRequest, Tokens};
 pub use self::trusted_issuers::TrustedIssuerFields;

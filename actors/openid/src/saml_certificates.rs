@@ -50,11 +50,11 @@ pub fn encrypt_saml_key(
     })
 }
 
-fn unreadable() -> StorageError {
+pub(crate) fn unreadable() -> StorageError {
     StorageError::Damaged("a SAML certificate cannot be read".into())
 }
 
-fn unavailable(error: janua_saml::Error) -> RequestError {
+pub(crate) fn unavailable(error: janua_saml::Error) -> RequestError {
     RequestError::unavailable(error.to_string())
 }
 

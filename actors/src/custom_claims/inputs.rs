@@ -28,7 +28,7 @@ pub struct ClaimInputs<'a> {
     pub login: Option<(&'a [Method], Timestamp)>,
     pub client_id: Option<String>,
     pub scopes: &'a [String],
-    /// The bytes that the other claims leave in the token, if they may be fewer than the usual limit.
+    /// Maximum size of the results in bytes, instead of the usual limit.
     pub room: Option<usize>,
 }
 

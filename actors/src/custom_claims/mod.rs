@@ -21,8 +21,8 @@ use crate::context::Context;
 use crate::error::RequestError;
 use crate::tenant::TenantRef;
 
-/// Maximum length of all custom claims of a response, as a JSON object.
-const MAX_OUTPUT_BYTES: usize = 4096;
+/// Maximum length of all custom claims of a response, as the members of a JSON object.
+pub const MAX_OUTPUT_BYTES: usize = 4096 - "{".len();
 
 /// Maximum cost of all of them. They run on a thread that other tenants share.
 const MAX_TOTAL_STEPS: u64 = 4 * MAX_STEPS;
@@ -61,6 +61,11 @@ impl ClaimResults {
         values
     }
 
+    /// Returns one value for each definition, in their order. That of a failed claim is null.
+    pub fn in_order(&self) -> Vec<Json> {
+        self.0.iter().map(|(_, result)| result.clone().unwrap_or_default()).collect()
+    }
+
     /// The names of the claims that have failed, with their messages.
     pub fn errors(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().filter_map(|(claim, result)| {
@@ -82,7 +87,7 @@ impl<'a> CustomClaims<'a> {
     }
 
     /// Evaluates saved claims, and records nothing. A later list replaces the names of an earlier one.
-    pub(crate) async fn compute(
+    pub async fn compute(
         self,
         lists: &[(ClaimOwner, &[ClaimDefinition])],
         inputs: &ClaimInputs<'_>,
@@ -108,7 +113,7 @@ impl<'a> CustomClaims<'a> {
     }
 
     /// Records the failures of claims that a client receives.
-    pub(crate) async fn record_failures(self, results: &ClaimResults) {
+    pub async fn record_failures(self, results: &ClaimResults) {
         let (node, mut failures) = (self.tenant.node(), Vec::new());
         for (claim, result) in &results.0 {
             let Err(message) = result else { continue };
@@ -147,7 +152,7 @@ impl<'a> CustomClaims<'a> {
         let fields = expressions.fold(FieldSet::default(), |all, one| all | one.fields());
         let mut results: Vec<_> = claims.into_iter().map(|claim| (claim, Ok(Json::Null))).collect();
         if let Some(variables) = inputs.read(&self.tenant.view(&records), fields)? {
-            let bytes = inputs.room.unwrap_or(usize::MAX).min(MAX_OUTPUT_BYTES - "{".len());
+            let bytes = inputs.room.unwrap_or(MAX_OUTPUT_BYTES);
             let mut budget = ClaimBudget { bytes, steps: MAX_TOTAL_STEPS };
             // Invariant: the metadata of a user cannot displace the other claims.
             for has_user_input in [false, true] {

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::command::{ApplyError, Class, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
 use janua_state::identity::organizations::access::{SessionRequest, restriction};
@@ -14,6 +14,7 @@ use janua_state::identity::sessions::{Method, Session};
 use serde::{Deserialize, Serialize};
 
 use crate::admission::login_address;
+use crate::events::CLIENT_AUTHORIZED;
 use crate::{
     Access, Applicant, Client, ClientId, Epochs, Grant, GrantId, ResourceServer, Source, scopes,
 };
@@ -189,5 +190,27 @@ impl Approval {
             authenticated: session.auth_time,
             address,
         })
+    }
+}
+
+/// Admits the current session to a SAML application. The assertion has no record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IssueAssertion {
+    pub approval: Approval,
+}
+
+impl Command for IssueAssertion {
+    const NAME: &'static str = "openid.issue_assertion";
+    const CLASS: Class = Class::Login;
+    const ALLOWS_RESTRICTED_SESSION: bool = true;
+    const ALLOWS_IMPERSONATION: bool = true;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Authorization { user, client, .. } = self.approval.accept(context)?;
+        let found = context.get::<Grant>((user, client))?.zip(context.get::<Client>(client)?);
+        let (grant, client) = found.ok_or(Rejection::NotFound)?;
+        context.record(grant.event(CLIENT_AUTHORIZED, &client));
+        Ok(())
     }
 }

@@ -302,7 +302,7 @@ impl Client {
     }
 
     /// The `sub` of a user, if it is not the id.
-    pub(crate) fn external_subject(
+    pub fn external_subject(
         &self,
         view: &View<'_>,
         user: UserId,

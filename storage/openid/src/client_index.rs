@@ -157,7 +157,7 @@ impl Client {
             || settings.offline_groups.is_some()
             || settings.subject != SubjectSource::Id;
         for (list, is_listed) in [
-            (ListedClient::WITH_HOME, settings.home_url.is_some()),
+            (ListedClient::WITH_HOME, settings.home_url.is_some() || settings.saml.is_some()),
             (ListedClient::OF_SERVERS, !self.is_self_registered()),
             (ListedClient::SELECTIVE, is_selective),
             (ListedClient::WITH_MFA, settings.access.mfa != MfaRule::Optional),
@@ -171,19 +171,22 @@ impl Client {
         Ok(())
     }
 
-    /// The clients that have a `homeUrl`.
+    /// The clients that have a `homeUrl` or a `startUrl`.
     pub(crate) fn with_home(view: &View<'_>) -> Result<Vec<Self>, StorageError> {
         let listed = view.first::<ListedClient>(ListedClient::WITH_HOME, MAX_HOMES)?.into_iter();
         listed.filter_map(|(_, ListedClient(id))| view.get::<Self>(id).transpose()).collect()
     }
 
-    /// The name and the `homeUrl` of each client that has one and admits a user.
-    pub fn homes_of(view: &View<'_>, user: &User) -> Result<Vec<(String, String)>, StorageError> {
+    /// The name and the `homeUrl`, or else `startUrl`, of each such client that admits a user.
+    pub fn homes_of(
+        view: &View<'_>,
+        user: &User,
+        start_url: impl Fn(&Self) -> String,
+    ) -> Result<Vec<(String, String)>, StorageError> {
         let mut homes = Vec::new();
         for client in Self::with_home(view)? {
-            if client.diagnose(view, user, None)?.is_listed()
-                && let Some(url) = client.settings.home_url
-            {
+            if client.diagnose(view, user, None)?.is_listed() {
+                let url = client.settings.home_url.clone().unwrap_or_else(|| start_url(&client));
                 homes.push((client.settings.name, url));
             }
         }

@@ -51,7 +51,8 @@ pub(crate) const CLIENT_UPDATED: EventType =
     of_client("client.updated", "Client changed, or its secret rotated");
 pub(crate) const CLIENT_DELETED: EventType = of_client("client.deleted", "Client deleted");
 pub(crate) const CLIENT_AUTHORIZED: EventType =
-    of_grant("client.authorized", "Code or device code redeemed").about("clientId");
+    of_grant("client.authorized", "Code or device code redeemed, or SAML assertion issued")
+        .about("clientId");
 pub(crate) const ACCESS_DENIED: EventType =
     of_client("client.access_denied", "User refused by the access rule of a client")
         .with(&[CLIENT_ID, REASON]);

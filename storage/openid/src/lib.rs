@@ -47,7 +47,7 @@ use janua_state::identity::hooks::Hooks;
 
 pub use self::access::{Access, Denial, Failure, Verdict, scopes};
 pub use self::admission::{AccessReason, AccessRule, AllowList, Applicant, RecordDenial};
-pub use self::approval::{Approval, Authorization, ClientRef};
+pub use self::approval::{Approval, Authorization, ClientRef, IssueAssertion};
 pub use self::claims::UserClaims;
 pub use self::client::{Client, ClientResource, ClientSettings, Source};
 pub use self::client_changes::{
@@ -116,6 +116,7 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<RecordDenial>(),
         CommandType::of::<IssueCode>(),
         CommandType::of::<RedeemCode>(),
+        CommandType::of::<IssueAssertion>(),
         CommandType::of::<StartDevice>(),
         CommandType::of::<DecideDevice>(),
         CommandType::of::<RedeemDevice>(),

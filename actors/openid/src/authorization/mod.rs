@@ -1,4 +1,4 @@
-//! Authorization requests, from their arrival in a browser to the code or the approval of a device.
+//! Authorization requests, from their arrival in a browser to the code, the assertion or the approval of a device.
 
 mod organization;
 mod pending;
@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::pending::Pending;
 pub use self::steps::Step;
-use crate::{Decision, ErrorCode, OAuthError, Provider};
+use crate::{Decision, ErrorCode, OAuthError, Provider, SamlTarget};
 
 /// A validated request of a client for a user's authorization.
 #[derive(Clone, Serialize, Deserialize)]
@@ -67,6 +67,8 @@ pub enum Target {
     Code(Box<CodeRequest>),
     /// A device that polls the token endpoint (RFC 8628).
     Device { user_code: String },
+    /// An application that receives a SAML assertion through the browser.
+    Saml(Box<SamlTarget>),
 }
 
 /// The part of a request that concerns its code.
@@ -119,6 +121,7 @@ impl AuthorizationRequest {
     pub fn callback(&self) -> Option<&Callback> {
         match &self.target {
             Target::Code(code) => Some(&code.callback),
+            Target::Saml(saml) => Some(&saml.callback),
             Target::Device { .. } => None,
         }
     }
@@ -134,7 +137,7 @@ pub struct Completion<'a> {
 }
 
 impl Provider {
-    /// Completes a request. Returns the code; a device receives none.
+    /// Completes a request. Returns the code or the `SAMLResponse`; `None` for a device, and without a NameID.
     pub async fn authorize(
         &self,
         context: &Context,
@@ -155,6 +158,11 @@ impl Provider {
                 };
                 let pushed = code.pushed.as_deref().map(Secret::given);
                 self.issue_code(context, decision, binding, pushed.as_ref()).await.map(Some)
+            }
+            Target::Saml(target) => {
+                let issued =
+                    self.issue_assertion(context, decision, &caller.active.session, target);
+                Box::pin(issued).await.map(|response| response.as_deref().map(Secret::given))
             }
             Target::Device { user_code } => {
                 self.approve_device(context, user_code, decision).await.map(|()| None)

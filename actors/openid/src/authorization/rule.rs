@@ -1,4 +1,4 @@
-//! The steps that follow from the access rule of a client, and from `acr_values`.
+//! The steps that follow from the access rule of a client, from `acr_values`, and from the MFA context of SAML.
 
 use janua_base::error::StorageError;
 use janua_openid_state::{AccessReason, Client, Diagnosis, MfaRule};
@@ -7,7 +7,7 @@ use janua_state::identity::applications::{AccessStep, DenialCause};
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::User;
 
-use super::AuthorizationRequest;
+use super::{AuthorizationRequest, Target};
 
 /// Returns the step of a session that does not meet them.
 ///
@@ -36,7 +36,9 @@ pub(super) fn step(
         login.wants_second_factor && (user.profile.mfa_enabled || !login.accepts_single_factor);
     // A trusted provider meets the rule of a client, but does not change `acr`.
     let has_acr = !is_requested || session.methods.iter().any(|method| method.is_second_factor());
-    if has_acr && !diagnosis.refusals.contains(&AccessReason::MfaRequired) {
+    let lacks_context = matches!(&request.target, Target::Saml(saml) if saml.requires_mfa)
+        && !MfaRule::Required.is_met(&session.methods);
+    if has_acr && !lacks_context && !diagnosis.refusals.contains(&AccessReason::MfaRequired) {
         return Ok(None);
     }
     rule.max(MfaRule::Required).step(view, user).map(Some)

@@ -32,6 +32,8 @@ pub enum Step {
     Consent(Option<Box<Organization>>),
     /// The user must allow the access before the client receives this error.
     ConsentBeforeError(OAuthError),
+    /// The user lacks the value by which a SAML application identifies users.
+    MissingNameId,
     /// No page is necessary.
     Ready(Option<OrganizationId>),
 }
@@ -41,7 +43,7 @@ impl Step {
     pub fn error_without_page(&self) -> Option<OAuthError> {
         let (code, reason) = match self {
             Self::Ready(_) => return None,
-            Self::Access(AccessStep::Denied(_)) => {
+            Self::Access(AccessStep::Denied(_)) | Self::MissingNameId => {
                 return Some(OAuthError::new(
                     ErrorCode::AccessDenied,
                     "The user has no access to this client",

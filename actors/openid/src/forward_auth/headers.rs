@@ -11,7 +11,7 @@ use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use serde_json::{Map, Value};
 
 use super::{ProxiedSite, SCOPES};
-use crate::custom_claims::TokenParties;
+use crate::custom_claims::{TokenParties, to_text};
 
 /// The headers of every client.
 static STANDARD: [HeaderName; 6] = [
@@ -59,13 +59,6 @@ fn fit(
     }
     *room -= joined.len();
     joined
-}
-
-fn to_text(value: Value) -> String {
-    match value {
-        Value::String(text) => text,
-        other => other.to_string(),
-    }
 }
 
 /// The encoded parts of a result: one for each item of a list, and none for `null`.

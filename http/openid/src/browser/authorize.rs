@@ -91,13 +91,7 @@ async fn start(call: &Call, sent: &str, arrival: Arrival, is_sign_up: bool) -> R
         }
         Ok(mut request) => {
             request.prompt.create |= is_sign_up;
-            let caller = page.visit(call).await?;
-            let interaction =
-                Interaction { call, provider, page, client, request, caller, arrival };
-            if arrival == Arrival::ForeignForm && interaction.caller.is_none() {
-                return interaction.reload().await;
-            }
-            return interaction.advance().await;
+            return Interaction::start(call, page, client, request, arrival).await;
         }
         Err(error) => error,
     };

@@ -1,4 +1,4 @@
-//! Responses to a client through the browser: codes, errors (RFC 6749 §4.1.2), and the return after a logout.
+//! Responses to a client through the browser: codes, errors (RFC 6749 §4.1.2), SAML responses, and the return after a logout.
 //!
 //! Invariant: [`Departure::send`] is the only way from a page to a client. Anybody can register a client with any URI.
 //! Such a client therefore receives no form, and a redirect only after a grant or a click of this user.
@@ -92,6 +92,18 @@ impl Departure {
             fields: callback.state.iter().map(|state| ("state".into(), state.clone())).collect(),
             mode: callback.mode,
         }
+    }
+
+    /// Creates the form with a SAML response (SAML Bindings §3.5).
+    pub fn of_saml(callback: &Callback, response: String) -> Self {
+        let mut fields = vec![("SAMLResponse".to_owned(), response)];
+        fields.extend(callback.state.clone().map(|state| ("RelayState".to_owned(), state)));
+        Self { fields, mode: callback.mode, ..Self::of_url(callback.redirect_uri.clone()) }
+    }
+
+    /// Creates the redirect to a complete URL of a client that the backend has created.
+    pub fn of_url(uri: String) -> Self {
+        Self { unverified: None, uri, fields: Vec::new(), mode: ResponseMode::Query }
     }
 
     /// Adds the code or the error of an authorization. A failure of the server shows its page, which the user can reload.

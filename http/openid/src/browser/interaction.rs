@@ -118,7 +118,10 @@ async fn current_client(
     provider: &Provider,
     request: &AuthorizationRequest,
 ) -> Result<Client, OAuthError> {
-    let client = provider.client(&request.client_id).await?;
+    let client = match request.target {
+        Target::Saml(_) => provider.saml_client(&request.client_id).await?,
+        Target::Code(_) | Target::Device { .. } => provider.client(&request.client_id).await?,
+    };
     match request.callback() {
         Some(callback) if !provider.allows_callback(&client, &callback.redirect_uri) => {
             Err(invalid("redirect_uri is no longer registered for the client"))
@@ -128,6 +131,22 @@ async fn current_client(
 }
 
 impl Interaction<'_> {
+    /// Starts a request that has just arrived.
+    pub async fn start(
+        call: &Call,
+        page: Page,
+        client: Client,
+        request: AuthorizationRequest,
+        arrival: Arrival,
+    ) -> Result<Raw, Error> {
+        let (provider, caller) = (protocol::provider(call)?, page.visit(call).await?);
+        let interaction = Interaction { call, provider, page, client, request, caller, arrival };
+        if arrival == Arrival::ForeignForm && interaction.caller.is_none() {
+            return interaction.reload().await;
+        }
+        interaction.advance().await
+    }
+
     /// Shows the next step of the request, or completes it.
     pub async fn advance(mut self) -> Result<Raw, Error> {
         let prompt = self.request.prompt;
@@ -145,24 +164,25 @@ impl Interaction<'_> {
         if let (Step::Access(AccessStep::Denied(_)), Some(caller)) = (&step, &self.caller) {
             self.provider.record_denial(&self.call.context(), caller, self.client.id).await?;
         }
-        if let Some(error) = step.error_without_page().filter(|_| prompt.none) {
-            return self.fail(error).await;
-        }
         match step {
             Step::Ready(organization) => self.complete(organization, false).await,
-            Step::Login => {
+            Step::Login if !prompt.none => {
                 // With a page to return to, the login page does not offer the current session.
                 self.page.frame.flow.return_page = self.caller.as_ref().map(|_| PATH.into());
                 self.go_to("/ui/sign-in").await
             }
-            step => match self.keep_pending(true).await {
-                Ok(()) => self.show_step(step).await,
-                Err(error) => self.fail(error).await,
-            },
+            step => self.show_step(step).await,
         }
     }
 
-    async fn show_step(self, step: Step) -> Result<Raw, Error> {
+    /// Shows the page of a step. A request that allows no page fails instead.
+    async fn show_step(mut self, step: Step) -> Result<Raw, Error> {
+        if let Some(error) = step.error_without_page().filter(|_| self.request.prompt.none) {
+            return self.fail(error).await;
+        }
+        if let Err(error) = self.keep_pending(true).await {
+            return self.fail(error).await;
+        }
         if let (Step::Access(AccessStep::VerifyEmail), Some(caller)) = (&step, &self.caller)
             && !matches!(self.arrival, Arrival::Decision)
             && let Some(sent) = self.page.send_first_verification(self.call, caller, PATH).await?
@@ -173,7 +193,7 @@ impl Interaction<'_> {
     }
 
     /// Repeats the request as a `GET`, which has the cookies.
-    pub async fn reload(mut self) -> Result<Raw, Error> {
+    async fn reload(mut self) -> Result<Raw, Error> {
         match self.keep_pending(false).await {
             Ok(()) => self.page.go_to(PATH).map(Raw),
             Err(error) => self.fail(error).await,
@@ -250,6 +270,9 @@ impl Interaction<'_> {
         };
         match code {
             Some(code) => self.respond(Ok(code)).await,
+            None if matches!(self.request.target, Target::Saml(_)) => {
+                self.show_step(Step::MissingNameId).await
+            }
             None => {
                 let t = &self.page.frame.t.openid;
                 views::result(&self.page, "check", &t.device_done_title, &t.device_done_lead)
@@ -290,8 +313,18 @@ impl Interaction<'_> {
             .request
             .callback()
             .ok_or_else(|| Error::internal("an authorization has no callback"))?;
-        let departure =
-            Departure::new(&self.client, callback).with_result(&self.provider, result)?;
+        let departure = match (&self.request.target, result) {
+            (Target::Saml(_), Ok(response)) => {
+                Departure::of_saml(callback, response.expose().into())
+            }
+            (Target::Saml(target), Err(OAuthError::Rejected(..))) => {
+                let refusal = self.provider.saml_refusal(target, self.request.prompt.none);
+                Departure::of_saml(callback, refusal)
+            }
+            (_, result) => {
+                Departure::new(&self.client, callback).with_result(&self.provider, result)?
+            }
+        };
         departure.send(self.page, self.caller.as_ref(), self.arrival).await
     }
 

@@ -1,4 +1,4 @@
-//! Logout at the request of a client (OpenID Connect RP-Initiated Logout).
+//! Logout at the request of a client (OpenID Connect RP-Initiated Logout; SAML Profiles §4.4).
 
 use askama::Template;
 use http::StatusCode;
@@ -10,7 +10,7 @@ use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::sessions::Sessions;
-use janua_openid_actors::{Callback, OAuthError, Pending, Provider, ResponseMode};
+use janua_openid_actors::{Callback, OAuthError, Pending, Provider, ResponseMode, SamlTarget};
 use janua_openid_state::Client;
 use janua_pages::cookies::Cookie;
 use janua_pages::frame::Frame;
@@ -52,15 +52,15 @@ pub(super) fn pages() -> Vec<Endpoint> {
 
 /// A validated logout request.
 #[derive(Serialize, Deserialize)]
-struct LogoutRequest {
-    /// The session of a valid `id_token_hint`.
-    session: Option<SessionId>,
-    destination: Destination,
+pub(super) struct LogoutRequest {
+    /// The session of a valid `id_token_hint`, or those of a signed SAML request.
+    pub sessions: Vec<SessionId>,
+    pub destination: Destination,
 }
 
 /// The place at which a logout ends.
 #[derive(Serialize, Deserialize)]
-enum Destination {
+pub(super) enum Destination {
     /// The page that confirms the logout.
     Page,
     /// The same page, which also explains that the requested address was rejected.
@@ -71,6 +71,8 @@ enum Destination {
     MissingHint,
     /// A registered address of the client, with `state`.
     Client(Departure),
+    /// The `sloUrl` of a SAML application.
+    Saml(SamlTarget),
 }
 
 impl Destination {
@@ -80,7 +82,7 @@ impl Destination {
             Self::RejectedAddress => Some(&t.logout_address_rejected),
             Self::RejectedHint => Some(&t.logout_hint_rejected),
             Self::MissingHint => Some(&t.logout_hint_missing),
-            Self::Page | Self::Client(_) => None,
+            Self::Page | Self::Client(_) | Self::Saml(_) => None,
         }
     }
 }
@@ -96,7 +98,7 @@ struct Question<'a> {
     t: &'a OpenidTexts,
     lead: String,
     rejection: Option<&'a str>,
-    departure: Option<&'a Departure>,
+    departure: Option<Departure>,
 }
 
 async fn by_query(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -113,12 +115,21 @@ pub(crate) async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw,
     if !is_form {
         limit_without_session(call)?;
     }
-    let (provider, mut page) = (protocol::provider(call)?, first_page(call, sent).await?);
-    let request = match parse(call, &provider, sent).await {
-        Ok(request) => request,
-        Err(error) => return views::problem(&page, Subject::default(), error),
-    };
-    page.frame.flow.pending = Some(provider.encrypt_pending(&request, "")?);
+    let (provider, page) = (protocol::provider(call)?, first_page(call, sent).await?);
+    match parse(call, &provider, sent).await {
+        Ok(request) => open(call, page, request, is_form).await,
+        Err(error) => views::problem(&page, Subject::default(), error),
+    }
+}
+
+/// Continues with a validated request of either protocol.
+pub(super) async fn open(
+    call: &Call,
+    mut page: Page,
+    request: LogoutRequest,
+    is_form: bool,
+) -> Result<Raw, Error> {
+    page.frame.flow.pending = Some(protocol::provider(call)?.encrypt_pending(&request, "")?);
     let caller = page.session(call).await?;
     // Browsers omit the cookies from the form of another site, but send them after a redirect.
     if is_form && caller.is_none() {
@@ -135,24 +146,24 @@ fn limit_without_session(call: &Call) -> Result<(), Error> {
 async fn parse(call: &Call, provider: &Provider, sent: &str) -> Result<LogoutRequest, OAuthError> {
     let parameters = Parameters::parse_unbounded(sent.as_bytes())?;
     // Without a session in the request, a page asks before the logout.
-    let reject = |destination| Ok(LogoutRequest { session: None, destination });
+    let reject = |destination| Ok(LogoutRequest { sessions: Vec::new(), destination });
     match parameters.iter().find(|(name, value)| check_length(name, value).is_err()) {
         Some(("id_token_hint", _)) => return reject(Destination::RejectedHint),
         Some(_) => return reject(Destination::RejectedAddress),
         None => {}
     }
     let named = parameters.get("client_id");
-    let (session, client_id) = match parameters.get("id_token_hint") {
+    let (sessions, client_id) = match parameters.get("id_token_hint") {
         Some(token) => {
             let hint = provider.id_token_hint(token).await?;
             let hint = hint.filter(|hint| named.is_none_or(|named| named == hint.client_id));
             let Some(hint) = hint else { return reject(Destination::RejectedHint) };
-            (Some(hint.session), Some(hint.client_id))
+            (vec![hint.session], Some(hint.client_id))
         }
-        None => (None, named.map(str::to_owned)),
+        None => (Vec::new(), named.map(str::to_owned)),
     };
     let Some(uri) = parameters.get("post_logout_redirect_uri") else {
-        return Ok(LogoutRequest { session, destination: Destination::Page });
+        return Ok(LogoutRequest { sessions, destination: Destination::Page });
     };
     let Some(client_id) = client_id else { return reject(Destination::MissingHint) };
     let destination = match find_client(call, provider, &client_id).await? {
@@ -166,7 +177,7 @@ async fn parse(call: &Call, provider: &Provider, sent: &str) -> Result<LogoutReq
             return reject(Destination::RejectedAddress);
         }
     };
-    Ok(LogoutRequest { session, destination })
+    Ok(LogoutRequest { sessions, destination })
 }
 
 async fn find_client(
@@ -210,14 +221,15 @@ async fn pending(call: &Call, page: &Page) -> Result<Option<LogoutRequest>, Erro
     Ok(protocol::provider(call)?.decrypt_pending(text))
 }
 
-/// Ends the session of the hint at once. Any other session ends only after a question, because any site can link here.
+/// Ends a session of the request at once. Any other session ends only after a question, because any site can link here.
 async fn advance(
     call: &Call,
     mut page: Page,
     request: LogoutRequest,
     caller: Option<SessionCaller>,
 ) -> Result<Raw, Error> {
-    let Some(other) = caller.as_ref().filter(|caller| request.session != Some(caller.session()))
+    let Some(other) =
+        caller.as_ref().filter(|caller| !request.sessions.contains(&caller.session()))
     else {
         return log_out(call, page, request, caller, Arrival::Navigation).await;
     };
@@ -225,11 +237,12 @@ async fn advance(
     let (frame, t) = (&page.frame, &page.frame.t.openid);
     let lead =
         fill(&frame.branded(&t.logout_lead), "email", other.active.user.profile.login_name());
-    let departure = match &request.destination {
+    let rejection = request.destination.rejection(t);
+    let departure = match request.destination {
+        Destination::Saml(target) => Some(Departure::of_url(target.callback.redirect_uri)),
         Destination::Client(departure) => Some(departure),
         _ => None,
     };
-    let rejection = request.destination.rejection(t);
     views::show(&page, StatusCode::OK, &Question { page: frame, t, lead, rejection, departure })
 }
 
@@ -246,6 +259,10 @@ async fn log_out(
     page.frame.path = None;
     let Raw(mut response) = match request.destination {
         Destination::Client(departure) => departure.send(page, caller.as_ref(), arrival).await?,
+        Destination::Saml(target) => {
+            let url = protocol::provider(call)?.saml_logout_url(target).await?;
+            Departure::of_url(url).send(page, None, arrival).await?
+        }
         destination => confirm(&mut page, &destination)?,
     };
     if let Some(caller) = &caller {

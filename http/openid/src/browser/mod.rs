@@ -1,4 +1,4 @@
-//! The endpoints and pages for browsers: authorization, device codes, logout, and the user's applications.
+//! The endpoints and pages for browsers: authorization, device codes, SAML, logout, and the user's applications.
 //!
 //! A request arrives below the issuer. If it needs a page, it continues at a hosted page, as the pending request of a
 //! hosted flow.
@@ -9,11 +9,12 @@ mod departure;
 mod device;
 mod interaction;
 pub(crate) mod logout;
+mod saml;
 mod views;
 
 use garde::Validate;
-use http::HeaderMap;
 use http::request::Parts;
+use http::{HeaderMap, Method};
 use janua_base::ids::TenantId;
 use janua_base::secret::Secret;
 use janua_http::app::App;
@@ -36,7 +37,8 @@ use crate::protocol;
 
 /// Returns the endpoints for browsers. The API documents omit them.
 pub(crate) fn capability() -> Capability {
-    let of_issuer = [authorize::endpoints(), device::endpoints(), logout::endpoints()];
+    let of_issuer =
+        [authorize::endpoints(), device::endpoints(), logout::endpoints(), saml::endpoints()];
     let of_issuer = of_issuer.into_iter().flatten().map(|one| one.with_protocol(&IssuerPages));
     let hosted = [
         interaction::endpoints(),
@@ -62,7 +64,15 @@ impl Protocol for IssuerPages {
         matches!(
             below_issuer,
             Some((_, "oauth/authorize" | "oauth/device" | "oauth/logout" | "oauth/registrations"))
-        )
+        ) || below_issuer.is_some_and(|(_, rest)| rest.split('/').next() == Some("saml"))
+    }
+
+    fn resolve_alias(&self, _: &Method, path: &str) -> Option<String> {
+        match path {
+            "protocol/saml" => Some("saml".into()),
+            "protocol/saml/descriptor" => Some("saml/metadata".into()),
+            _ => None,
+        }
     }
 
     fn allows_cross_origin(&self) -> bool {

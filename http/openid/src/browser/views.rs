@@ -13,7 +13,7 @@ use janua_pages::notice::Notice;
 use janua_pages::page::{OPENER_POLICY, Page};
 use janua_pages::requirement::{Button, Requirement, Visitor};
 use janua_pages::texts::{OpenidTexts, fill};
-use janua_state::identity::applications::AccessStep;
+use janua_state::identity::applications::{AccessStep, DenialCause};
 use janua_state::identity::organizations::Organization;
 
 use super::interaction::Interaction;
@@ -67,14 +67,15 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
     let mut template = Requirement::new(frame, visitor, "/ui/authorize");
     template.exit = Some(Button { name: "action", value: "cancel", label: &frame.t.cancel });
     let name = &interaction.client.settings.name;
+    if matches!(step, Step::Access(AccessStep::Denied(_)) | Step::MissingNameId) {
+        template.exit = Some(Button { name: "decision", value: "deny", label: &t.denied_return });
+    }
     match step {
         Step::Organization(step) => template.show_step(step, name),
-        Step::Access(step) => {
-            template.show_access_step(step, name, &interaction.call.query);
-            if matches!(step, AccessStep::Denied(_)) {
-                template.exit =
-                    Some(Button { name: "decision", value: "deny", label: &t.denied_return });
-            }
+        Step::Access(step) => template.show_access_step(step, name, &interaction.call.query),
+        Step::MissingNameId => {
+            template.show_access_step(AccessStep::Denied(DenialCause::Account), name, "");
+            template.lead = fill(&t.denied_name_id, "client", name);
         }
         _ => return Err(Error::internal("a step of an authorization has no page")),
     }
@@ -109,7 +110,7 @@ async fn consent(
         recipient: request.callback().map(|callback| receiver_of(&callback.redirect_uri)),
         user_code: match &request.target {
             Target::Device { user_code } => Some(user_code),
-            Target::Code(_) => None,
+            Target::Code(_) | Target::Saml(_) => None,
         },
         organization_id: organization.map(|it| it.id.to_string()).unwrap_or_default(),
         details: details.into_iter().filter_map(|(label, value)| Some((label, value?))).collect(),

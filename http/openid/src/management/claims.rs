@@ -57,6 +57,11 @@ struct ClaimsPreview {
     claims: Map<String, Value>,
     /// Claims that are omitted because their evaluation failed.
     errors: Vec<ClaimError>,
+    /// The unsigned XML that a SAML application would receive. It is absent for other clients, and
+    /// if the user lacks the value of the NameID.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "<saml:Assertion>…</saml:Assertion>")]
+    assertion: Option<String>,
 }
 
 /// An error that omits a claim.
@@ -84,10 +89,10 @@ async fn preview(
     };
     let preview =
         ClaimPreview { user: body.user_id.value()?, client, organization, claims: body.claims };
-    let (results, mut claims) = (provider.preview_claims(preview).await?, Map::new());
+    let ((results, assertion), mut claims) = (provider.preview_claims(preview).await?, Map::new());
     results.add_to(&mut claims, None);
     let errors = results
         .errors()
         .map(|(name, message)| ClaimError { name: name.into(), message: message.into() });
-    Ok(Data(ClaimsPreview { claims, errors: errors.collect() }))
+    Ok(Data(ClaimsPreview { claims, errors: errors.collect(), assertion }))
 }

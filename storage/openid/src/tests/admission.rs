@@ -13,10 +13,13 @@ fn a_rule_refuses_approvals_codes_and_families_for_ever() {
         let mut scene = Scene::new();
         scene.authorize(2, approval(1, "openid offline_access"));
         scene.propose_as(acting(1), issue_code(3, approval(1, "openid"))).unwrap();
+        let assertion = IssueAssertion { approval: approval(1, "openid") };
+        scene.propose_as(acting(1), assertion.clone()).unwrap();
         scene.change_client(|client| client.access = rule);
         assert_eq!((scene.count::<Family>(), scene.count::<Logout>()), (0, 1));
         let refused = scene.propose_as(acting(1), issue_code(4, approval(1, "openid")));
         assert_eq!(refused, Err(Rejection::InsufficientPermissions));
+        assert_eq!(scene.propose_as(acting(1), assertion), refused);
         scene.propose_as(acting(1), RecordDenial { client: APP, address: None }).unwrap();
         assert_eq!(scene.issue(redeem(3)), Err(Denial::Ended));
         scene.change_client(|client| client.access = AccessRule::OPEN);

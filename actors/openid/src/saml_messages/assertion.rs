@@ -1,0 +1,150 @@
+//! The NameID and the attributes of a user, for a login and for the preview.
+
+use janua_actors::context::Context;
+use janua_actors::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
+use janua_actors::error::RequestError;
+use janua_base::ids::SessionId;
+use janua_openid_state::{AttributeFormat, Client, IssueAssertion, NameIdFormat, Saml};
+use janua_saml::identity_provider::{self, Assertion, Attribute};
+use janua_saml::{Certificate, is_xml_text};
+use janua_state::frame::command::Rejection;
+use janua_state::identity::sessions::Session;
+use janua_state::identity::tenants::claims::ClaimDefinition;
+use janua_state::identity::users::User;
+use serde_json::Value;
+
+use super::SamlTarget;
+use crate::custom_claims::to_text;
+use crate::saml_certificates::{unavailable, unreadable};
+use crate::{Decision, Provider};
+
+/// Maximum size of all attributes, as JSON.
+const MAX_ATTRIBUTE_BYTES: usize = 64 * 1024;
+
+impl Provider {
+    /// Returns the signed `SAMLResponse` for the current session; `None` if the user lacks the value of the NameID.
+    ///
+    /// Invariant: the signatures follow the command, which admits the user.
+    pub(crate) async fn issue_assertion(
+        &self,
+        context: &Context,
+        decision: Decision<'_>,
+        session: &Session,
+        target: &SamlTarget,
+    ) -> Result<Option<String>, RequestError> {
+        let client = decision.client;
+        let saml = client.settings.saml.as_ref().ok_or(Rejection::NotFound)?;
+        let organization = client.settings.organization;
+        let grants = self.grants_in(organization, session.user).await?;
+        let inputs = ClaimInputs {
+            user: Some(session.user),
+            has_groups: organization.is_none(),
+            organization,
+            grants: grants.as_ref(),
+            login: Some((session.methods.as_slice(), session.auth_time)),
+            client_id: Some(client.client_id()),
+            ..ClaimInputs::default()
+        };
+        let (results, assertion) = self.draft_assertion(client, saml, inputs).await?;
+        CustomClaims::of(&self.tenant).record_failures(&results).await;
+        let Some(assertion) = assertion else { return Ok(None) };
+        let assertion = Assertion {
+            authenticated_at: session.auth_time,
+            session_index: session.id.to_string(),
+            session_expires_at: session.expires,
+            states_mfa: target.requires_mfa,
+            ..assertion
+        };
+        let recipient = saml.encryption_certificate.as_deref().map(Certificate::from_pem);
+        let recipient = recipient.map(|parsed| parsed.ok_or_else(unreadable)).transpose()?;
+        let signer = self.saml_signer().await?;
+        let approval = self.approval(context, decision);
+        self.tenant.propose(&context.for_step(), IssueAssertion { approval }).await?;
+        let response = self.response_to(target);
+        let sign = move || response.login_field(&assertion, &signer, recipient.as_ref());
+        let signed = self.run_in_saml_pool(sign).await?;
+        signed.map(Some).map_err(unavailable)
+    }
+
+    /// Returns the results of the expressions, and the unsigned XML if the user has a NameID. It records nothing.
+    pub(crate) async fn preview_assertion(
+        &self,
+        client: &Client,
+        saml: &Saml,
+        inputs: ClaimInputs<'_>,
+    ) -> Result<(ClaimResults, Option<String>), RequestError> {
+        let (results, assertion) = self.draft_assertion(client, saml, inputs).await?;
+        let response = self.new_response(saml.acs_urls.first().cloned().unwrap_or_default(), None);
+        Ok((results, assertion.map(|assertion| response.assertion_xml(&assertion))))
+    }
+
+    /// Evaluates the expressions. The assertion has placeholders for the values of a session.
+    async fn draft_assertion(
+        &self,
+        client: &Client,
+        saml: &Saml,
+        inputs: ClaimInputs<'_>,
+    ) -> Result<(ClaimResults, Option<Assertion>), RequestError> {
+        use identity_provider::NameIdFormat::{Email, Persistent, Transient, Unspecified};
+
+        let id = inputs.user.ok_or(Rejection::NotFound)?;
+        let (user, subject) = self
+            .read(|view| Ok((view.get::<User>(id)?, client.external_subject(view, id)?)))
+            .await?;
+        let profile = user.ok_or(Rejection::NotFound)?.profile;
+        let (name_id_format, mut name_id) = match saml.name_id {
+            NameIdFormat::Persistent => (Persistent, subject.or_else(|| Some(id.to_string()))),
+            NameIdFormat::Email => (Email, profile.email.filter(|_| profile.email_verified)),
+            NameIdFormat::Username => (Unspecified, profile.username),
+            NameIdFormat::Transient => (Transient, Some(self.new_saml_id())),
+        };
+        let (inputs, definitions) = (
+            ClaimInputs { room: Some(MAX_ATTRIBUTE_BYTES), scopes: &[], ..inputs },
+            definitions(saml),
+        );
+        let lists = [(*client.id.as_bytes(), definitions.as_slice())];
+        let results = CustomClaims::of(&self.tenant).compute(&lists, &inputs).await?;
+        let mut values = results.in_order().into_iter();
+        if saml.name_id_value.is_some() {
+            name_id = values.next().filter(|it| it.is_string() || it.is_number()).map(to_text);
+        }
+        let attributes = saml.attributes.iter().zip(values).map(|(attribute, value)| Attribute {
+            name: attribute.name.clone(),
+            name_format: match attribute.name_format {
+                AttributeFormat::Basic => "basic",
+                AttributeFormat::Uri => "uri",
+                AttributeFormat::Unspecified => "unspecified",
+            },
+            friendly_name: attribute.friendly_name.clone(),
+            values: texts_of(value),
+        });
+        let name_id = name_id.filter(|text| !text.trim().is_empty() && is_xml_text(text));
+        let assertion = name_id.map(|name_id| Assertion {
+            audience: saml.entity_id.clone(),
+            name_id,
+            name_id_format,
+            authenticated_at: self.now(),
+            session_index: SessionId::from_bytes([0; 16]).to_string(),
+            session_expires_at: self.now(),
+            states_mfa: false,
+            attributes: attributes.collect(),
+        });
+        Ok((results, assertion))
+    }
+}
+
+/// The expressions of an application. That of the NameID is the first, so no attribute displaces it.
+fn definitions(saml: &Saml) -> Vec<ClaimDefinition> {
+    let name_id = saml.name_id_value.iter().map(|value| ClaimDefinition::new("NameID", value));
+    let attributes = saml.attributes.iter().map(|attribute| ClaimDefinition {
+        has_user_input: attribute.has_user_input,
+        ..ClaimDefinition::new(&attribute.name, &attribute.value)
+    });
+    name_id.chain(attributes).collect()
+}
+
+/// The values of an attribute: one for each item of a list, and none for `null` or an empty text.
+fn texts_of(value: Value) -> Vec<String> {
+    let items = if let Value::Array(items) = value { items } else { vec![value] };
+    items.into_iter().filter(|item| !item.is_null() && *item != "").map(to_text).collect()
+}

@@ -1,0 +1,113 @@
+//! The endpoints of the SAML identity provider. A valid request continues like one of OpenID.
+
+use http::HeaderValue;
+use http::header::CONTENT_TYPE;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::Error;
+use janua_http::request::input::Empty;
+use janua_http::response::output::{Raw, Response};
+use janua_openid_actors::{AuthorizationRequest, OAuthError, Provider, SamlLogin, SamlPurpose};
+use janua_openid_state::Client;
+
+use super::departure::Arrival;
+use super::interaction::Interaction;
+use super::logout::{self, Destination, LogoutRequest};
+use super::views::{self, Subject};
+use super::{FormText, first_page};
+use crate::protocol;
+
+const PATH: &str = "/tenants/{tenantId}/saml";
+
+/// The media type of metadata (SAML Metadata §4.1.1).
+const METADATA: HeaderValue = HeaderValue::from_static("application/samlmetadata+xml");
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get(PATH, Access::Public, Limit::Api, by_query).describes("Start a SAML login or logout"),
+        post(PATH, Access::Public, Limit::Api, by_form)
+            .with_impersonation(true)
+            .describes("Start a SAML login or logout with a form"),
+        get("/tenants/{tenantId}/saml/start/{clientId}", Access::Public, Limit::Api, start)
+            .describes("Start a SAML login without a request of the application"),
+        get("/tenants/{tenantId}/saml/metadata", Access::Public, Limit::Api, metadata)
+            .describes("Get the metadata of the SAML identity provider"),
+    ]
+}
+
+/// A validated request.
+enum Request {
+    Login(Box<Client>, AuthorizationRequest),
+    Logout(LogoutRequest),
+}
+
+async fn metadata(call: Call, _: Empty) -> Result<Raw, Error> {
+    let mut response = Response::new(protocol::provider(&call)?.saml_metadata().await?.into());
+    response.headers_mut().insert(CONTENT_TYPE, METADATA);
+    Ok(Raw(response))
+}
+
+async fn start(call: Call, _: Empty) -> Result<Raw, Error> {
+    let (provider, page) = (protocol::provider(&call)?, first_page(&call, &call.query).await?);
+    let id: String = call.parameter("clientId")?;
+    let started = async {
+        let client = provider.saml_client(&id).await?;
+        let request = provider.start_saml_login(&client, None, &SamlLogin::default()).await?;
+        Ok::<_, OAuthError>((client, request))
+    };
+    match started.await {
+        Ok((client, request)) => {
+            Interaction::start(&call, page, client, request, Arrival::Navigation).await
+        }
+        Err(error) => {
+            views::problem(&page, Subject { client_id: Some(id), ..Subject::default() }, error)
+        }
+    }
+}
+
+async fn by_query(call: Call, _: Empty) -> Result<Raw, Error> {
+    receive(&call, &call.query, Arrival::Navigation).await
+}
+
+async fn by_form(call: Call, FormText(text): FormText) -> Result<Raw, Error> {
+    receive(&call, &text, Arrival::ForeignForm).await
+}
+
+async fn receive(call: &Call, sent: &str, arrival: Arrival) -> Result<Raw, Error> {
+    let (provider, page) = (protocol::provider(call)?, first_page(call, sent).await?);
+    let mut subject = Subject::default();
+    match parse(&provider, sent, &mut subject).await {
+        Ok(Request::Login(client, request)) => {
+            Interaction::start(call, page, *client, request, arrival).await
+        }
+        Ok(Request::Logout(request)) => {
+            logout::open(call, page, request, arrival == Arrival::ForeignForm).await
+        }
+        Err(error) => views::problem(&page, subject, error),
+    }
+}
+
+/// Validates a request. `subject` receives the values for the page of an error.
+async fn parse(
+    provider: &Provider,
+    sent: &str,
+    subject: &mut Subject,
+) -> Result<Request, OAuthError> {
+    let request = provider.read_saml_request(sent.into()).await?;
+    subject.client_id = Some(request.issuer.clone());
+    let client = provider.saml_sender(&request).await?;
+    subject.client_name = Some(client.settings.name.clone());
+    match &request.purpose {
+        SamlPurpose::Login(login) => {
+            subject.redirect_uri.clone_from(&login.acs_url);
+            let request = provider.start_saml_login(&client, Some(&request), login).await?;
+            Ok(Request::Login(Box::new(client), request))
+        }
+        SamlPurpose::Logout { session_indexes } => {
+            let (sessions, target) =
+                provider.start_saml_logout(&client, &request, session_indexes).await?;
+            let destination = target.map_or(Destination::Page, Destination::Saml);
+            Ok(Request::Logout(LogoutRequest { sessions, destination }))
+        }
+    }
+}
