@@ -15,6 +15,7 @@ mod organizations;
 mod pushed;
 mod requests;
 mod resources;
+mod saml;
 mod sdk_steps;
 mod self_registration;
 mod unverified_clients;

@@ -1,0 +1,103 @@
+//! The steps and denials before an assertion.
+
+use janua_tests::second_factors::App;
+
+use super::*;
+
+#[tokio::test]
+async fn a_visitor_who_is_not_admitted_receives_nothing_signed() {
+    let mut wiki = Wiki::start(json!({})).await;
+    let mut bob = Tab::new(&wiki.node).await;
+    bob.request_login(PASSIVE).await;
+    bob.expect_refusal("NoPassive");
+    bob.request_login("").await;
+    bob.sign_in(&wiki.node.register("bob").await).await;
+    bob.0.expect_heading("Verify your email");
+    bob.submit(PAGE, &[("action", "cancel")]).await;
+    bob.expect_refusal("RequestDenied");
+
+    wiki.change(json!({ "access": { "allow": {} } })).await;
+    wiki.tab.request_login(PASSIVE).await;
+    wiki.tab.expect_refusal("NoPassive");
+    assert_eq!(wiki.count_events("client.access_denied").await, 1);
+    wiki.tab.request_login("").await;
+    wiki.tab.decide("allow").await;
+    wiki.tab.0.expect_text("may not use Wiki");
+    wiki.tab.decide("deny").await;
+    wiki.tab.expect_refusal("RequestDenied");
+    assert_eq!(wiki.count_events("client.authorized").await, 0);
+
+    wiki.change(json!({ "access": { "allow": { "userIds": [wiki.alice.id] } } })).await;
+    wiki.log_in().await;
+    assert_eq!(wiki.count_events("client.authorized").await, 1);
+}
+
+#[tokio::test]
+async fn a_pending_login_ends_with_its_acs_url_or_its_application() {
+    let mut wiki = Wiki::start(json!({})).await;
+    for (change, cause) in [
+        (json!({ "saml": { "acsUrls": [BACK] } }), "no longer registered"),
+        (json!({ "enabled": false }), "disabled"),
+    ] {
+        let mut tab = Tab::new(&wiki.node).await;
+        tab.request_login("").await;
+        wiki.change(change).await;
+        tab.sign_in(&wiki.alice).await;
+        tab.expect_problem(cause);
+    }
+    for url in [wiki.url("startUrl"), format!("{SAML}?{}", query(&login(""), ""))] {
+        wiki.tab.open(&url).await;
+        wiki.tab.expect_problem("disabled");
+    }
+}
+
+#[tokio::test]
+async fn force_authn_needs_a_new_login() {
+    let mut wiki = Wiki::start(json!({})).await;
+    let before = wiki.log_in().await;
+    wiki.tab.request_login(&format!("{PASSIVE} ForceAuthn=\"1\"")).await;
+    wiki.tab.expect_refusal("NoPassive");
+    wiki.tab.request_login(r#" ForceAuthn="true""#).await;
+    wiki.tab.sign_in(&wiki.alice).await;
+    assert!(attribute(&wiki.tab.assertion(), "AuthnInstant") > attribute(&before, "AuthnInstant"));
+}
+
+#[tokio::test]
+async fn only_the_mfa_context_alone_requires_a_second_factor() {
+    const MFA: &str = "https://refeds.org/profile/mfa";
+    const USUAL: &str = "urn:oasis:names:tc:SAML:2.0:ac:classes:PasswordProtectedTransport";
+    let request = |contexts: &[&str]| {
+        let start = r#"<AuthnContextClassRef xmlns="urn:oasis:names:tc:SAML:2.0:assertion">"#;
+        let all: Vec<_> =
+            contexts.iter().map(|it| format!("{start}{it}</AuthnContextClassRef>")).collect();
+        let content = format!("<RequestedAuthnContext>{}</RequestedAuthnContext>", all.concat());
+        query(&message("AuthnRequest", "", &content), "")
+    };
+    let mut wiki = Wiki::start(json!({})).await;
+    let tab = &mut wiki.tab;
+    tab.send_saml(&request(&[MFA, "urn:other"])).await;
+    assert_eq!(texts(&tab.assertion(), "saml:AuthnContextClassRef"), [USUAL]);
+
+    tab.send_saml(&request(&[MFA])).await;
+    tab.follow_link("/ui/authenticator").await;
+    tab.submit("/ui/authenticator", &[("action", "enroll"), ("currentPassword", PASSWORD)]).await;
+    let (_, rest) = tab.page().text.split_once("secret=").unwrap();
+    let code = App::with_secret(rest.split(['&', '"']).next().unwrap()).code().await;
+    tab.submit("/ui/authenticator", &[("action", "enable"), ("code", &code)]).await;
+    tab.follow_link(PAGE).await;
+    assert_eq!(texts(&tab.assertion(), "saml:AuthnContextClassRef"), [MFA]);
+    assert_eq!(texts(&wiki.log_in().await, "saml:AuthnContextClassRef"), [USUAL]);
+}
+
+#[tokio::test]
+async fn the_application_of_an_organization_admits_only_its_members() {
+    let roles = json!([{ "name": "roles", "value": "member.roles" }]);
+    let mut wiki = Wiki::start(json!({ "attributes": roles })).await;
+    let other = wiki.node.register("bob").await.session.creates_organization("other").await;
+    wiki.change(json!({ "organizationId": other })).await;
+    wiki.tab.request_login("").await;
+    wiki.tab.expect_refusal("RequestDenied");
+    let own = wiki.alice.session.creates_organization("acme").await;
+    wiki.change(json!({ "organizationId": own })).await;
+    assert_eq!(texts(&wiki.log_in().await, "saml:AttributeValue"), ["owner"]);
+}

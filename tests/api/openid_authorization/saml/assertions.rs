@@ -1,0 +1,122 @@
+//! The content of an assertion, and its preview.
+
+use janua_tests::response::unix_seconds;
+
+use super::*;
+
+const VALUE: &str = "saml:AttributeValue";
+
+#[tokio::test]
+async fn an_assertion_names_its_parties_and_a_name_adds_no_markup() {
+    let mut wiki = Wiki::start(json!({})).await;
+    wiki.change_user(json!({ "firstName": "<saml:NameID>&", "lastName": "Doe" })).await;
+    let group = wiki.node.manage(Method::POST, "/groups", json!({ "name": "Staff" })).await;
+    let membership = format!("/groups/{}/members/{}", group.text_of("id"), wiki.alice.id);
+    wiki.node.manage(Method::PUT, &membership, Value::Null).await;
+    let xml = wiki.log_in().await;
+    let User { id, email, session, .. } = &wiki.alice;
+    assert_eq!(
+        texts(&xml, VALUE),
+        [id.as_str(), email, "&lt;saml:NameID&gt;&amp;", "Doe", "Staff"]
+    );
+    assert_eq!(texts(&xml, "saml:NameID"), [id]);
+    assert_eq!(texts(&xml, "saml:Issuer"), [ISSUER; 2]);
+    assert_eq!(texts(&xml, "saml:Audience"), [ENTITY]);
+    let named = ["Destination", "Recipient", "InResponseTo"].map(|name| attribute(&xml, name));
+    assert_eq!(named, [ACS, ACS, "_request"]);
+    let [start, now, end] = ["NotBefore", "IssueInstant", "NotOnOrAfter"]
+        .map(|name| unix_seconds(&json!(attribute(&xml, name))));
+    assert_eq!((now - start, end - now), (60, 300));
+    let sessions = session.list().await;
+    let browser = sessions.iter().find(|it| it["id"] == attribute(&xml, "SessionIndex")).unwrap();
+    assert_eq!(browser["expiresAt"], attribute(&xml, "SessionNotOnOrAfter"));
+
+    wiki.change(json!({ "saml": { "encryptionCertificate": Key::generate().certificate } })).await;
+    wiki.tab.request_login("").await;
+    let xml = wiki.tab.saml_response();
+    assert!(xml.contains("EncryptedAssertion") && !xml.contains("NameID"), "{xml}");
+}
+
+#[tokio::test]
+async fn attributes_have_64_kib_and_those_without_a_usable_value_are_left_out() {
+    let mut wiki = Wiki::start(json!({ "attributes": [] })).await;
+    assert!(!wiki.log_in().await.contains("AttributeStatement"));
+    let long = "x".repeat(15_000);
+    wiki.change_user(json!({ "appMetadata": { "long": long, "bell": "\u{7}" } })).await;
+    let mut values = vec!["null", "''", "[]", "user.appMetadata.none", "user.appMetadata.bell"];
+    values.extend(["user.appMetadata.long"; 5]);
+    values.push("['a', 7, true]");
+    let define = |(at, value)| json!({ "name": format!("a{at}"), "value": value });
+    let attributes: Vec<_> = values.into_iter().enumerate().map(define).collect();
+    wiki.change(json!({ "saml": { "attributes": attributes } })).await;
+    let xml = wiki.log_in().await.replace(&long, "long");
+    assert_eq!(texts(&xml, VALUE), ["long", "long", "long", "long", "a", "7", "true"]);
+    assert_eq!(texts(&xml, "saml:Attribute").len(), 5);
+}
+
+#[tokio::test]
+async fn the_setting_decides_the_name_id() {
+    let mut wiki = Wiki::start(json!({ "nameId": "transient" })).await;
+    let (first, second) = (wiki.log_in().await, wiki.log_in().await);
+    assert_ne!(texts(&first, "saml:NameID"), texts(&second, "saml:NameID"));
+    wiki.change_user(
+        json!({ "username": "ali", "externalId": "E7", "appMetadata": { "a.b": "G-1" } }),
+    )
+    .await;
+    let policy = r#"<NameIDPolicy Format="urn:oasis:names:tc:SAML:2.0:nameid-format:transient"/>"#;
+    for (saml, format, value) in [
+        (json!({ "nameId": "email" }), "emailAddress", wiki.alice.email.as_str()),
+        (json!({ "nameId": "username" }), "unspecified", "ali"),
+        (json!({ "nameId": "persistent" }), "persistent", "E7"),
+        (json!({ "nameIdValue": "user.appMetadata['a.b']" }), "persistent", "G-1"),
+    ] {
+        wiki.change(json!({ "saml": saml, "subject": "externalId" })).await;
+        wiki.tab.send_saml(&query(&message("AuthnRequest", "", policy), "")).await;
+        let xml = wiki.tab.assertion();
+        assert!(xml.contains(&format!("nameid-format:{format}\">{value}<")), "{xml}");
+    }
+}
+
+#[tokio::test]
+async fn an_address_that_a_user_has_only_typed_is_no_name_id() {
+    let wiki = Wiki::start(json!({})).await;
+    wiki.change(json!({ "requireVerifiedEmail": false })).await;
+    let boss = wiki.node.register("boss").await;
+    let mut tab = Tab::signed_in(&wiki.node, &boss).await;
+    tab.request_login("").await;
+    assert!(!tab.assertion().contains(&boss.email));
+    for saml in [
+        json!({ "nameId": "email" }),
+        json!({ "nameId": "username" }),
+        json!({ "nameId": "persistent", "nameIdValue": "user.appMetadata.none" }),
+        json!({ "nameIdValue": "user.groups" }),
+    ] {
+        wiki.change(json!({ "saml": saml })).await;
+        tab.request_login("").await;
+        tab.0.expect_text("lacks the identifier (NameID) that Wiki needs");
+        tab.decide("deny").await;
+        tab.expect_refusal("RequestDenied");
+        tab.request_login(PASSIVE).await;
+        tab.expect_refusal("NoPassive");
+    }
+    assert_eq!(wiki.count_events("client.authorized").await, 1);
+}
+
+#[tokio::test]
+async fn the_preview_shows_the_assertion_without_a_signature() {
+    let mut wiki = Wiki::start(json!({})).await;
+    let signed = wiki.log_in().await;
+    let mut body = json!({ "userId": wiki.alice.id, "clientId": wiki.client.text_of("id") });
+    let preview = async |body: Value| wiki.node.manage(Method::POST, "/claims/preview", body).await;
+    let xml = preview(body.clone()).await.text_of("assertion");
+    assert!(!xml.contains("Signature"), "{xml}");
+    assert_eq!(texts(&xml, VALUE), texts(&signed, VALUE));
+    assert_eq!(wiki.count_events("client.authorized").await, 1);
+
+    wiki.change(json!({ "saml": { "nameIdValue": "user.appMetadata.none" } })).await;
+    let failed = preview(body.clone()).await;
+    assert!(failed.data()["assertion"].is_null());
+    assert_eq!(failed.data()["errors"][0]["name"], "NameID");
+    body["claims"] = json!([]);
+    preview(body).await.expect_error(400, "validation_error");
+}
