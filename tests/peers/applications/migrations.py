@@ -64,7 +64,7 @@ def keycloak(site):
 
 def move_realm(site, record, applications):
     program, port = install_keycloak(), record.target
-    python, url = install_python("'flask-appbuilder==5.*' authlib requests"), record.url
+    python, url = install_python("'flask-appbuilder==5.*' authlib requests python3-saml==1.16.0"), record.url
     os.environ.update(KC_BOOTSTRAP_ADMIN_USERNAME="admin", KC_BOOTSTRAP_ADMIN_PASSWORD=PASSWORD)
 
     @cache
@@ -91,6 +91,8 @@ def move_realm(site, record, applications):
         administer("/works/users", person("former", email="former@works.example", enabled=False))
         administer("", {"realm": "customer", "enabled": True, "users": [person("kim", email="kim@customer.example")]})
         sign_in_by_saml(site, url, administer)
+        wikis = realms.SamlApplications(applications.issuer, administer, python)
+        assertions = wikis.sign_in()
         applications.start(site, administer, python)
         applications.check("keycloak")
 
@@ -105,6 +107,8 @@ def move_realm(site, record, applications):
     assert login_status(site, email="max@works.example") == 403
     shell("janua users reactivate max@works.example")
     assert login_status(site, email="max@works.example") == 200
+    assert (moved := wikis.sign_in()) == assertions, (moved, assertions)
+    print(f"{len(moved)} SAML logins: equal NameIDs and attributes", flush=True)
     realms.allow(site, "shop", realms.CALLBACK)
     realms.allow(site, "page", f"{applications.urls['page']}/")
     applications.check("janua")

@@ -179,6 +179,38 @@ def second_day(site, administer):
     expect_equal("a new user")
 
 
+class SamlApplications:
+    """One SAML application for each NameID format. They read Keycloak's metadata once."""
+
+    FORMATS = "persistent", "unspecified"
+    MAPPERS = {
+        "user-property": {"attribute.name": "givenName", "user.attribute": "firstName"},
+        "group-membership": {"attribute.name": "member", "full.path": "true", "single": "true"},
+        "hardcode-attribute": {"attribute.name": "plan", "attribute.value": "gold"},
+        "hardcode-role": {"role": "guest"},
+        "role-name": {"role": "api.read", "new.role.name": "reader"},
+    }
+
+    def __init__(self, issuer, administer, python):
+        self.command = f"{python}PYTHONPATH='{PROJECTS.parent}' python -B '{PROJECTS}/saml/app.py'"
+        Path("descriptor.xml").write_text(Browser().request(f"{issuer}/protocol/saml/descriptor").text)
+        mappers = [
+            {"name": kind, "protocol": "saml", "protocolMapper": f"saml-{kind}-mapper", "config": config}
+            for kind, config in self.MAPPERS.items()
+        ]
+        for name, own in zip(self.FORMATS, (mappers, [])):
+            client = administer("/works/client-description-converter", shell(f"{self.command} {name}").encode()).json()
+            # python3-saml cannot read the default of Keycloak.
+            client["attributes"]["saml.encryption.keyAlgorithm"] = "http://www.w3.org/2001/04/xmlenc#rsa-oaep-mgf1p"
+            client["attributes"]["saml.encryption.digestMethod"] = "http://www.w3.org/2000/09/xmldsig#sha1"
+            administer("/works/clients", {**client, "protocolMappers": own})
+
+    def sign_in(self):
+        """Returns the NameID and the attributes of each login."""
+        logins = product(self.FORMATS, ("admin", "kim"))
+        return [json.loads(shell(f"{self.command} {name} {username}")) for name, username in logins]
+
+
 class Applications(ExitStack):
     """Applications that were written for Keycloak. They keep running while the server behind their issuer changes."""
 
