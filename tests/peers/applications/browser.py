@@ -8,6 +8,7 @@ import re
 import secrets
 import urllib.request
 from dataclasses import dataclass
+from http.cookiejar import CookieJar
 from urllib.parse import parse_qsl, urlencode, urljoin, urlsplit
 
 PASSWORD = "correct horse battery staple 42"
@@ -33,6 +34,10 @@ class Page:
         return dict(parse_qsl(urlsplit(self.url).query))
 
 
+def hidden_fields(text):
+    return {name: html.unescape(value) for name, value in re.findall(r'type="hidden" name="(.*?)" value="(.*?)"', text)}
+
+
 class EveryResponse(urllib.request.HTTPErrorProcessor):
     """Returns redirects and errors like other responses."""
 
@@ -45,8 +50,9 @@ class EveryResponse(urllib.request.HTTPErrorProcessor):
 class Browser:
     def __init__(self, email=None):
         self.email = email
+        self.cookies = CookieJar()
         self.opener = urllib.request.build_opener(
-            urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(), EveryResponse()
+            urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(self.cookies), EveryResponse()
         )
 
     def request(self, url, form=None, body=None, headers=None, method=None):
@@ -77,7 +83,7 @@ class Browser:
         forms = [form for form in forms if all(f'name="{name}"' in form[1] for name in values)]
         assert forms, page
         action, content = forms[0]
-        fields = dict(re.findall(r'type="hidden" name="(.*?)" value="(.*?)"', content))
+        fields = hidden_fields(content)
         return self.open(urljoin(page.url, html.unescape(action)), fields | values, until)
 
     def sign_in(self, url, until=None):

@@ -145,12 +145,10 @@ def workload(site):
         assert result(of_pod) == "invalid_client"
 
 
-def apache(site):
-    listen, home = f"127.0.0.1:{free_port()}", Path("apache").resolve()
-    url = f"http://{listen}"
-    register, configuration = site.guide("apache", {"https://intranet.example.com": url})
-    shell(f"{register}mkdir -p apache/pages && touch apache/pages/{{news,admin}}")
-    modules = ["mpm_event", "authn_core", "authz_core", "authz_user", "auth_openidc"]
+def apache_server(name, listen, module, configuration):
+    """Serves the directory NAME/pages."""
+    home = Path(name).resolve()
+    modules = ["mpm_event", "authn_core", "authz_core", "authz_user", module]
     modules = "\n".join(f"LoadModule {name}_module /usr/lib/apache2/modules/mod_{name}.so" for name in modules)
     (home / "apache.conf").write_text(f"""{modules}
         Listen {listen}
@@ -160,8 +158,15 @@ def apache(site):
         PidFile apache.pid
         ErrorLog error.log
         DocumentRoot pages
-        OIDCCABundlePath {site.certificate}
         {configuration}""")
+    return running(name, f"exec apache2 -d {home} -f apache.conf -D FOREGROUND", responds(f"http://{listen}"))
+
+
+def apache(site):
+    listen = f"127.0.0.1:{free_port()}"
+    url = f"http://{listen}"
+    register, configuration = site.guide("apache", {"https://intranet.example.com": url})
+    shell(f"{register}mkdir -p apache/pages && touch apache/pages/{{news,admin}}")
 
     def is_administrator(browser):
         page = browser.sign_in(f"{url}/news")
@@ -171,7 +176,7 @@ def apache(site):
         wait_until(lambda: browser.request(f"{url}/news").target, "back-channel logout")
         return has_rights
 
-    with running("apache", f"exec apache2 -d {home} -f apache.conf -D FOREGROUND", responds(url)):
+    with apache_server("apache", listen, "auth_openidc", f"OIDCCABundlePath {site.certificate}\n{configuration}"):
         check_roles(is_administrator)
 
 

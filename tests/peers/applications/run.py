@@ -8,7 +8,6 @@ import sys
 import tempfile
 import traceback
 
-from products import PRODUCTS
 from site_under_test import REPOSITORY, Site
 
 
@@ -42,4 +41,8 @@ def run(command, description, products, scheme="https"):
 
 
 if __name__ == "__main__":
-    run("tests/long/applications", __doc__, PRODUCTS)
+    # The other scripts import `run`, and lack the SAML libraries.
+    from products import PRODUCTS
+    from service_providers import SERVICE_PROVIDERS
+
+    run("tests/long/applications", __doc__, PRODUCTS | SERVICE_PROVIDERS)

@@ -49,7 +49,7 @@ def running(name, script, is_ready):
     try:
         wait_until(lambda: process.poll() is not None or is_ready(), f"start of {name}")
         assert process.poll() is None, Path(log.name).read_text()
-        yield
+        yield process
     finally:
         with suppress(ProcessLookupError):
             os.killpg(process.pid, signal.SIGTERM)
@@ -98,9 +98,14 @@ class Site:
             limits.authentication = "0"
             outbound.allow_private_addresses = true
         """)
-        with running("janua", f"exec '{program}' serve --config janua.toml", responds(f"{self.url}/health/ready")):
+        with running("janua", f"exec '{program}' serve --config janua.toml", responds(f"{self.url}/health/ready")) as node:
+            self.process_id = node.pid
             self.create_users()
             yield self
+
+    def cpu_seconds(self):
+        user, system = Path(f"/proc/{self.process_id}/stat").read_text().split()[13:15]
+        return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
     def create_users(self):
         create_groups, _, create_secret = self.guide("prepare-groups")
