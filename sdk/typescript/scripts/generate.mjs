@@ -20,6 +20,10 @@ CreationOptions.properties.attestation.enum = ['none'];
 Descriptor.properties.type.enum = ['public-key'];
 Parameters.properties.type.enum = ['public-key'];
 
+// The generator splits each type with a write-only field in two, and then loses `jwks` of a client.
+delete document.components.schemas.ClientSaml.properties.metadataXml.writeOnly;
+delete document.components.schemas.ClientRequest.properties.saml.properties.metadataXml.writeOnly;
+
 // The client sets the headers itself, and all errors have the same form.
 for (const operation of Object.values(document.paths).flatMap(Object.values)) {
   operation.parameters = operation.parameters?.filter((parameter) => parameter.in !== 'header');
