@@ -200,6 +200,11 @@ class ClaimFailure(Model):
 class ClaimsPreview(Model):
     """The values of custom claims."""
 
+    assertion: str | None = Field(...)
+    """
+    The unsigned XML that a SAML application would receive. It is absent for other clients, and
+    if the user lacks the value of the NameID.
+    """
     claims: dict[str, Any]
     """Values of the custom claims, by name."""
     errors: list[ClaimError]
@@ -665,6 +670,9 @@ class Event(Model):
             "trusted_issuer.created",
             "trusted_issuer.updated",
             "trusted_issuer.deleted",
+            "saml_certificate.created",
+            "saml_certificate.activated",
+            "saml_certificate.deleted",
             "grant.created",
             "grant.updated",
             "grant.revoked",
@@ -1821,6 +1829,26 @@ class TenantRestore(Model):
     """Value for the next request, which must follow within a minute."""
 
 
+class TenantSamlCertificate(Model):
+    """A certificate of the tenant as a SAML identity provider."""
+
+    active: bool
+    """True if its key signs the tenant's responses."""
+    certificate: str
+    """The X.509 certificate, as PEM."""
+    expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """End of its validity. Janua does not replace it then."""
+    id: str
+    """Unique id of the certificate."""
+
+
+class TenantSamlCertificates(Model):
+    """The SAML certificates of a tenant."""
+
+    certificates: list[TenantSamlCertificate]
+    """All certificates, oldest first."""
+
+
 class AccessKeys(Model):
     """Access keys, with which your customers call your API."""
 
@@ -2452,6 +2480,21 @@ class ClientAccess(Model):
     """
 
 
+class ClientSamlAttribute(Model):
+    """An attribute of assertions."""
+
+    friendly_name: str | None = Field(None, alias="friendlyName")
+    """The `FriendlyName` of the attribute."""
+    name: str
+    """The `Name` of the attribute, unique in the client."""
+    name_format: Literal["basic", "uri", "unspecified"] | str | None = Field(None, alias="nameFormat")
+    """The `NameFormat` of the attribute; `basic` by default."""
+    user_input: bool | None = Field(None, alias="userInput")
+    """True if the expression may read `user.metadata`, which users can change."""
+    value: str
+    """A CEL expression. A list results in several values."""
+
+
 class ClusterElection(Model):
     """A change of the leader of a shard."""
 
@@ -3055,117 +3098,6 @@ class NewUser(Model):
     """Username, unique in the tenant. Absent if the user has none."""
 
 
-class OAuthClient(Model):
-    """An application: an OAuth client, or one that uses forward authentication or an SDK."""
-
-    access: ClientAccess
-    """Rule for the users who may sign in to the client."""
-    access_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="accessTokenAlgorithm")
-    """Signature algorithm of access tokens, unless the resource server sets one."""
-    access_token_type: Literal["at+jwt", "JWT"] | str = Field(..., alias="accessTokenType")
-    """The header `typ` of access tokens."""
-    access_ttl: int | None = Field(..., alias="accessTtl")
-    """Lifetime of access tokens in seconds; `null` for that of the tenant."""
-    additional_audiences: str | None = Field(..., alias="additionalAudiences")
-    """A CEL expression whose list of texts is added to that `aud`; `null` if there is none."""
-    allowed_redirect_uris: list[str] = Field(..., alias="allowedRedirectUris")
-    """Further URIs for logins and logouts, at the origins of `redirectPatterns`."""
-    audience_includes_client: bool = Field(..., alias="audienceIncludesClient")
-    """True if the `aud` of access tokens also names the client."""
-    auth_method: (
-        Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none", "federated_jwt"] | str
-    ) = Field(..., alias="authMethod")
-    """Method by which the client authenticates; `none` for a public client."""
-    backchannel_logout_uri: str | None = Field(..., alias="backchannelLogoutUri")
-    """URL that receives a logout token when a session ends; `null` if there is none."""
-    claims: list[CustomClaim]
-    """Custom claims of the client's tokens."""
-    client_id: str = Field(..., alias="clientId")
-    """The `client_id` in OAuth requests. It equals `id`, unless you chose one at creation."""
-    created_at: AwareDatetime = Field(..., alias="createdAt")
-    """Time at which the client was created."""
-    default_scopes: list[str] = Field(..., alias="defaultScopes")
-    """Scopes that Janua adds to every authorization request."""
-    denied_scopes: list[str] = Field(..., alias="deniedScopes")
-    """Standard scopes that Janua drops from every request."""
-    enabled: bool
-    """True if the client can obtain tokens. Disabling it revokes its codes and tokens."""
-    exchanges: list[ClientExchange]
-    """Token exchanges that the client may perform."""
-    federation: list[ClientWorkload]
-    """Workloads that authenticate as the client with `federated_jwt`."""
-    first_party: bool = Field(..., alias="firstParty")
-    """True if users are not asked for consent."""
-    forward_auth: ClientForwardAuth | None = Field(..., alias="forwardAuth")
-    grant_types: list[
-        Literal[
-            "authorization_code",
-            "refresh_token",
-            "client_credentials",
-            "urn:ietf:params:oauth:grant-type:device_code",
-            "urn:ietf:params:oauth:grant-type:token-exchange",
-        ]
-        | str
-    ] = Field(..., alias="grantTypes")
-    """Grant types that the client may use."""
-    home_url: str | None = Field(..., alias="homeUrl")
-    """Link on the page of a user's applications; `null` if the client has none."""
-    id: str
-    """Unique id of the client, which Janua assigns."""
-    id_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="idTokenAlgorithm")
-    """Signature algorithm of ID tokens."""
-    introspects: list[str]
-    """Identifiers of the resource servers whose access tokens the client may introspect."""
-    jwks: dict[str, Any] | None = Field(...)
-    """Public keys for `private_key_jwt`, as a JWK Set; `null` if none are stored."""
-    jwks_uri: str | None = Field(..., alias="jwksUri")
-    """URL of the client's JWK Set, instead of `jwks`; `null` if there is none."""
-    logo_url: str | None = Field(..., alias="logoUrl")
-    """URL of the application's logo; `null` if there is none."""
-    managed_by: str | None = Field(None, alias="managedBy")
-    """The source of the document that manages it."""
-    name: str
-    """Name of the application, as the consent page shows it."""
-    offline_group_ids: list[str] | None = Field(..., alias="offlineGroupIds")
-    """Ids of the groups whose members receive `offline_access`; `null` for every user."""
-    organization_id: str | None = Field(..., alias="organizationId")
-    """Id of the only organization whose members may use the client; `null` for no such limit."""
-    post_logout_redirect_uris: list[str] = Field(..., alias="postLogoutRedirectUris")
-    """URIs to which Janua may redirect the browser after a logout."""
-    redirect_patterns: list[str] = Field(..., alias="redirectPatterns")
-    """Redirect URIs with `*` from a former server. They match no request."""
-    redirect_uris: list[str] = Field(..., alias="redirectUris")
-    """
-    URIs to which Janua may send authorization responses. They must match exactly, except for a
-    loopback port.
-    """
-    refused_redirect_uris: list[str] | None = Field(None, alias="refusedRedirectUris")
-    """
-    Up to ten URIs of those patterns that Janua has recently refused, the newest first. Any visitor
-    can add one. Only the response for one client has them, and a restart or failover clears them.
-    """
-    require_dpop: bool = Field(..., alias="requireDpop")
-    """True if the client must bind its tokens to a key with DPoP (RFC 9449)."""
-    require_par: bool = Field(..., alias="requirePar")
-    """True if the client must push its authorization requests (RFC 9126)."""
-    require_pkce: bool = Field(..., alias="requirePkce")
-    """True if authorization requests need PKCE. Public and self-registered clients always need it."""
-    require_verified_email: bool = Field(..., alias="requireVerifiedEmail")
-    """True if users must verify their email address before the client receives a code."""
-    resources: list[ClientResource]
-    """Resource servers that the client may use, each with its scopes."""
-    role_claims: ClientRoleClaims | None = Field(..., alias="roleClaims")
-    rotates_refresh_tokens: bool = Field(..., alias="rotatesRefreshTokens")
-    """True if each refresh returns a new refresh token. A public client always rotates."""
-    sdk: ClientSdk | None = Field(...)
-    source: Literal["api", "registration"] | str
-    """Origin of the client: `api` if you created it, or `registration` if it registered itself."""
-    subject: Literal["id", "externalId", "formerId"] | str
-    """Source of the claim `sub`. With `externalId`, users without one keep their id."""
-    username: Literal["username", "email", "id"] | str
-    """Source of the claim `preferred_username`. `username` and `email` fall back to each other."""
-
-
 class Organization(ServerFields):
     """An organization with its settings."""
 
@@ -3431,15 +3363,37 @@ class Webhooks(PageInfo):
     """Webhooks on this page, without their secrets."""
 
 
-class ClientWithSecret(OAuthClient, ClientSecret):
-    """A client with its new secret."""
+class ClientSaml(Model):
+    """A SAML application. In a change, absent fields stay."""
 
-
-class Clients(PageInfo):
-    """One page of clients."""
-
-    clients: list[OAuthClient]
-    """OAuth clients on this page."""
+    acs_urls: list[str] | None = Field(None, alias="acsUrls")
+    """Exact URLs that receive responses by POST. A request that names no URL receives the first."""
+    attributes: list[ClientSamlAttribute] | None = None
+    """
+    Attributes of assertions. `null` restores the defaults: `id`, `email` if it is verified,
+    `firstName`, `lastName` and `groups`.
+    """
+    certificates: list[str] | None = None
+    """Certificates of the application, as PEM. Any of them may sign its requests."""
+    default_relay_state: str | None = Field(None, alias="defaultRelayState")
+    """The `RelayState` of a login that begins at `startUrl`."""
+    encryption_certificate: str | None = Field(None, alias="encryptionCertificate")
+    """Certificate for which assertions are encrypted, as PEM."""
+    entity_id: str | None = Field(None, alias="entityId")
+    """Entity id of the application, unique in the tenant."""
+    metadata_xml: str | None = Field(None, alias="metadataXml")
+    """
+    Metadata of the application. It fills those of `entityId`, `acsUrls`, `certificates` and
+    `sloUrl` that the request omits, and is not stored.
+    """
+    name_id: Literal["persistent", "email", "username", "transient"] | str | None = Field(None, alias="nameId")
+    """Kind of the NameID; `persistent` by default."""
+    name_id_value: str | None = Field(None, alias="nameIdValue")
+    """A CEL expression for the value of the NameID. It cannot read `user.metadata`."""
+    require_signed_requests: bool | None = Field(None, alias="requireSignedRequests")
+    """True if login requests need a signature; false by default."""
+    slo_url: str | None = Field(None, alias="sloUrl")
+    """URL that receives logout responses by Redirect."""
 
 
 class Cluster(Model):
@@ -3569,3 +3523,142 @@ class JoinedOrganization(LoginProgress):
     """Tokens of a new account. A user who was signed in keeps the session."""
     user: NewUser
     """The new member: the current user, or the account that the request has created."""
+
+
+class SamlApplication(ClientSaml):
+    """A SAML application, with the values to enter in it."""
+
+    idp_certificate: str = Field(..., alias="idpCertificate")
+    """The active certificate of the tenant, as PEM."""
+    idp_entity_id: str = Field(..., alias="idpEntityId")
+    """Entity id of the tenant, which is its OpenID issuer."""
+    idp_metadata_url: str = Field(..., alias="idpMetadataUrl")
+    """URL of the tenant's metadata."""
+    idp_sso_url: str = Field(..., alias="idpSsoUrl")
+    """URL for requests of logins and logouts."""
+    start_url: str = Field(..., alias="startUrl")
+    """URL that begins a login at Janua."""
+
+
+class OAuthClient(Model):
+    """An application: an OAuth client, or one that uses forward authentication, an SDK or SAML."""
+
+    access: ClientAccess
+    """Rule for the users who may sign in to the client."""
+    access_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="accessTokenAlgorithm")
+    """Signature algorithm of access tokens, unless the resource server sets one."""
+    access_token_type: Literal["at+jwt", "JWT"] | str = Field(..., alias="accessTokenType")
+    """The header `typ` of access tokens."""
+    access_ttl: int | None = Field(..., alias="accessTtl")
+    """Lifetime of access tokens in seconds; `null` for that of the tenant."""
+    additional_audiences: str | None = Field(..., alias="additionalAudiences")
+    """A CEL expression whose list of texts is added to that `aud`; `null` if there is none."""
+    allowed_redirect_uris: list[str] = Field(..., alias="allowedRedirectUris")
+    """Further URIs for logins and logouts, at the origins of `redirectPatterns`."""
+    audience_includes_client: bool = Field(..., alias="audienceIncludesClient")
+    """True if the `aud` of access tokens also names the client."""
+    auth_method: (
+        Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none", "federated_jwt"] | str
+    ) = Field(..., alias="authMethod")
+    """Method by which the client authenticates; `none` for a public client."""
+    backchannel_logout_uri: str | None = Field(..., alias="backchannelLogoutUri")
+    """URL that receives a logout token when a session ends; `null` if there is none."""
+    claims: list[CustomClaim]
+    """Custom claims of the client's tokens."""
+    client_id: str = Field(..., alias="clientId")
+    """The `client_id` in OAuth requests. It equals `id`, unless you chose one at creation."""
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the client was created."""
+    default_scopes: list[str] = Field(..., alias="defaultScopes")
+    """Scopes that Janua adds to every authorization request."""
+    denied_scopes: list[str] = Field(..., alias="deniedScopes")
+    """Standard scopes that Janua drops from every request."""
+    enabled: bool
+    """True if the client can obtain tokens. Disabling it revokes its codes and tokens."""
+    exchanges: list[ClientExchange]
+    """Token exchanges that the client may perform."""
+    federation: list[ClientWorkload]
+    """Workloads that authenticate as the client with `federated_jwt`."""
+    first_party: bool = Field(..., alias="firstParty")
+    """True if users are not asked for consent."""
+    forward_auth: ClientForwardAuth | None = Field(..., alias="forwardAuth")
+    grant_types: list[
+        Literal[
+            "authorization_code",
+            "refresh_token",
+            "client_credentials",
+            "urn:ietf:params:oauth:grant-type:device_code",
+            "urn:ietf:params:oauth:grant-type:token-exchange",
+        ]
+        | str
+    ] = Field(..., alias="grantTypes")
+    """Grant types that the client may use."""
+    home_url: str | None = Field(..., alias="homeUrl")
+    """Link on the page of a user's applications; `null` if the client has none."""
+    id: str
+    """Unique id of the client, which Janua assigns."""
+    id_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="idTokenAlgorithm")
+    """Signature algorithm of ID tokens."""
+    introspects: list[str]
+    """Identifiers of the resource servers whose access tokens the client may introspect."""
+    jwks: dict[str, Any] | None = Field(...)
+    """Public keys for `private_key_jwt`, as a JWK Set; `null` if none are stored."""
+    jwks_uri: str | None = Field(..., alias="jwksUri")
+    """URL of the client's JWK Set, instead of `jwks`; `null` if there is none."""
+    logo_url: str | None = Field(..., alias="logoUrl")
+    """URL of the application's logo; `null` if there is none."""
+    managed_by: str | None = Field(None, alias="managedBy")
+    """The source of the document that manages it."""
+    name: str
+    """Name of the application, as the consent page shows it."""
+    offline_group_ids: list[str] | None = Field(..., alias="offlineGroupIds")
+    """Ids of the groups whose members receive `offline_access`; `null` for every user."""
+    organization_id: str | None = Field(..., alias="organizationId")
+    """Id of the only organization whose members may use the client; `null` for no such limit."""
+    post_logout_redirect_uris: list[str] = Field(..., alias="postLogoutRedirectUris")
+    """URIs to which Janua may redirect the browser after a logout."""
+    redirect_patterns: list[str] = Field(..., alias="redirectPatterns")
+    """Redirect URIs with `*` from a former server. They match no request."""
+    redirect_uris: list[str] = Field(..., alias="redirectUris")
+    """
+    URIs to which Janua may send authorization responses. They must match exactly, except for a
+    loopback port.
+    """
+    refused_redirect_uris: list[str] | None = Field(None, alias="refusedRedirectUris")
+    """
+    Up to ten URIs of those patterns that Janua has recently refused, the newest first. Any visitor
+    can add one. Only the response for one client has them, and a restart or failover clears them.
+    """
+    require_dpop: bool = Field(..., alias="requireDpop")
+    """True if the client must bind its tokens to a key with DPoP (RFC 9449)."""
+    require_par: bool = Field(..., alias="requirePar")
+    """True if the client must push its authorization requests (RFC 9126)."""
+    require_pkce: bool = Field(..., alias="requirePkce")
+    """True if authorization requests need PKCE. Public and self-registered clients always need it."""
+    require_verified_email: bool = Field(..., alias="requireVerifiedEmail")
+    """True if users must verify their email address before the client receives a code."""
+    resources: list[ClientResource]
+    """Resource servers that the client may use, each with its scopes."""
+    role_claims: ClientRoleClaims | None = Field(..., alias="roleClaims")
+    rotates_refresh_tokens: bool = Field(..., alias="rotatesRefreshTokens")
+    """True if each refresh returns a new refresh token. A public client always rotates."""
+    saml: SamlApplication | dict[str, Any]
+    """Settings of a SAML application; `null` for any other client."""
+    sdk: ClientSdk | None = Field(...)
+    source: Literal["api", "registration"] | str
+    """Origin of the client: `api` if you created it, or `registration` if it registered itself."""
+    subject: Literal["id", "externalId", "formerId"] | str
+    """Source of the claim `sub`. With `externalId`, users without one keep their id."""
+    username: Literal["username", "email", "id"] | str
+    """Source of the claim `preferred_username`. `username` and `email` fall back to each other."""
+
+
+class ClientWithSecret(OAuthClient, ClientSecret):
+    """A client with its new secret."""
+
+
+class Clients(PageInfo):
+    """One page of clients."""
+
+    clients: list[OAuthClient]
+    """OAuth clients on this page."""

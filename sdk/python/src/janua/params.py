@@ -611,6 +611,7 @@ class CreateWebhookRequest(TypedDict):
             "permission.*",
             "resource_server.*",
             "role.*",
+            "saml_certificate.*",
             "session.*",
             "tenant.*",
             "trusted_issuer.*",
@@ -718,6 +719,9 @@ class CreateWebhookRequest(TypedDict):
             "trusted_issuer.created",
             "trusted_issuer.updated",
             "trusted_issuer.deleted",
+            "saml_certificate.created",
+            "saml_certificate.activated",
+            "saml_certificate.deleted",
             "grant.created",
             "grant.updated",
             "grant.revoked",
@@ -1168,6 +1172,15 @@ class ResourceScope(TypedDict):
     """
     name: str
     """The scope as clients request it. Built-in names such as `profile` are not allowed."""
+
+
+class SamlCertificateRequest(TypedDict):
+    """An existing key with its certificate. Without both, Janua generates them."""
+
+    certificate: NotRequired[str | None]
+    """The X.509 certificate of that key, as PEM."""
+    private_key: NotRequired[str | None]
+    """An unencrypted RSA key of at least 2048 bits, as PEM. No response contains it."""
 
 
 class SamlResponseForm(TypedDict):
@@ -1949,6 +1962,7 @@ class UpdateWebhookRequest(TypedDict):
                 "permission.*",
                 "resource_server.*",
                 "role.*",
+                "saml_certificate.*",
                 "session.*",
                 "tenant.*",
                 "trusted_issuer.*",
@@ -2056,6 +2070,9 @@ class UpdateWebhookRequest(TypedDict):
                 "trusted_issuer.created",
                 "trusted_issuer.updated",
                 "trusted_issuer.deleted",
+                "saml_certificate.created",
+                "saml_certificate.activated",
+                "saml_certificate.deleted",
                 "grant.created",
                 "grant.updated",
                 "grant.revoked",
@@ -2817,143 +2834,26 @@ class ClientAccess(TypedDict):
     """
 
 
-class ClientRequest(TypedDict):
-    """The fields of a client. A new client needs `name`; in a change, absent fields stay unchanged."""
+class ClientSamlAttribute(TypedDict):
+    """An attribute of assertions."""
 
-    access: NotRequired[ClientAccess | None]
-    access_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
-    """
-    Signature algorithm of access tokens, unless the resource server sets one; `RS256` by
-    default.
-    """
-    access_token_type: NotRequired[Literal["at+jwt", "JWT"] | str | None]
-    """
-    The header `typ` of access tokens; `at+jwt` by default. Choose `JWT` for libraries that reject
-    it, such as the default decoder of Spring Security.
-    """
-    access_ttl: NotRequired[int | None]
-    """Lifetime of access tokens in seconds; `null` for that of the tenant."""
-    additional_audiences: NotRequired[str | None]
-    """A CEL expression whose list of texts is added to the `aud` of access tokens."""
-    allowed_redirect_uris: NotRequired[list[str] | None]
-    """
-    Further URIs for logins and logouts, at the origins of `redirectPatterns`. You can change them
-    also while a document manages the client.
-    """
-    audience_includes_client: NotRequired[bool | None]
-    """True if the `aud` of access tokens also names the client."""
-    auth_method: NotRequired[
-        Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none", "federated_jwt"] | str | None
-    ]
-    """
-    Method by which the client authenticates; `client_secret_basic` by default. The two methods
-    with a secret accept each other.
-    """
-    backchannel_logout_uri: NotRequired[str | None]
-    """URL that receives a logout token when a session ends."""
-    claims: NotRequired[list[CustomClaim] | None]
-    """Custom claims of the client's tokens. They replace the previous ones."""
-    client_id: NotRequired[str | None]
-    """The `client_id` of a new client; `id` by default."""
-    default_scopes: NotRequired[list[str] | None]
-    """Scopes that are added to every request."""
-    denied_scopes: NotRequired[list[str] | None]
-    """Standard scopes that Janua drops from every request."""
-    enabled: NotRequired[bool | None]
-    """True by default. Disabling a client ends all its tokens and sessions."""
-    exchanges: NotRequired[list[ClientExchange] | None]
-    """Token exchanges that the client may perform. They replace the previous ones."""
-    federation: NotRequired[list[ClientWorkload] | None]
-    """The workloads for `federated_jwt`."""
-    first_party: NotRequired[bool | None]
-    """True if users are not asked for consent."""
-    forward_auth: NotRequired[ClientForwardAuth | None]
-    grant_types: NotRequired[
-        list[
-            Literal[
-                "authorization_code",
-                "refresh_token",
-                "client_credentials",
-                "urn:ietf:params:oauth:grant-type:device_code",
-                "urn:ietf:params:oauth:grant-type:token-exchange",
-            ]
-            | str
-        ]
-        | None
-    ]
-    """Grant types that the client may use; `authorization_code` and `refresh_token` by default."""
-    home_url: NotRequired[str | None]
-    """The link on the page of a user's applications. With `sdk`, it is the origin by default."""
-    id_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
-    """Signature algorithm of ID tokens; `RS256` by default."""
-    introspects: NotRequired[list[str] | None]
-    """Identifiers of the resource servers whose access tokens the client may introspect."""
-    jwks: NotRequired[dict[str, Any] | None]
-    """Public keys for `private_key_jwt`, as a JWK Set."""
-    jwks_uri: NotRequired[str | None]
-    """URL of that set, instead of `jwks`."""
-    logo_url: NotRequired[str | None]
-    """URL of the application's logo; `null` removes it."""
-    name: NotRequired[str | None]
-    """The name on the consent page."""
-    offline_group_ids: NotRequired[list[str] | None]
-    """Ids of the groups whose members receive `offline_access`; `null` for every user."""
-    organization_id: NotRequired[str | None]
-    """The only organization whose members may use the client."""
-    post_logout_redirect_uris: NotRequired[list[str] | None]
-    """URIs to which Janua may redirect the browser after a logout."""
-    redirect_patterns: NotRequired[list[str] | None]
-    """
-    Redirect URIs with `*` from a former server. They match no request. Janua lists the refused
-    URIs that they would match, so that you can allow them.
-    """
-    redirect_uris: NotRequired[list[str] | None]
-    """URIs with `https`, with `http` on loopback, or with the private scheme of an application."""
-    require_dpop: NotRequired[bool | None]
-    """True if the client must bind its tokens to a key with DPoP (RFC 9449); false by default."""
-    require_par: NotRequired[bool | None]
-    """True if the client must push its authorization requests (RFC 9126); false by default."""
-    require_pkce: NotRequired[bool | None]
-    """
-    True if authorization requests need PKCE; false by default. Public and self-registered
-    clients always need it.
-    """
-    require_verified_email: NotRequired[bool | None]
-    """
-    True if users verify their email address before the client receives a code; true by default,
-    but false with `sdk`.
-    """
-    resources: NotRequired[list[ClientResource] | None]
-    """
-    Resource servers that the client may use, each with its scopes. They replace the previous
-    ones.
-    """
-    role_claims: NotRequired[ClientRoleClaims | None]
-    rotates_refresh_tokens: NotRequired[bool | None]
-    """
-    True if each refresh returns a new refresh token; true by default. A public client always
-    rotates.
-    """
-    sdk: NotRequired[ClientSdk | None]
-    secret: NotRequired[str | None]
-    """The secret of a new client; generated by default."""
-    subject: NotRequired[Literal["id", "externalId", "formerId"] | str | None]
-    """
-    Source of the claim `sub`; `id` by default. With `externalId`, users without one keep their
-    id.
-    """
-    username: NotRequired[Literal["username", "email", "id"] | str | None]
-    """
-    Source of the claim `preferred_username`; `username` by default. `username` and `email` fall
-    back to each other.
-    """
+    friendly_name: NotRequired[str | None]
+    """The `FriendlyName` of the attribute."""
+    name: str
+    """The `Name` of the attribute, unique in the client."""
+    name_format: NotRequired[Literal["basic", "uri", "unspecified"] | str]
+    """The `NameFormat` of the attribute; `basic` by default."""
+    user_input: NotRequired[bool]
+    """True if the expression may read `user.metadata`, which users can change."""
+    value: str
+    """A CEL expression. A list results in several values."""
 
 
 class ConfigureRequest(TypedDict):
     """Changes to a tenant."""
 
     force: NotRequired[bool | None]
-    """True to change `publicUrl` even if passkeys or connections stop working."""
+    """True to change `publicUrl` or `issuerPath` even if passkeys, connections or SAML clients stop working."""
     issuer_path: NotRequired[str | None]
     """
     `/realms/NAME` or `/auth/realms/NAME`, which replaces `/tenants/ID` in the OpenID issuer; `null` removes it.
@@ -3170,6 +3070,39 @@ class SignedCredential(TypedDict):
     """Always `public-key`."""
 
 
+class ClientSaml(TypedDict):
+    """A SAML application. In a change, absent fields stay."""
+
+    acs_urls: NotRequired[list[str] | None]
+    """Exact URLs that receive responses by POST. A request that names no URL receives the first."""
+    attributes: NotRequired[list[ClientSamlAttribute] | None]
+    """
+    Attributes of assertions. `null` restores the defaults: `id`, `email` if it is verified,
+    `firstName`, `lastName` and `groups`.
+    """
+    certificates: NotRequired[list[str] | None]
+    """Certificates of the application, as PEM. Any of them may sign its requests."""
+    default_relay_state: NotRequired[str | None]
+    """The `RelayState` of a login that begins at `startUrl`."""
+    encryption_certificate: NotRequired[str | None]
+    """Certificate for which assertions are encrypted, as PEM."""
+    entity_id: NotRequired[str | None]
+    """Entity id of the application, unique in the tenant."""
+    metadata_xml: NotRequired[str | None]
+    """
+    Metadata of the application. It fills those of `entityId`, `acsUrls`, `certificates` and
+    `sloUrl` that the request omits, and is not stored.
+    """
+    name_id: NotRequired[Literal["persistent", "email", "username", "transient"] | str | None]
+    """Kind of the NameID; `persistent` by default."""
+    name_id_value: NotRequired[str | None]
+    """A CEL expression for the value of the NameID. It cannot read `user.metadata`."""
+    require_signed_requests: NotRequired[bool | None]
+    """True if login requests need a signature; false by default."""
+    slo_url: NotRequired[str | None]
+    """URL that receives logout responses by Redirect."""
+
+
 class ConfirmLoginRequest(TypedDict):
     """Request to confirm a login, with either `credential`, or `password` and `code`."""
 
@@ -3196,3 +3129,136 @@ class SecondFactorRequest(TypedDict):
     """Lets the new `deviceToken` replace the second factor for `login.rememberMfaDays`."""
     temp_token: str
     """The `tempToken` from the response of the unfinished login."""
+
+
+class ClientRequest(TypedDict):
+    """The fields of a client. A new client needs `name`; in a change, absent fields stay unchanged."""
+
+    access: NotRequired[ClientAccess | None]
+    access_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
+    """
+    Signature algorithm of access tokens, unless the resource server sets one; `RS256` by
+    default.
+    """
+    access_token_type: NotRequired[Literal["at+jwt", "JWT"] | str | None]
+    """
+    The header `typ` of access tokens; `at+jwt` by default. Choose `JWT` for libraries that reject
+    it, such as the default decoder of Spring Security.
+    """
+    access_ttl: NotRequired[int | None]
+    """Lifetime of access tokens in seconds; `null` for that of the tenant."""
+    additional_audiences: NotRequired[str | None]
+    """A CEL expression whose list of texts is added to the `aud` of access tokens."""
+    allowed_redirect_uris: NotRequired[list[str] | None]
+    """
+    Further URIs for logins and logouts, at the origins of `redirectPatterns`. You can change them
+    also while a document manages the client.
+    """
+    audience_includes_client: NotRequired[bool | None]
+    """True if the `aud` of access tokens also names the client."""
+    auth_method: NotRequired[
+        Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none", "federated_jwt"] | str | None
+    ]
+    """
+    Method by which the client authenticates; `client_secret_basic` by default. The two methods
+    with a secret accept each other.
+    """
+    backchannel_logout_uri: NotRequired[str | None]
+    """URL that receives a logout token when a session ends."""
+    claims: NotRequired[list[CustomClaim] | None]
+    """Custom claims of the client's tokens. They replace the previous ones."""
+    client_id: NotRequired[str | None]
+    """The `client_id` of a new client; `id` by default."""
+    default_scopes: NotRequired[list[str] | None]
+    """Scopes that are added to every request."""
+    denied_scopes: NotRequired[list[str] | None]
+    """Standard scopes that Janua drops from every request."""
+    enabled: NotRequired[bool | None]
+    """True by default. Disabling a client ends all its tokens and sessions."""
+    exchanges: NotRequired[list[ClientExchange] | None]
+    """Token exchanges that the client may perform. They replace the previous ones."""
+    federation: NotRequired[list[ClientWorkload] | None]
+    """The workloads for `federated_jwt`."""
+    first_party: NotRequired[bool | None]
+    """True if users are not asked for consent."""
+    forward_auth: NotRequired[ClientForwardAuth | None]
+    grant_types: NotRequired[
+        list[
+            Literal[
+                "authorization_code",
+                "refresh_token",
+                "client_credentials",
+                "urn:ietf:params:oauth:grant-type:device_code",
+                "urn:ietf:params:oauth:grant-type:token-exchange",
+            ]
+            | str
+        ]
+        | None
+    ]
+    """Grant types that the client may use; `authorization_code` and `refresh_token` by default."""
+    home_url: NotRequired[str | None]
+    """The link on the page of a user's applications. With `sdk`, it is the origin by default."""
+    id_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
+    """Signature algorithm of ID tokens; `RS256` by default."""
+    introspects: NotRequired[list[str] | None]
+    """Identifiers of the resource servers whose access tokens the client may introspect."""
+    jwks: NotRequired[dict[str, Any] | None]
+    """Public keys for `private_key_jwt`, as a JWK Set."""
+    jwks_uri: NotRequired[str | None]
+    """URL of that set, instead of `jwks`."""
+    logo_url: NotRequired[str | None]
+    """URL of the application's logo; `null` removes it."""
+    name: NotRequired[str | None]
+    """The name on the consent page."""
+    offline_group_ids: NotRequired[list[str] | None]
+    """Ids of the groups whose members receive `offline_access`; `null` for every user."""
+    organization_id: NotRequired[str | None]
+    """The only organization whose members may use the client."""
+    post_logout_redirect_uris: NotRequired[list[str] | None]
+    """URIs to which Janua may redirect the browser after a logout."""
+    redirect_patterns: NotRequired[list[str] | None]
+    """
+    Redirect URIs with `*` from a former server. They match no request. Janua lists the refused
+    URIs that they would match, so that you can allow them.
+    """
+    redirect_uris: NotRequired[list[str] | None]
+    """URIs with `https`, with `http` on loopback, or with the private scheme of an application."""
+    require_dpop: NotRequired[bool | None]
+    """True if the client must bind its tokens to a key with DPoP (RFC 9449); false by default."""
+    require_par: NotRequired[bool | None]
+    """True if the client must push its authorization requests (RFC 9126); false by default."""
+    require_pkce: NotRequired[bool | None]
+    """
+    True if authorization requests need PKCE; false by default. Public and self-registered
+    clients always need it.
+    """
+    require_verified_email: NotRequired[bool | None]
+    """
+    True if users verify their email address before the client receives a code; true by default,
+    but false with `sdk`.
+    """
+    resources: NotRequired[list[ClientResource] | None]
+    """
+    Resource servers that the client may use, each with its scopes. They replace the previous
+    ones.
+    """
+    role_claims: NotRequired[ClientRoleClaims | None]
+    rotates_refresh_tokens: NotRequired[bool | None]
+    """
+    True if each refresh returns a new refresh token; true by default. A public client always
+    rotates.
+    """
+    saml: NotRequired[ClientSaml | None]
+    sdk: NotRequired[ClientSdk | None]
+    secret: NotRequired[str | None]
+    """The secret of a new client; generated by default."""
+    subject: NotRequired[Literal["id", "externalId", "formerId"] | str | None]
+    """
+    Source of the claim `sub`; `id` by default. With `externalId`, users without one keep their
+    id.
+    """
+    username: NotRequired[Literal["username", "email", "id"] | str | None]
+    """
+    Source of the claim `preferred_username`; `username` by default. `username` and `email` fall
+    back to each other.
+    """

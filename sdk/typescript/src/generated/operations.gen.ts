@@ -36,6 +36,7 @@ export interface Operations {
   'DELETE /sessions/{sessionId}': { input: types.DeleteSessionsSessionIdData; output: types.DeleteSessionsSessionIdResponse };
   'DELETE /tenant/logos/{scheme}': { input: types.DeleteTenantLogosSchemeData; output: types.DeleteTenantLogosSchemeResponse };
   'DELETE /tenant/roles/{key}': { input: types.DeleteTenantRolesKeyData; output: types.DeleteTenantRolesKeyResponse };
+  'DELETE /tenant/saml/certificates/{certificateId}': { input: types.DeleteTenantSamlCertificatesCertificateIdData; output: types.DeleteTenantSamlCertificatesCertificateIdResponse };
   'DELETE /tenant/texts/{language}': { input: types.DeleteTenantTextsLanguageData; output: types.DeleteTenantTextsLanguageResponse };
   'DELETE /trusted-issuers/{issuerId}': { input: types.DeleteTrustedIssuersIssuerIdData; output: types.DeleteTrustedIssuersIssuerIdResponse };
   'DELETE /users/me': { input: types.DeleteUsersMeData; output: types.DeleteUsersMeResponse };
@@ -137,6 +138,7 @@ export interface Operations {
   'GET /tenant': { input: types.GetTenantData; output: types.GetTenantResponse };
   'GET /tenant/configuration': { input: types.GetTenantConfigurationData; output: types.GetTenantConfigurationResponse };
   'GET /tenant/roles': { input: types.GetTenantRolesData; output: types.GetTenantRolesResponse };
+  'GET /tenant/saml/certificates': { input: types.GetTenantSamlCertificatesData; output: types.GetTenantSamlCertificatesResponse };
   'GET /tenant/stats': { input: types.GetTenantStatsData; output: types.GetTenantStatsResponse };
   'GET /tenant/texts': { input: types.GetTenantTextsData; output: types.GetTenantTextsResponse };
   'GET /tenant/texts/{language}': { input: types.GetTenantTextsLanguageData; output: types.GetTenantTextsLanguageResponse };
@@ -282,6 +284,8 @@ export interface Operations {
   'POST /scim/v2/Users/.search': { input: types.PostScimV2UsersSearchData; output: types.PostScimV2UsersSearchResponse };
   'POST /tenant/mail/test': { input: types.PostTenantMailTestData; output: types.PostTenantMailTestResponse };
   'POST /tenant/roles': { input: types.PostTenantRolesData; output: types.PostTenantRolesResponse };
+  'POST /tenant/saml/certificates': { input: types.PostTenantSamlCertificatesData; output: types.PostTenantSamlCertificatesResponse };
+  'POST /tenant/saml/certificates/{certificateId}/activate': { input: types.PostTenantSamlCertificatesCertificateIdActivateData; output: types.PostTenantSamlCertificatesCertificateIdActivateResponse };
   'POST /tenant/signing-keys/rotate': { input: types.PostTenantSigningKeysRotateData; output: types.PostTenantSigningKeysRotateResponse };
   'POST /trusted-issuers': { input: types.PostTrustedIssuersData; output: types.PostTrustedIssuersResponse };
   'POST /users': { input: types.PostUsersData; output: types.PostUsersResponse };

@@ -961,6 +961,11 @@ export type ClaimFailure = {
  */
 export type ClaimsPreview = {
     /**
+     * The unsigned XML that a SAML application would receive. It is absent for other clients, and
+     * if the user lacks the value of the NameID.
+     */
+    assertion: string | null;
+    /**
      * Values of the custom claims, by name.
      */
     claims: {
@@ -1316,6 +1321,58 @@ export type ClientRequest = {
      */
     rotatesRefreshTokens?: boolean | null;
     /**
+     * Makes a new client a SAML application, for its whole life. It accepts the same fields as one
+     * with `sdk`, except `claims`, and also `organizationId` and `subject`.
+     */
+    saml?: {
+        /**
+         * Exact URLs that receive responses by POST. A request that names no URL receives the first.
+         */
+        acsUrls?: Array<string> | null;
+        /**
+         * Attributes of assertions. `null` restores the defaults: `id`, `email` if it is verified,
+         * `firstName`, `lastName` and `groups`.
+         */
+        attributes?: Array<ClientSamlAttribute> | null;
+        /**
+         * Certificates of the application, as PEM. Any of them may sign its requests.
+         */
+        certificates?: Array<string> | null;
+        /**
+         * The `RelayState` of a login that begins at `startUrl`.
+         */
+        defaultRelayState?: string | null;
+        /**
+         * Certificate for which assertions are encrypted, as PEM.
+         */
+        encryptionCertificate?: string | null;
+        /**
+         * Entity id of the application, unique in the tenant.
+         */
+        entityId?: string | null;
+        /**
+         * Metadata of the application. It fills those of `entityId`, `acsUrls`, `certificates` and
+         * `sloUrl` that the request omits, and is not stored.
+         */
+        metadataXml?: string | null;
+        /**
+         * Kind of the NameID; `persistent` by default.
+         */
+        nameId?: 'persistent' | 'email' | 'username' | 'transient' | null;
+        /**
+         * A CEL expression for the value of the NameID. It cannot read `user.metadata`.
+         */
+        nameIdValue?: string | null;
+        /**
+         * True if login requests need a signature; false by default.
+         */
+        requireSignedRequests?: boolean | null;
+        /**
+         * URL that receives logout responses by Redirect.
+         */
+        sloUrl?: string | null;
+    } | null;
+    /**
      * Makes a new client an application with an SDK, for its whole life. Such a client accepts only
      * `name`, `clientId`, `logoUrl`, `homeUrl`, `access`, `claims`, `requireVerifiedEmail` and
      * `enabled` besides.
@@ -1398,6 +1455,84 @@ export type ClientRoleClaims = {
      * The roles that the client sees besides its own, with all that they give; `null` for all.
      */
     visibleRoles?: Array<string> | null;
+};
+
+/**
+ * A SAML application. In a change, absent fields stay.
+ */
+export type ClientSaml = {
+    /**
+     * Exact URLs that receive responses by POST. A request that names no URL receives the first.
+     */
+    acsUrls?: Array<string> | null;
+    /**
+     * Attributes of assertions. `null` restores the defaults: `id`, `email` if it is verified,
+     * `firstName`, `lastName` and `groups`.
+     */
+    attributes?: Array<ClientSamlAttribute> | null;
+    /**
+     * Certificates of the application, as PEM. Any of them may sign its requests.
+     */
+    certificates?: Array<string> | null;
+    /**
+     * The `RelayState` of a login that begins at `startUrl`.
+     */
+    defaultRelayState?: string | null;
+    /**
+     * Certificate for which assertions are encrypted, as PEM.
+     */
+    encryptionCertificate?: string | null;
+    /**
+     * Entity id of the application, unique in the tenant.
+     */
+    entityId?: string | null;
+    /**
+     * Metadata of the application. It fills those of `entityId`, `acsUrls`, `certificates` and
+     * `sloUrl` that the request omits, and is not stored.
+     */
+    metadataXml?: string | null;
+    /**
+     * Kind of the NameID; `persistent` by default.
+     */
+    nameId?: 'persistent' | 'email' | 'username' | 'transient' | null;
+    /**
+     * A CEL expression for the value of the NameID. It cannot read `user.metadata`.
+     */
+    nameIdValue?: string | null;
+    /**
+     * True if login requests need a signature; false by default.
+     */
+    requireSignedRequests?: boolean | null;
+    /**
+     * URL that receives logout responses by Redirect.
+     */
+    sloUrl?: string | null;
+};
+
+/**
+ * An attribute of assertions.
+ */
+export type ClientSamlAttribute = {
+    /**
+     * The `FriendlyName` of the attribute.
+     */
+    friendlyName?: string | null;
+    /**
+     * The `Name` of the attribute, unique in the client.
+     */
+    name: string;
+    /**
+     * The `NameFormat` of the attribute; `basic` by default.
+     */
+    nameFormat?: SamlAttributeFormat;
+    /**
+     * True if the expression may read `user.metadata`, which users can change.
+     */
+    userInput?: boolean;
+    /**
+     * A CEL expression. A list results in several values.
+     */
+    value: string;
 };
 
 /**
@@ -1910,7 +2045,7 @@ export type ConfigurationPlan = {
  */
 export type ConfigureRequest = {
     /**
-     * True to change `publicUrl` even if passkeys or connections stop working.
+     * True to change `publicUrl` or `issuerPath` even if passkeys, connections or SAML clients stop working.
      */
     force?: boolean | null;
     /**
@@ -3476,7 +3611,7 @@ export type CreateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
+    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
     /**
      * Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
      */
@@ -4341,7 +4476,7 @@ export type DescribedType = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     };
     /**
      * Fields of `data.object` besides `id` and those of the resource.
@@ -4631,7 +4766,7 @@ export type Events = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     }>;
     /**
      * True if there are more events now.
@@ -6663,7 +6798,7 @@ export type NodeMetrics = {
 };
 
 /**
- * An application: an OAuth client, or one that uses forward authentication or an SDK.
+ * An application: an OAuth client, or one that uses forward authentication, an SDK or SAML.
  */
 export type OAuthClient = {
     /**
@@ -6866,6 +7001,10 @@ export type OAuthClient = {
      * True if each refresh returns a new refresh token. A public client always rotates.
      */
     rotatesRefreshTokens: boolean;
+    /**
+     * Settings of a SAML application; `null` for any other client.
+     */
+    saml: SamlApplication | null;
     /**
      * Origin and callback of an application with an SDK; `null` for any other client.
      */
@@ -7876,6 +8015,56 @@ export type Roles = {
      */
     roles: Array<Role>;
 };
+
+/**
+ * A SAML application, with the values to enter in it.
+ */
+export type SamlApplication = ClientSaml & {
+    /**
+     * The active certificate of the tenant, as PEM.
+     */
+    idpCertificate: string;
+    /**
+     * Entity id of the tenant, which is its OpenID issuer.
+     */
+    idpEntityId: string;
+    /**
+     * URL of the tenant's metadata.
+     */
+    idpMetadataUrl: string;
+    /**
+     * URL for requests of logins and logouts.
+     */
+    idpSsoUrl: string;
+    /**
+     * URL that begins a login at Janua.
+     */
+    startUrl: string;
+};
+
+/**
+ * The `NameFormat` of a SAML attribute.
+ */
+export type SamlAttributeFormat = 'basic' | 'uri' | 'unspecified';
+
+/**
+ * An existing key with its certificate. Without both, Janua generates them.
+ */
+export type SamlCertificateRequest = {
+    /**
+     * The X.509 certificate of that key, as PEM.
+     */
+    certificate?: string | null;
+    /**
+     * An unencrypted RSA key of at least 2048 bits, as PEM. No response contains it.
+     */
+    privateKey?: string | null;
+};
+
+/**
+ * Kind of a NameID: the client's `sub`, the verified address, the username, or a new value each time.
+ */
+export type SamlNameId = 'persistent' | 'email' | 'username' | 'transient';
 
 /**
  * The form of the HTTP-POST binding (SAML Bindings §3.5).
@@ -9558,6 +9747,38 @@ export type TenantRestore = {
 };
 
 /**
+ * A certificate of the tenant as a SAML identity provider.
+ */
+export type TenantSamlCertificate = {
+    /**
+     * True if its key signs the tenant's responses.
+     */
+    active: boolean;
+    /**
+     * The X.509 certificate, as PEM.
+     */
+    certificate: string;
+    /**
+     * End of its validity. Janua does not replace it then.
+     */
+    expiresAt: string;
+    /**
+     * Unique id of the certificate.
+     */
+    id: string;
+};
+
+/**
+ * The SAML certificates of a tenant.
+ */
+export type TenantSamlCertificates = {
+    /**
+     * All certificates, oldest first.
+     */
+    certificates: Array<TenantSamlCertificate>;
+};
+
+/**
  * Statistics of a tenant.
  */
 export type TenantStats = {
@@ -10594,7 +10815,7 @@ export type UpdateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
+    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
     /**
      * Headers that replace all others; `null` or `{}` removes them.
      */
@@ -11023,7 +11244,7 @@ export type Webhooks = PageInfo & {
  */
 export type ConfigureRequestWritable = {
     /**
-     * True to change `publicUrl` even if passkeys or connections stop working.
+     * True to change `publicUrl` or `issuerPath` even if passkeys, connections or SAML clients stop working.
      */
     force?: boolean | null;
     /**
@@ -17882,6 +18103,101 @@ export type PatchTenantRolesKeyResponses = {
 };
 
 export type PatchTenantRolesKeyResponse = PatchTenantRolesKeyResponses[keyof PatchTenantRolesKeyResponses];
+
+export type GetTenantSamlCertificatesData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/tenant/saml/certificates';
+};
+
+export type GetTenantSamlCertificatesResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: TenantSamlCertificates;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type GetTenantSamlCertificatesResponse = GetTenantSamlCertificatesResponses[keyof GetTenantSamlCertificatesResponses];
+
+export type PostTenantSamlCertificatesData = {
+    body?: SamlCertificateRequest;
+    path?: never;
+    query?: never;
+    url: '/tenant/saml/certificates';
+};
+
+export type PostTenantSamlCertificatesResponses = {
+    /**
+     * Created
+     */
+    201: {
+        data: TenantSamlCertificate;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostTenantSamlCertificatesResponse = PostTenantSamlCertificatesResponses[keyof PostTenantSamlCertificatesResponses];
+
+export type DeleteTenantSamlCertificatesCertificateIdData = {
+    body?: never;
+    path: {
+        certificateId: string;
+    };
+    query?: never;
+    url: '/tenant/saml/certificates/{certificateId}';
+};
+
+export type DeleteTenantSamlCertificatesCertificateIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
+        message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type DeleteTenantSamlCertificatesCertificateIdResponse = DeleteTenantSamlCertificatesCertificateIdResponses[keyof DeleteTenantSamlCertificatesCertificateIdResponses];
+
+export type PostTenantSamlCertificatesCertificateIdActivateData = {
+    body?: never;
+    path: {
+        certificateId: string;
+    };
+    query?: never;
+    url: '/tenant/saml/certificates/{certificateId}/activate';
+};
+
+export type PostTenantSamlCertificatesCertificateIdActivateResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: TenantSamlCertificate;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostTenantSamlCertificatesCertificateIdActivateResponse = PostTenantSamlCertificatesCertificateIdActivateResponses[keyof PostTenantSamlCertificatesCertificateIdActivateResponses];
 
 export type PostTenantSigningKeysRotateData = {
     body?: never;

@@ -52,6 +52,24 @@ class CurrentTenant(Resource):
         """Rotate the signing key; the old key stays published until its tokens expire."""
         return self._call(models.SigningKey, "POST", "/tenant/signing-keys/rotate")
 
+    def saml_certificates(self) -> models.TenantSamlCertificates:
+        """List the certificates in the tenant's SAML metadata."""
+        return self._call(models.TenantSamlCertificates, "GET", "/tenant/saml/certificates")
+
+    def add_saml_certificate(self, **fields: Unpack[params.SamlCertificateRequest]) -> models.TenantSamlCertificate:
+        """Add a certificate to the SAML metadata. Without fields, Janua generates it."""
+        body = encode(params.SamlCertificateRequest, fields)
+        return self._call(models.TenantSamlCertificate, "POST", "/tenant/saml/certificates", body)
+
+    def activate_saml_certificate(self, certificate_id: str) -> models.TenantSamlCertificate:
+        """Sign with this SAML certificate from now on."""
+        path = f"/tenant/saml/certificates/{segment(certificate_id)}/activate"
+        return self._call(models.TenantSamlCertificate, "POST", path)
+
+    def delete_saml_certificate(self, certificate_id: str) -> None:
+        """Delete an inactive SAML certificate."""
+        self._run("DELETE", f"/tenant/saml/certificates/{segment(certificate_id)}")
+
     def languages(self) -> models.LanguageList:
         """List the languages of hosted pages and mails."""
         return self._call(models.LanguageList, "GET", "/tenant/texts")
