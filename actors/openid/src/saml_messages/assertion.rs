@@ -4,7 +4,7 @@ use janua_actors::context::Context;
 use janua_actors::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
 use janua_actors::error::RequestError;
 use janua_base::ids::SessionId;
-use janua_openid_state::{AttributeFormat, Client, IssueAssertion, NameIdFormat, Saml};
+use janua_openid_state::{AttributeFormat, Client, IssueAssertion, MfaRule, NameIdFormat, Saml};
 use janua_saml::identity_provider::{self, Assertion, Attribute};
 use janua_saml::{Certificate, is_xml_text};
 use janua_state::frame::command::Rejection;
@@ -52,7 +52,8 @@ impl Provider {
             authenticated_at: session.auth_time,
             session_index: session.id.to_string(),
             session_expires_at: session.expires,
-            states_mfa: target.requires_mfa,
+            // An impersonation is admitted without a second factor.
+            states_mfa: target.requires_mfa && MfaRule::Required.is_met(&session.methods),
             ..assertion
         };
         let recipient = saml.encryption_certificate.as_deref().map(Certificate::from_pem);

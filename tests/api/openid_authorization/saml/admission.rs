@@ -87,6 +87,12 @@ async fn only_the_mfa_context_alone_requires_a_second_factor() {
     tab.follow_link(PAGE).await;
     assert_eq!(texts(&tab.assertion(), "saml:AuthnContextClassRef"), [MFA]);
     assert_eq!(texts(&wiki.log_in().await, "saml:AuthnContextClassRef"), [USUAL]);
+
+    wiki.change(json!({ "access": { "impersonation": true } })).await;
+    let link = wiki.node.impersonation_link(&wiki.alice).await;
+    let mut support = Tab(wiki.node.impersonate(&link).await.0);
+    support.send_saml(&request(&[MFA])).await;
+    assert_eq!(texts(&support.assertion(), "saml:AuthnContextClassRef"), [USUAL]);
 }
 
 #[tokio::test]
