@@ -119,7 +119,9 @@ impl Provider {
             friendly_name: attribute.friendly_name.clone(),
             values: texts_of(value),
         });
-        let name_id = name_id.filter(|text| !text.trim().is_empty() && is_xml_text(text));
+        // Many applications trim a NameID, and would find the account of another user.
+        let name_id =
+            name_id.filter(|it| !it.is_empty() && it.trim() == it.as_str() && is_xml_text(it));
         let assertion = name_id.map(|name_id| Assertion {
             audience: saml.entity_id.clone(),
             name_id,

@@ -90,6 +90,7 @@ async fn an_address_that_a_user_has_only_typed_is_no_name_id() {
         json!({ "nameId": "username" }),
         json!({ "nameId": "persistent", "nameIdValue": "user.appMetadata.none" }),
         json!({ "nameIdValue": "user.groups" }),
+        json!({ "nameIdValue": "'boss '" }),
     ] {
         wiki.change(json!({ "saml": saml })).await;
         tab.request_login("").await;
