@@ -117,6 +117,14 @@ async fn each_user_keeps_the_name_id() {
 }
 
 #[tokio::test]
+async fn the_normalization_of_a_username_does_not_change_its_name_id() {
+    let users = [user("eve", json!({ "username": "ｒoot" }))];
+    let realm = json!({ "users": users, "clients": [client(WIKI, Value::Null, &[])] });
+    let moved = MovedRealm::of(realm).await;
+    assert_eq!(texts(&assertion(&moved, WIKI, "eve").await, "NameID"), "ｒoot");
+}
+
+#[tokio::test]
 async fn an_address_as_username_is_a_name_id_only_if_it_was_one_or_is_verified() {
     let moved = MovedRealm::of(json!({
         "registrationEmailAsUsername": true,

@@ -214,7 +214,8 @@ impl Keycloak {
         let is_email =
             email_address(&name).is_some_and(|it| email.as_ref().is_none_or(|own| *own == it));
         facts.has_missing_email |= email.is_none() && !is_email;
-        facts.has_lost_username |= name.parse::<Username>().is_err();
+        facts.has_lost_username |=
+            name.parse::<Username>().ok().map(String::from) != Some(name.to_lowercase());
         self.login_names.extend(email);
         self.login_names.extend(Some(name).filter(|name| !name.contains('@')));
         user

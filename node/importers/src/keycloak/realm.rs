@@ -96,7 +96,7 @@ pub struct UserFacts {
     pub services: BTreeMap<String, Value>,
     pub has_missing_email: bool,
     pub has_invalid_email: bool,
-    /// True if a username is not valid in Janua.
+    /// True if a username is not valid in Janua, or has another spelling there.
     pub has_lost_username: bool,
 }
 
@@ -220,7 +220,7 @@ pub fn translate(
         ldap_connections,
     };
     if realm.keeps_former_usernames() {
-        notes.push("usernames with @: tokens keep them, so a new user without a username has the user id as preferred_username".into());
+        notes.push("usernames with @ or an unusual spelling: tokens keep them, so a new user without a username has the user id as preferred_username".into());
     }
     if configuration.clients.values().any(|client| client["saml"].is_null()) {
         notes.extend(TOKEN_NOTES.map(String::from));
