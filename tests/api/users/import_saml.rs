@@ -200,12 +200,13 @@ async fn a_client_whose_protection_cannot_move_admits_nobody() {
         broken("encrypted", json!({ "saml.encryption.certificate": certificate("weak") })),
         broken("format", json!({ "saml_name_id_format": "${FORMAT}" })),
         broken("level", json!({ "minimum.acr.value": "gold" })),
+        with(broken("flow", Value::Null), json!({ "standardFlowEnabled": false })),
         client("chosen", Value::Null, &[("user-attribute-nameid", mapper.clone())]),
         client("custom", Value::Null, &[("custom-nameid", mapper)]),
     ] }))
     .await;
     let clients = &moved.document["clients"];
-    for id in ["signed", "encrypted", "format", "level", "chosen", "custom"] {
+    for id in ["signed", "encrypted", "format", "level", "flow", "chosen", "custom"] {
         assert_eq!(clients[id]["access"]["allow"], json!({ "groups": [] }), "{id}");
     }
     assert!(clients["intact"]["access"].is_null());

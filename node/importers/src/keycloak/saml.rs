@@ -83,6 +83,9 @@ impl Translation<'_> {
         self.entry["saml"] = json!({ "entityId": client_id });
         self.add_saml_urls()?;
         self.add_certificates();
+        if is_off(&client["standardFlowEnabled"]) {
+            self.close("its standard flow is off");
+        }
         let scopes = ClientScope::of(client, realm, self.notes);
         let mut all = Vec::from_iter(elements(&client["protocolMappers"]));
         for scope in scopes.iter().filter(|it| it.is_default && !it.mappers().is_empty()) {
