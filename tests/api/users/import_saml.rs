@@ -97,7 +97,7 @@ async fn each_user_keeps_the_name_id() {
         "clients": [
             client(WIKI, json!({ "saml_name_id_format": "persistent", "saml_force_name_id_format": "true" }), &[]),
             client("mail", json!({ "saml_name_id_format": "email" }), &[]),
-            client("chat", Value::Null, &[]),
+            client("chat", json!({ "saml.assertion.lifespan": "30" }), &[]),
             client("door", Value::Null, &[("user-attribute-nameid", mapper)]),
         ],
     })).await;
@@ -114,6 +114,7 @@ async fn each_user_keeps_the_name_id() {
     }
     moved.expect_note("chat: ACS URL https://wiki.example.com/*: has a wildcard");
     moved.expect_note("no usable RSA key");
+    moved.expect_note("lifespan of assertions");
 }
 
 #[tokio::test]

@@ -22,7 +22,9 @@ pub const NAME_ID_PREFIX: &str = "saml.persistent.name.id.for.";
 const MAX_ACS_URLS: usize = 20;
 
 /// Options without a translation: their description and their JSON pointer.
-const LOST_OPTIONS: [(&str, &str); 5] = [
+const LOST_OPTIONS: [(&str, &str); 7] = [
+    ("OneTimeUse condition", "/attributes/saml.onetimeuse.condition"),
+    ("lifespan of assertions", "/attributes/saml.assertion.lifespan"),
     ("consent", "/consentRequired"),
     ("artifact binding", "/attributes/saml.artifact.binding"),
     ("ECP", "/attributes/saml.allow.ecp.flow"),
