@@ -63,6 +63,10 @@ impl Request {
         let relay_state = value(parameters, "RelayState");
         let length = relay_state.as_ref().map_or(0, String::len);
         limit(length, MAX_RELAY_STATE_BYTES, "bytes in RelayState")?;
+        // Decoding has replaced invalid bytes, and a browser would replace NUL.
+        if let Some(text) = relay_state.as_ref().filter(|it| it.contains(['\u{fffd}', '\0'])) {
+            return Err(Reason::Structure.failure("text in UTF-8 as RelayState", text));
+        }
         let text = decode(&required(value(parameters, "SAMLRequest"), "a SAMLRequest")?)?;
         let document = xml::parse(&text)?;
         let root = Element::root(&document)?;

@@ -159,6 +159,8 @@ fn an_invalid_request_names_its_fault() {
     }
     rejected("", "a SAMLRequest");
     rejected("SAMLRequest=!", "Base64");
+    rejected("RelayState=%E9", "UTF-8");
+    rejected("RelayState=%00", "UTF-8");
     let longest = format!("{}&RelayState={}", query(&xml), "%20".repeat(2048));
     Request::read(&longest).unwrap();
     rejected(&format!("{longest}x"), "RelayState");
