@@ -124,7 +124,7 @@ async fn current_client(
     };
     match request.callback() {
         Some(callback) if !provider.allows_callback(&client, &callback.redirect_uri) => {
-            Err(invalid("redirect_uri is no longer registered for the client"))
+            Err(invalid("The return URL is no longer registered for the client"))
         }
         _ => Ok(client),
     }

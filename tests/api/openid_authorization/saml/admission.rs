@@ -36,7 +36,7 @@ async fn a_visitor_who_is_not_admitted_receives_nothing_signed() {
 async fn a_pending_login_ends_with_its_acs_url_or_its_application() {
     let mut wiki = Wiki::start(json!({})).await;
     for (change, cause) in [
-        (json!({ "saml": { "acsUrls": [BACK] } }), "no longer registered"),
+        (json!({ "saml": { "acsUrls": [BACK] } }), "return URL is no longer registered"),
         (json!({ "enabled": false }), "disabled"),
     ] {
         let mut tab = Tab::new(&wiki.node).await;
@@ -44,6 +44,7 @@ async fn a_pending_login_ends_with_its_acs_url_or_its_application() {
         wiki.change(change).await;
         tab.sign_in(&wiki.alice).await;
         tab.expect_problem(cause);
+        tab.expect_problem("Return URL");
     }
     for url in [wiki.url("startUrl"), format!("{SAML}?{}", query(&login(""), ""))] {
         wiki.tab.open(&url).await;
