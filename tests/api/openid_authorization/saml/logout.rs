@@ -66,6 +66,7 @@ async fn without_a_signature_and_the_session_index_a_page_asks() {
         key.signed_query(&message("LogoutRequest", "", "")),
     ] {
         tab.send_saml(&sent).await;
+        tab.0.expect_text("sign out of some applications separately");
         tab.clone().submit("/ui/logout", &[("decision", "deny")]).await;
         assert!(is_signed_in(tab.clone()).await);
     }
