@@ -9,6 +9,10 @@ use serde_json::{Map, Value, json};
 use crate::output::printable;
 use crate::table::text;
 
+/// The fields of a client that the node fills from `saml.metadataXml`.
+const METADATA_FIELDS: [&str; 4] =
+    ["saml.entityId", "saml.acsUrls", "saml.certificates", "saml.sloUrl"];
+
 /// Returns the plan for a tenant that does not exist: all that the document has is new.
 pub fn plan_of_new_tenant(document: &Value) -> Value {
     let change = |action: &str, path: &str, value: &Value| {
@@ -65,6 +69,7 @@ fn lines_of(change: &Value, before: &Value, after: &Value) -> Vec<String> {
     }
     let is_new = change["action"] == "create";
     let mut lines = vec![format!("{} {shown}", if is_new { '+' } else { '~' })];
+    let metadata = follow(after, path).1.and_then(|client| client.pointer("/saml/metadataXml"));
     for field in change["fields"].as_array().into_iter().flatten().filter_map(Value::as_str) {
         let value = |document: &Value| follow(follow(document, path).1?, field).1.map(text);
         let name = printable(field);
@@ -72,6 +77,9 @@ fn lines_of(change: &Value, before: &Value, after: &Value) -> Vec<String> {
             (Some(old), Some(new)) if old != new => format!("    {name}: {old} -> {new}"),
             (_, Some(new)) => format!("    {name}: {new}"),
             _ if is_new => continue,
+            (Some(old), None) if metadata.is_some() && METADATA_FIELDS.contains(&field) => {
+                format!("    {name}: {old} -> (from metadataXml)")
+            }
             (Some(old), None) => format!("    {name}: {old} -> (default)"),
             (None, None) => format!("    {name}"),
         });
@@ -105,5 +113,20 @@ fn hide(value: &mut Value, path: &str) {
         if first == "*" || first == name.as_str() {
             hide(field, rest);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_from_metadata_is_not_shown_as_a_default() {
+        let document = |saml: Value| json!({ "clients": { "wiki": { "saml": saml } } });
+        let before = document(json!({ "entityId": "urn:a", "nameId": "email" }));
+        let change = json!({ "path": "clients.wiki", "fields": ["saml.entityId", "saml.nameId"] });
+        let lines = lines_of(&change, &before, &document(json!({ "metadataXml": "<a/>" })));
+        assert_eq!(lines[1], "    saml.entityId: urn:a -> (from metadataXml)");
+        assert_eq!(lines[2], "    saml.nameId: email -> (default)");
     }
 }
