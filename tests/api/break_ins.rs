@@ -219,7 +219,10 @@ async fn only_a_copy_and_a_new_key_replace_the_saml_certificates() {
     }
     let (before, backup) = (list("default").await, Backup::of_tenant(&node, "default").await);
     let replace = || backup.restore_tenant(&node, "default").and("--replace").and("--no-save");
-    replace().run().await.expect_success();
+    node.manage(Method::POST, path, json!({})).await.expect_ok(201);
+    let plain = Janua::command(["tenant", "restore", "--replace", "--no-save", "default"]);
+    let plain = plain.and(&backup.file).against(&node).with("JANUA_RECOVERY_KEY", &backup.key);
+    assert!(plain.run().await.expect_success().stdout.contains("SAML certificate of the backup"));
     assert_eq!(list("default").await, before);
 
     let copy = backup.restore_tenant(&node, "default").and("--as=staging");

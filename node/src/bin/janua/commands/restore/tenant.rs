@@ -19,6 +19,7 @@ use janua_base::ids::TenantId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::RangeHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
+use janua_openid_state::SamlKeys;
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::cluster::moves::CopiedRecord;
 use janua_state::cluster::restores::{check_record, credential_name};
@@ -99,21 +100,32 @@ struct Spool {
     pending_bytes: usize,
     tenant: Option<Tenant>,
     credentials: BTreeMap<&'static str, u64>,
+    has_saml_keys: bool,
 }
 
 impl Spool {
     fn new() -> io::Result<Self> {
-        let (pending, tenant, credentials) = Default::default();
+        let (pending, tenant, credentials, has_saml_keys) = Default::default();
         let file = BufWriter::new(tempfile::tempfile()?);
-        Ok(Self { file, requests: 0, pending, pending_bytes: 0, tenant, credentials })
+        Ok(Self {
+            file,
+            requests: 0,
+            pending,
+            pending_bytes: 0,
+            tenant,
+            credentials,
+            has_saml_keys,
+        })
     }
 
     fn add(&mut self, key: &[u8], value: &[u8]) -> Result<(), StorageError> {
         if check_record(key, value)? == Restoration::Omitted {
             return Ok(());
         }
-        if record::type_of(key).is_some_and(|(_, kind)| kind == Tenant::KIND) {
-            self.tenant = Some(record::decode(value)?);
+        match record::type_of(key).map(|(_, kind)| kind) {
+            Some(Tenant::KIND) => self.tenant = Some(record::decode(value)?),
+            Some(SamlKeys::KIND) => self.has_saml_keys = true,
+            _ => {}
         }
         if let Some(name) = credential_name(key) {
             *self.credentials.entry(name).or_default() += 1;
@@ -206,6 +218,9 @@ impl RestoreTenant {
         let restored =
             restored.unwrap_or_else(|_| json!({ "id": result["id"], "slug": result["id"] }));
         let (mut restored, mut lines) = report(restored, &result, &spool.credentials);
+        if spool.has_saml_keys && change.is_none() {
+            lines += "It signs with the SAML certificate of the backup. Applications that pin a later one reject it.\n";
+        }
         lines.extend(change.map(|change| change.report(&mut restored)));
         if let Some(file) = saved {
             let undo = self.undo_command(&file, remote);
