@@ -82,6 +82,8 @@ impl Request {
     /// Requires a signature by one of `trusted`, in the parameters (Bindings §3.4.4.1) or else in
     /// the XML. Call it off the runtime's threads.
     pub fn verify(&self, trusted: &[Certificate]) -> Result<(), Failure> {
+        // Without it, a request for another identity provider is valid here (Bindings §3.4.5.2).
+        required(self.destination.clone(), "a signature that covers a Destination")?;
         if let Some(signature) = value(&self.parameters, "Signature") {
             let names = ["SAMLRequest", "RelayState", "SigAlg"];
             let pairs: Vec<_> =

@@ -8,10 +8,10 @@ use super::*;
 const SLO: &str = "https://wiki.example/slo?site=1";
 
 /// Signs in at the application, and returns the logout request for that session.
-async fn logout_request(tab: &mut Tab) -> String {
+async fn logout_request(tab: &mut Tab, url: &str) -> String {
     tab.request_login("").await;
     let index = attribute(&tab.assertion(), "SessionIndex").to_owned();
-    message("LogoutRequest", "", &format!("<SessionIndex>{index}</SessionIndex>"))
+    addressed(&message("LogoutRequest", "", &format!("<SessionIndex>{index}</SessionIndex>")), url)
 }
 
 #[track_caller]
@@ -34,9 +34,11 @@ async fn is_signed_in(mut tab: Tab) -> bool {
 async fn a_signed_request_ends_its_session_only_in_the_browser_that_brings_it() {
     let key = Key::generate();
     let wiki = Wiki::start(json!({ "sloUrl": SLO, "certificates": [key.certificate] })).await;
+    let url = wiki.url("idpSsoUrl");
     for is_posted in [false, true] {
         let mut tab = Tab::signed_in(&wiki.node, &wiki.alice).await;
-        let (xml, mut stranger) = (logout_request(&mut tab).await, Tab::new(&wiki.node).await);
+        let (xml, mut stranger) =
+            (logout_request(&mut tab, &url).await, Tab::new(&wiki.node).await);
         stranger.send_saml(&key.signed_query(&xml)).await;
         assert_eq!(parameter(&expect_success(&stranger), "RelayState"), "state");
         assert!(is_signed_in(tab.clone()).await);
@@ -57,13 +59,15 @@ async fn a_signed_request_ends_its_session_only_in_the_browser_that_brings_it() 
 async fn without_a_signature_and_the_session_index_a_page_asks() {
     let key = Key::generate();
     let mut wiki = Wiki::start(json!({ "sloUrl": SLO, "certificates": [key.certificate] })).await;
+    let url = wiki.url("idpSsoUrl");
     let mut tab = Tab::signed_in(&wiki.node, &wiki.alice).await;
-    let (own, other) = (logout_request(&mut tab).await, logout_request(&mut wiki.tab).await);
+    let (own, other) =
+        (logout_request(&mut tab, &url).await, logout_request(&mut wiki.tab, &url).await);
     for sent in [
         query(&own, ""),
         key.signed_query(&own).replace("=state", "=other"),
         key.signed_query(&other),
-        key.signed_query(&message("LogoutRequest", "", "")),
+        key.signed_query(&addressed(&message("LogoutRequest", "", ""), &url)),
     ] {
         tab.send_saml(&sent).await;
         tab.0.expect_text("sign out of some applications separately");

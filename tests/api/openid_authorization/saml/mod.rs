@@ -84,6 +84,11 @@ fn login(attributes: &str) -> String {
     message("AuthnRequest", attributes, "")
 }
 
+/// Adds the `Destination` that a signed request needs, and keeps the canonical form.
+fn addressed(xml: &str, url: &str) -> String {
+    xml.replace(" ID=", &format!(" Destination=\"{url}\" ID="))
+}
+
 /// Encodes a request for the Redirect binding.
 fn query(xml: &str, relay_state: &str) -> String {
     let mut bytes = Vec::new();

@@ -53,14 +53,17 @@ async fn an_invalid_request_shows_its_cause_and_value_and_stores_nothing() {
 
 #[tokio::test]
 async fn any_certificate_may_sign_and_a_signature_counts_only_where_it_is_required() {
-    let (first, second, xml) = (Key::generate(), Key::generate(), login(""));
+    let (first, second) = (Key::generate(), Key::generate());
     let mut wiki = Wiki::start(json!({ "certificates": [first.certificate] })).await;
+    let xml = addressed(&login(""), &wiki.url("idpSsoUrl"));
     wiki.tab.send_saml(&second.signed_query(&xml)).await;
     wiki.tab.assertion();
 
     wiki.change(json!({ "saml": { "requireSignedRequests": true } })).await;
     let changed = first.signed_query(&xml).replace("=state", "=other");
-    for sent in [query(&xml, ""), second.signed_query(&xml), changed] {
+    for sent in
+        [query(&xml, ""), second.signed_query(&xml), changed, first.signed_query(&login(""))]
+    {
         wiki.tab.send_saml(&sent).await;
         wiki.tab.expect_problem("signature");
     }
