@@ -69,6 +69,8 @@ async fn a_thief_prevents_neither_a_revocation_nor_a_logout() {
     for url in [notes.address(&[]), logout::address(&[])].iter().cycle().take(20) {
         tab.open(url).await;
     }
+    let saml = answer(tab.0.request(Method::GET, "/tenants/default/saml")).await;
+    assert!(saml.header("location").contains("/ui/account"), "{}", saml.text);
     tab.submit("/ui/logout", &[("decision", "allow")]).await;
     assert_eq!((tab.page().status, tab.0.cookie("janua-session")), (200, None));
 }

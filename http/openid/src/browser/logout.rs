@@ -139,7 +139,7 @@ pub(super) async fn open(
 }
 
 /// Applies the rate limit to a browser that has no session to end.
-fn limit_without_session(call: &Call) -> Result<(), Error> {
+pub(super) fn limit_without_session(call: &Call) -> Result<(), Error> {
     if call.session().is_ok() { Ok(()) } else { call.require_within_limit() }
 }
 

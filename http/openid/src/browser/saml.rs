@@ -24,8 +24,9 @@ const METADATA: HeaderValue = HeaderValue::from_static("application/samlmetadata
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Api, by_query).describes("Start a SAML login or logout"),
-        post(PATH, Access::Public, Limit::Api, by_form)
+        get(PATH, Access::Public, Limit::Revocation, by_query)
+            .describes("Start a SAML login or logout"),
+        post(PATH, Access::Public, Limit::Revocation, by_form)
             .with_impersonation(true)
             .describes("Start a SAML login or logout with a form"),
         get("/tenants/{tenantId}/saml/start/{clientId}", Access::Public, Limit::Api, start)
@@ -74,7 +75,12 @@ async fn by_form(call: Call, FormText(text): FormText) -> Result<Raw, Error> {
 }
 
 async fn receive(call: &Call, sent: &str, arrival: Arrival) -> Result<Raw, Error> {
+    logout::limit_without_session(call)?;
     let (provider, page) = (protocol::provider(call)?, first_page(call, sent).await?);
+    // Decision: no XML is parsed above the limit. The account page reports it, and offers a logout.
+    if call.require_within_limit().is_err() {
+        return page.go_to("/ui/account").map(Raw);
+    }
     let mut subject = Subject::default();
     match parse(&provider, sent, &mut subject).await {
         Ok(Request::Login(client, request)) => {
