@@ -129,7 +129,7 @@ async fn the_normalization_of_a_username_does_not_change_its_name_id() {
 async fn an_address_as_username_is_a_name_id_only_if_it_was_one_or_is_verified() {
     let moved = MovedRealm::of(json!({
         "registrationEmailAsUsername": true,
-        "users": [user("ada", json!({ "username": "ada@example.com" }))],
+        "users": [user("ada", json!({ "username": "ada@example.com" })), user("kim", json!({ "username": "ｒoot" }))],
         "clients": [client(WIKI, Value::Null, &[])],
     }))
     .await;
@@ -137,7 +137,9 @@ async fn an_address_as_username_is_a_name_id_only_if_it_was_one_or_is_verified()
         let body = json!({ "email": email, "emailVerified": is_verified });
         moved.node.manage(Method::POST, "/users", body).await.expect_ok(201);
     }
-    for (name, expected) in [("ada", "ada@example.com"), ("bob", "bob@example.com"), ("eve", "")] {
+    for (name, expected) in
+        [("ada", "ada@example.com"), ("bob", "bob@example.com"), ("eve", ""), ("kim", "ｒoot")]
+    {
         assert_eq!(texts(&assertion(&moved, WIKI, name).await, "NameID"), expected);
     }
 }

@@ -33,7 +33,9 @@ const LOST_OPTIONS: [(&str, &str); 7] = [
 ];
 
 /// With "Email as username", an address counts once it is verified, or if it was the name in Keycloak.
-const EMAIL_AS_USERNAME: &str = "!user.username.contains('@') || user.emailVerified || \
+/// Any other name keeps its former spelling.
+const EMAIL_AS_USERNAME: &str = "!user.username.contains('@') && has(user.appMetadata.username) ? \
+    user.appMetadata.username : !user.username.contains('@') || user.emailVerified || \
     has(user.appMetadata.username) && user.appMetadata.username == user.username ? user.username : null";
 
 /// True for a client or a client scope of SAML.
