@@ -14,15 +14,18 @@ use janua_tests::requirements::{Requirement, require};
 use janua_tests::{Node, program};
 use serde_json::json;
 
-use super::clients::Refresh;
+use super::clients::{Me, Refresh};
 use super::openid::{self, Repeat};
-use super::{cheap_logins, forward_auth, members, run_at};
+use super::{UNTIL_DONE, cheap_logins, forward_auth, members, run_at};
 use crate::load::{Client, by_server, by_user, get, post};
 use crate::machine::output_of;
 use crate::table::Table;
 
 /// Duration of each warm-up, and of each count.
 const TIME: Duration = Duration::from_secs(2);
+
+/// Number of tokens that are checked once.
+const NEW_TOKENS: usize = 500;
 
 /// Measures the rows. The profiles stay in the directory `callgrind` beside the program.
 pub async fn measure(table: &mut Table) {
@@ -31,13 +34,22 @@ pub async fn measure(table: &mut Table) {
     fs::create_dir_all(&profiles).expect("a directory");
     let mut callgrind = Callgrind::start(cheap_logins()).await;
     let checks = checks(&callgrind.node).await;
-    let session = callgrind.node.register("refresher").await.session;
+    let mut session = callgrind.node.register("refresher").await.session;
+    let mut new_tokens = Vec::new();
+    for _ in 0..NEW_TOKENS {
+        session = session.refresh_tokens().await;
+        new_tokens.push(session.access_token.clone());
+    }
     let refresh = Refresh::with(vec![session.refresh_token]);
     callgrind.control(&["instrumentation", "on"]);
     let mut counts = Vec::new();
     for (name, check) in checks {
         counts.push((name, callgrind.count(check, &profiles.join(name.replace(' ', "-"))).await));
     }
+    callgrind.reset();
+    run_at(&callgrind.node, vec![Me::once_with(new_tokens)], UNTIL_DONE).await;
+    let count = callgrind.save(&profiles.join("new-token"));
+    counts.push(("session check with a new token", (NEW_TOKENS as f64, count)));
     counts.push(("refresh", callgrind.count(refresh, &profiles.join("refresh")).await));
     callgrind.reset();
     // This pause is the measurement of the idle node.
