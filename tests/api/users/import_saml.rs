@@ -127,12 +127,14 @@ async fn the_normalization_of_a_username_does_not_change_its_name_id() {
 
 #[tokio::test]
 async fn an_address_as_username_is_a_name_id_only_if_it_was_one_or_is_verified() {
+    let mapper = json!({ "attribute.name": "uid", "user.attribute": "username" });
     let moved = MovedRealm::of(json!({
         "registrationEmailAsUsername": true,
         "users": [user("ada", json!({ "username": "ada@example.com" })), user("kim", json!({ "username": "ｒoot" }))],
-        "clients": [client(WIKI, Value::Null, &[])],
+        "clients": [client(WIKI, Value::Null, &[("user-property", mapper)])],
     }))
     .await;
+    assert_eq!(texts(&assertion(&moved, WIKI, "kim").await, "AttributeValue"), "ｒoot");
     for (email, is_verified) in [("bob@example.com", true), ("eve@example.com", false)] {
         let body = json!({ "email": email, "emailVerified": is_verified });
         moved.node.manage(Method::POST, "/users", body).await.expect_ok(201);

@@ -165,6 +165,12 @@ impl Mappers<'_> {
                  user.username.contains('@') ? user.id : user.username"
                     .into()
             }
+            // With "Email as username", an address follows its changes. Any other name keeps its spelling.
+            "username" if self.realm.users.has_lost_username => {
+                "!user.username.contains('@') && has(user.appMetadata.username) ? \
+                 user.appMetadata.username : user.username"
+                    .into()
+            }
             "username" | "email" | "emailVerified" | "firstName" | "lastName" => {
                 format!("user.{name}")
             }
