@@ -79,6 +79,15 @@ def without_constraints(schema: dict[str, Any]) -> dict[str, Any]:
     return {key: value for key, value in schema.items() if key not in constraints}
 
 
+def without_null_variant(schema: dict[str, Any]) -> dict[str, Any]:
+    """Makes "this or null" a nullable schema. The generator would take the second variant for a dictionary."""
+    match schema:
+        case {"oneOf": [value, {"enum": [None]}], **rest}:
+            return {**rest, "allOf": [value], "nullable": True}
+        case _:
+            return schema
+
+
 def snake_case(name: str) -> str:
     """Returns the Python name of a JSON field."""
     name = re.sub(r"(?<=[a-z0-9])([A-Z]+)", r"_\1", name).lower()
@@ -177,7 +186,8 @@ def queries(document: dict[str, Any]) -> dict[str, Any]:
 
 def generate_types(document: dict[str, Any], project: Path) -> None:
     """Writes the types of all operations."""
-    schemas = named(transform(document["components"]["schemas"], without_constraints))
+    schemas = transform(document["components"]["schemas"], without_constraints)
+    schemas = named(transform(schemas, without_null_variant))
     # The client passes SCIM resources as dictionaries, with the names of RFC 7643.
     paths = [path for name, path in document["paths"].items() if not name.startswith("/scim/v2/")]
     operations = [operation for path in paths for operation in path.values()]

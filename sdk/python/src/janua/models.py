@@ -3642,7 +3642,7 @@ class OAuthClient(Model):
     role_claims: ClientRoleClaims | None = Field(..., alias="roleClaims")
     rotates_refresh_tokens: bool = Field(..., alias="rotatesRefreshTokens")
     """True if each refresh returns a new refresh token. A public client always rotates."""
-    saml: SamlApplication | dict[str, Any]
+    saml: SamlApplication | None = Field(...)
     """Settings of a SAML application; `null` for any other client."""
     sdk: ClientSdk | None = Field(...)
     source: Literal["api", "registration"] | str
