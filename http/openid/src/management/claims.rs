@@ -60,7 +60,7 @@ struct ClaimsPreview {
     /// The unsigned XML that a SAML application would receive. It is absent for other clients, and
     /// if the user lacks the value of the NameID.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(example = "<saml:Assertion>…</saml:Assertion>")]
+    #[schema(nullable = false, example = "<saml:Assertion>…</saml:Assertion>")]
     assertion: Option<String>,
 }
 

@@ -200,7 +200,7 @@ class ClaimFailure(Model):
 class ClaimsPreview(Model):
     """The values of custom claims."""
 
-    assertion: str | None = Field(...)
+    assertion: str | None = None
     """
     The unsigned XML that a SAML application would receive. It is absent for other clients, and
     if the user lacks the value of the NameID.

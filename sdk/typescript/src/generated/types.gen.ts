@@ -964,7 +964,7 @@ export type ClaimsPreview = {
      * The unsigned XML that a SAML application would receive. It is absent for other clients, and
      * if the user lacks the value of the NameID.
      */
-    assertion: string | null;
+    assertion?: string;
     /**
      * Values of the custom claims, by name.
      */
