@@ -1,6 +1,8 @@
 //! The steps and denials before an assertion.
 
+use janua_tests::oauth_client::now;
 use janua_tests::second_factors::App;
+use janua_tests::wait;
 
 use super::*;
 
@@ -56,6 +58,8 @@ async fn a_pending_login_ends_with_its_acs_url_or_its_application() {
 async fn force_authn_needs_a_new_login() {
     let mut wiki = Wiki::start(json!({})).await;
     let before = wiki.log_in().await;
+    let second = now();
+    wait::until("the next second", async || (now() > second).then_some(())).await;
     wiki.tab.request_login(&format!("{PASSIVE} ForceAuthn=\"1\"")).await;
     wiki.tab.expect_refusal("NoPassive");
     wiki.tab.request_login(r#" ForceAuthn="true""#).await;
