@@ -126,6 +126,10 @@ impl Shard {
             let has_proof = |position: u64| {
                 let mut witnesses =
                     &tree.comparison.lock().agreeing_witnesses(position) - &findings.losers();
+                // A third node may report a difference before this one has compared again.
+                for (pair, _) in findings.differences().filter(|(pair, _)| pair.contains(&me)) {
+                    witnesses.retain(|node| !pair.contains(node));
+                }
                 witnesses.insert(me);
                 witnesses.retain(|node| voters.iter().any(|set| set.contains(node)));
                 copy.is_none()

@@ -52,9 +52,13 @@ async fn a_replica_and_its_copy_outvote_nobody() {
     shard(&nodes[1].shards).admit_snapshot(u64::MAX).await.expect("a write");
     write(&leader(&nodes.each_ref()).await.shards, 3..4).await;
     until_equal(&nodes).await;
+    let tree = |node: &Linked| shard(&node.shards).core.tree().expect("a tree");
+    let earlier = tree(&nodes[2]).comparison.lock().report(true).expect("entries");
     change(&nodes[2], 7);
     until("all report the difference", || only_the_third_differs(&nodes)).await;
     for node in &nodes[..2] {
+        // Its earlier agreement does not make the third replica a witness against itself.
+        tree(node).comparison.lock().compare(3, earlier.clone());
         shard(&node.shards).decide_by_witnesses();
         assert!(shard(&node.shards).findings().losers().is_empty());
     }
