@@ -60,11 +60,16 @@ pub async fn change_text(node: &Node, id: u64, shards: u64, from: &'static str, 
 
 /// Restarts a node, and waits until snapshots have replaced its log. Damaged marks make a compaction due.
 pub async fn purge_log(node: &Node) {
+    purge_log_with(node, &[]).await;
+}
+
+/// Like [`purge_log`], with more arguments for the node.
+pub async fn purge_log_with(node: &Node, arguments: &[&str]) {
     let purges = || node.log.text().matches("deleted data was purged").count();
     node.stop().await;
     let before = purges();
     fs::write(node.data_dir().join("compaction"), "").expect("a write");
-    node.restart().await;
+    node.restart_with(arguments).await;
     wait::until("the log is purged", async || (purges() > before).then_some(())).await;
 }
 

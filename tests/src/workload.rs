@@ -127,6 +127,11 @@ impl Outcome {
         self.registered.len() + self.users.iter().map(answers).sum::<usize>()
     }
 
+    /// Returns the addresses of the acknowledged registrations.
+    pub fn registered(&self) -> &[String] {
+        &self.registered
+    }
+
     /// Checks that the user of each acknowledged registration can log in.
     pub async fn verify_registrations(&self, nodes: &[Api]) {
         for (number, email) in self.registered.iter().enumerate() {

@@ -1,5 +1,7 @@
 //! Repeated chaos tests: see `janua_tests::chaos` and `janua_tests::slow_links`.
 
+mod upgrade;
+
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
@@ -26,6 +28,8 @@ enum Mode {
     Network(slow_links::Options),
     /// Run months of logins with an accelerated clock, and measure disk and memory
     Soak(soak::Options),
+    /// Upgrade three nodes to a later program under load, and go back once
+    Upgrade(upgrade::Options),
 }
 
 #[tokio::main]
@@ -35,6 +39,10 @@ async fn main() -> ExitCode {
         let has_passed = match mode {
             Mode::Network(options) => slow_links::run(options).await,
             Mode::Soak(options) => soak::run(options).await,
+            Mode::Upgrade(options) => {
+                upgrade::run(options).await;
+                true
+            }
         };
         return if has_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE };
     }
