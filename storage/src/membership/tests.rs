@@ -212,6 +212,15 @@ impl Member {
         all
     }
 
+    /// The nodes for which the agreement on `LATER` waits, by the warnings of the status.
+    async fn awaited_nodes(&self) -> Vec<String> {
+        let prefix = format!("data version {LATER} waits for ");
+        let warnings = self.membership.status().await.expect("a status").warnings;
+        let awaited =
+            warnings.iter().filter_map(|text| text.strip_prefix(&prefix)?.split_once(':'));
+        awaited.map(|(name, _)| name.to_owned()).collect()
+    }
+
     /// Checks the versions of the cluster and its nodes. Each node must have announced its address:
     /// until then, a restarted node with another address does not find it.
     fn has_versions(&self, agreed: u16, versions: &[u16]) -> bool {
@@ -244,6 +253,7 @@ async fn a_newer_command_waits_until_every_node_supports_it() {
     .await;
     let check = |node: &Member| node.membership.inner.shards.data_versions().check_version(LATER);
     assert_eq!(check(&second), Err(TooNew { needed: LATER, agreed: OLDEST }));
+    assert_eq!(first.awaited_nodes().await, ["node-1"]);
 
     let first = first.upgrade().await;
     until("both have agreed", || {
@@ -255,6 +265,7 @@ async fn a_newer_command_waits_until_every_node_supports_it() {
         let later = LaterCommand(RemoveExpired { entries: Vec::new() });
         node.membership.inner.propose(&later).await.expect("an accepted command");
     }
+    assert!(first.awaited_nodes().await.is_empty());
     // A node that was away meanwhile learns of it before it starts.
     let returning = identity(2, BTreeMap::from([(1, first.address.clone())]));
     drop(second);

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use janua_base::version::NEWEST;
 use janua_engine::Shards;
 use janua_state::cluster::Node;
 
@@ -44,6 +45,14 @@ pub(super) fn warnings(
     }
     if has_mixed_versions(nodes) {
         all.push("the nodes run different versions of the program".into());
+    }
+    let newest = nodes.iter().map(|one| one.node.version.data).fold(NEWEST, u16::max);
+    for one in nodes.iter().filter(|one| one.node.version.data < newest) {
+        let name = &one.node.name;
+        all.push(format!(
+            "data version {newest} waits for {name}: start it with the new program and without \
+             cluster.max_data_version; if it is lost, run `janua cluster remove {name}`"
+        ));
     }
     all.extend(differing_settings(nodes, reports));
     all
