@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
+use janua_base::version::TooNew;
 use janua_engine::Unavailable;
 use janua_services::dns::DnsError;
 use janua_services::fair::PoolError;
@@ -153,6 +154,9 @@ pub enum RequestError {
     /// A recovery has found no records of the tenant.
     #[error("the tenant is lost")]
     TenantLost,
+    /// Some nodes do not support the command yet. Nothing was proposed.
+    #[error(transparent)]
+    TooNew(TooNew),
     /// Consistent data cannot be read or written at the moment.
     #[error("service unavailable")]
     Unavailable {

@@ -269,7 +269,7 @@ impl ShardHandle {
     fn write_error(&self, unavailable: &Unavailable) -> RequestError {
         match unavailable.cause {
             Cause::NotLeader { .. } => self.not_leader(),
-            Cause::TooNew(problem) => RequestError::unavailable(problem.to_string()),
+            Cause::TooNew(problem) => RequestError::TooNew(problem),
             Cause::Unknown => self.outcome_unknown(unavailable.to_string()),
         }
     }

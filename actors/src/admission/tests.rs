@@ -216,3 +216,15 @@ async fn a_command_fails_clearly_after_the_second_failure_of_its_actor() {
     assert!(matches!(write.await, Err(RequestError::Unavailable { .. })));
     assert_eq!(fixture.position(), before);
 }
+
+#[tokio::test]
+async fn a_command_of_a_later_version_fails_with_the_remedy() {
+    let fixture = Fixture::start().await;
+    let (tenant, before) = (&fixture.tenant, fixture.position());
+    let mut command = EncodedCommand::new(&Import { users: Vec::new() }).expect("a command");
+    command.since = u16::MAX;
+    let proposal = tenant.node().proposal(tenant.number(), &Context::system(), command);
+    let written = tenant.node().write_anywhere(proposal).await;
+    assert!(written.is_err_and(|error| error.to_string().contains("finish the upgrade")));
+    assert_eq!(fixture.position(), before);
+}

@@ -245,6 +245,9 @@ impl LocalNode {
         ticket: Ticket,
         deadline: Instant,
     ) -> Result<Outcome, RequestError> {
+        // The peer would report an unknown outcome, which is retried until the deadline.
+        let versions = self.shards.shards().data_versions();
+        versions.check_version(proposal.command.since).map_err(RequestError::TooNew)?;
         let question = codec::encode(&(shard.id(), proposal, ticket))?;
         match self.call_peer(peer, Kind::Write, question, deadline).await {
             Ok(written) => match codec::decode(&written)? {

@@ -94,6 +94,9 @@ impl From<RequestError> for Error {
                 "The data of this tenant was lost; the operator has to restore or delete it",
                 ONE_MINUTE,
             ),
+            RequestError::TooNew(problem) => {
+                Self::unavailable(format!("Not available yet; {problem}"), ONE_MINUTE)
+            }
             RequestError::Unavailable { reason } => {
                 tracing::warn!(reason = &*super::shorten(reason), "a request could not be served");
                 unavailable()

@@ -14,7 +14,7 @@ pub enum StorageError {
     #[error("a command has read too many bytes")]
     ReadLimit,
     /// Data written by a newer version of the program.
-    #[error("{what} has version {found}, this program reads up to {known}")]
+    #[error("{what} has version {found}, this program reads up to {known}: use a newer program")]
     Newer {
         /// The type of data that was read.
         what: &'static str,

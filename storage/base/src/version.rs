@@ -39,8 +39,8 @@ pub fn required_by<T>(work: impl FnOnce() -> T) -> (T, u16) {
 /// A command or record requires a newer version than the cluster has agreed on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "this needs version {needed}, and the cluster has agreed on version {agreed}: wait until every \
-     node runs version {needed}"
+    "this needs data version {needed}, and the cluster has agreed on version {agreed}: \
+     finish the upgrade of the nodes that `janua cluster status` names"
 )]
 pub struct TooNew {
     /// The required version.
