@@ -3,10 +3,10 @@
 //! Decision: the roles are in shard 0, so a tenant cannot check them at each use. The entry that takes a role writes a
 //! [`RoleLoss`]. Its request then proposes [`EndAuthorship`] to the shards, and a background job repeats that.
 
-use janua_base::ids::{TenantNumber, UserId};
+use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::administrator::{AdministratorId, Role};
-use janua_state::frame::command::{ApplyError, Class, Command, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::identity::authorship::{Authorship, RemainingAccess};
@@ -95,11 +95,7 @@ pub struct AuthorshipStep {
     pub next: EndAuthorship,
 }
 
-impl Reply for AuthorshipStep {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for AuthorshipStep {}
 
 impl Command for EndAuthorship {
     const NAME: &'static str = "administrators.end_authorship";

@@ -4,9 +4,8 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::decision::{Decider, Occasion};
 use janua_state::frame::definition::{Define, Definition};
@@ -100,11 +99,7 @@ impl Record for Hook {
     type Key<'a> = &'a str;
 }
 
-impl Reply for Hook {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Hook {}
 
 impl Hook {
     /// Name of the section in a configuration document.

@@ -2,9 +2,9 @@
 
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
-use janua_base::ids::{LdapConnectionId, UserId};
+use janua_base::ids::LdapConnectionId;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
 use janua_state::frame::event::{EventType, PendingEvent};
@@ -45,11 +45,7 @@ impl Record for LdapConnection {
     type Key<'a> = LdapConnectionId;
 }
 
-impl Reply for LdapConnection {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for LdapConnection {}
 
 impl LdapConnection {
     /// Name of the connections in the configuration document.

@@ -5,7 +5,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
-use janua_state::frame::command::{ApplyError, Reply};
+use janua_state::frame::command::{ApplyError, ImpersonalReply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
 use janua_state::frame::record::{Bound, Record};
@@ -233,11 +233,7 @@ impl Record for Client {
     }
 }
 
-impl Reply for Client {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Client {}
 
 impl ClientId {
     /// The id behind a `client_id` that nobody has chosen. The URL of a metadata document stands for its digest.

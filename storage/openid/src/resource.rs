@@ -1,10 +1,9 @@
 //! Resource servers: the APIs for which clients request access tokens (RFC 8707).
 
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
 use janua_state::frame::event::{EventType, PendingEvent};
@@ -62,11 +61,7 @@ impl Record for ResourceServer {
     type Key<'a> = ResourceServerId;
 }
 
-impl Reply for ResourceServer {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for ResourceServer {}
 
 /// The resource server with an identifier. The key lacks a final slash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,9 +4,8 @@
 
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::{EventType, PendingEvent};
 use janua_state::frame::record::{Bound, Record};
@@ -26,11 +25,7 @@ pub struct SamlCertificate {
     pub is_active: bool,
 }
 
-impl Reply for SamlCertificate {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for SamlCertificate {}
 
 impl SamlCertificate {
     fn event(&self, event_type: EventType) -> PendingEvent {

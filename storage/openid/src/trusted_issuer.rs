@@ -1,9 +1,8 @@
 //! Workload identity: the issuers whose tokens authenticate clients, and the workloads of a client.
 
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
 use janua_state::frame::event::{EventType, PendingEvent};
@@ -65,11 +64,7 @@ impl Record for TrustedIssuer {
     type Key<'a> = TrustedIssuerId;
 }
 
-impl Reply for TrustedIssuer {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for TrustedIssuer {}
 
 impl TrustedIssuer {
     /// Name of the trusted issuers in the configuration document.

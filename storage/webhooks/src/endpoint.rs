@@ -4,7 +4,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
-use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
 use janua_state::frame::ended_secret::EncryptedSecret;
@@ -81,11 +81,7 @@ impl Record for Webhook {
     }
 }
 
-impl Reply for Webhook {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Webhook {}
 
 /// Index of webhooks by organization. The key of those of the tenant itself begins with zeros.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

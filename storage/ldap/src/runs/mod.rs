@@ -8,9 +8,9 @@ mod plan;
 mod schedule;
 
 pub use change::{Absence, ApplyChanges, Change};
-use janua_base::ids::{LdapConnectionId, UserId};
+use janua_base::ids::LdapConnectionId;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::{Detail, PendingEvent};
 use janua_state::frame::event_type::{DetailType, EventType};
@@ -120,11 +120,7 @@ impl Record for Run {
     type Key<'a> = (LdapConnectionId, u64);
 }
 
-impl Reply for Run {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Run {}
 
 impl Run {
     fn event(&self, event_type: EventType) -> PendingEvent {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
-use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{
@@ -24,11 +24,7 @@ pub struct TenantGroup {
     pub managed_by: Option<String>,
 }
 
-impl Reply for TenantGroup {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for TenantGroup {}
 
 impl TenantGroup {
     /// Reads the size and the source of a group.

@@ -5,7 +5,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::authorization::Principal;
-use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::record::{Bound, Record, Restoration};
@@ -125,11 +125,7 @@ pub struct IssuedToken {
     pub replaced_until: Option<Timestamp>,
 }
 
-impl Reply for IssuedToken {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for IssuedToken {}
 
 /// Revokes all tokens of the organization of the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

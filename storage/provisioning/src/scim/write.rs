@@ -1,7 +1,7 @@
 //! The command with which a directory changes users and groups.
 
 use janua_base::ids::UserId;
-use janua_state::frame::command::{ApplyError, Class, Command, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::groups::{GroupId, GroupMember, Scope};
@@ -67,11 +67,7 @@ pub struct Write {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResourceIds(pub Vec<[u8; 16]>);
 
-impl Reply for ResourceIds {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for ResourceIds {}
 
 impl Command for Write {
     const NAME: &'static str = "scim.write";

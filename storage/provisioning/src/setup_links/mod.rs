@@ -9,7 +9,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::authorization::Principal;
-use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::EventType;
 use janua_state::frame::feature_set::{Feature, Features};
@@ -84,11 +84,7 @@ impl Record for SetupLink {
     }
 }
 
-impl Reply for SetupLink {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for SetupLink {}
 
 /// Payload of the token in a link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

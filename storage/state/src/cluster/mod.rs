@@ -26,7 +26,7 @@ pub use events::{Maintenance, RecordMaintenance};
 use events::{NODE_DRAINING, NODE_JOINED, NODE_REMOVAL_CANCELLED, NODE_REMOVED};
 pub use founding::{Cluster, CreateCluster, ReplaceClusterId, ReplaceOperatorToken};
 use janua_base::error::StorageError;
-use janua_base::ids::{TenantNumber, UserId};
+use janua_base::ids::TenantNumber;
 use janua_base::records::Records;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -44,7 +44,7 @@ use self::recovery::{
 };
 pub use self::shard_time::ShardTime;
 use crate::frame::capability::{Capability, CommandType, RecordType};
-use crate::frame::command::{ApplyError, Command, Rejection, Reply};
+use crate::frame::command::{ApplyError, Command, ImpersonalReply, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::version::ShardVersion;
@@ -151,11 +151,7 @@ impl Record for Node {
     type Key<'a> = u64;
 }
 
-impl Reply for Node {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Node {}
 
 /// A new node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -59,42 +59,27 @@ pub trait Reply: Serialize + DeserializeOwned {
     fn user(&self) -> Option<UserId>;
 }
 
-impl Reply for () {
+/// A reply that no deletion of an account removes from idempotency records.
+pub trait ImpersonalReply: Serialize + DeserializeOwned {}
+
+impl<R: ImpersonalReply> Reply for R {
     fn user(&self) -> Option<UserId> {
         None
     }
 }
+
+impl ImpersonalReply for () {}
 
 /// The number of records that a command has changed.
-impl Reply for u32 {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for u32 {}
 
-impl Reply for bool {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for bool {}
 
-impl Reply for Vec<bool> {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Vec<bool> {}
 
-impl Reply for Timestamp {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Timestamp {}
 
-impl Reply for TenantNumber {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for TenantNumber {}
 
 /// A command as the log contains it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,13 +3,13 @@
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
-use janua_base::ids::{ApiKeyId, TenantNumber, UserId};
+use janua_base::ids::{ApiKeyId, TenantNumber};
 use janua_base::rate::Rate;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::command::{ApplyError, Rejection, Reply};
+use crate::frame::command::{ApplyError, ImpersonalReply, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::{Define, Definition};
 use crate::frame::pagination::{Page, PageRequest};
@@ -84,11 +84,7 @@ impl Record for ReplacedSecret {
     type Key<'a> = ApiKeyId;
 }
 
-impl Reply for ApiKey {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for ApiKey {}
 
 impl ApiKey {
     /// Name of the section in a configuration document.

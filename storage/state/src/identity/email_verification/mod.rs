@@ -12,7 +12,7 @@ pub use proof::{AccountProof, Requester};
 use serde::{Deserialize, Serialize};
 
 use crate::frame::capability::{Capability, CommandType, TokenType};
-use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use crate::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::details::{EMAIL, PROVIDER};
@@ -122,11 +122,7 @@ pub enum Confirmation {
     Restored,
 }
 
-impl Reply for Confirmation {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Confirmation {}
 
 impl Command for Register {
     const NAME: &'static str = "email_verification.register";
@@ -274,8 +270,4 @@ pub struct MailRequested {
     pub link: Option<(MagicLinkId, Timestamp)>,
 }
 
-impl Reply for MailRequested {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for MailRequested {}

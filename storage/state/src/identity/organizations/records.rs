@@ -9,7 +9,7 @@ use janua_base::timestamp::Timestamp;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::command::{ApplyError, Rejection, Reply};
+use crate::frame::command::{ApplyError, ImpersonalReply, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::feature_set::Features;
 use crate::frame::one_time_token::OneTimeToken;
@@ -84,11 +84,7 @@ impl<Text: Serialize + DeserializeOwned> Record for Organization<Text> {
     type Key<'a> = OrganizationId;
 }
 
-impl Reply for Organization {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Organization {}
 
 /// The organization with a slug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -353,11 +349,7 @@ impl Record for Invitation {
     }
 }
 
-impl Reply for Invitation {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Invitation {}
 
 /// Entry of the index of invitations by the digest of their address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -12,7 +12,7 @@ pub use records::{Lockout, LockoutPolicy};
 use serde::{Deserialize, Serialize};
 
 use crate::frame::capability::{Capability, CommandType, RecordType};
-use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use crate::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
@@ -200,11 +200,7 @@ pub struct OpenAttempt {
     after: Lockout,
 }
 
-impl Reply for OpenAttempt {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for OpenAttempt {}
 
 impl OpenAttempt {
     /// Counts an attempt. A locked counter rejects it.

@@ -15,7 +15,7 @@ use janua_base::key_part::KeyPart;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::command::{ApplyError, Rejection, Reply};
+use crate::frame::command::{ApplyError, ImpersonalReply, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::{Define, Definition};
 use crate::frame::permission::{Permission, Permissions};
@@ -245,11 +245,7 @@ impl Record for Role {
     type Key<'a> = (OrganizationId, CustomRoleId);
 }
 
-impl Reply for Role {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Role {}
 
 /// A role that the tenant defines for all its organizations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -276,11 +272,7 @@ impl Record for TenantRole {
     type Key<'a> = RoleKey;
 }
 
-impl Reply for TenantRole {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for TenantRole {}
 
 impl TenantRole {
     /// Name of the section in a configuration document.
@@ -327,11 +319,7 @@ impl Record for PermissionDefinition {
     type Key<'a> = &'a str;
 }
 
-impl Reply for PermissionDefinition {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for PermissionDefinition {}
 
 impl PermissionDefinition {
     /// Name of the section in a configuration document.
@@ -465,11 +453,7 @@ impl Record for ResourceGrant {
     type Key<'a> = ((OrganizationId, u64), &'a str);
 }
 
-impl Reply for ResourceGrant {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for ResourceGrant {}
 
 /// The list of a member's grants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -10,7 +10,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::command::{ApplyError, Rejection, Reply};
+use crate::frame::command::{ApplyError, ImpersonalReply, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
@@ -57,11 +57,7 @@ impl Record for Connection {
     }
 }
 
-impl Reply for Connection {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Connection {}
 
 impl Connection {
     /// The settings of an OpenID Connect connection.
@@ -313,11 +309,7 @@ impl Record for Domain {
     }
 }
 
-impl Reply for Domain {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Domain {}
 
 /// The organization that has verified a domain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

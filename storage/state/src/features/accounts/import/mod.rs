@@ -22,7 +22,7 @@ use super::UpdateAccount;
 use crate::features::mfa::Factors;
 use crate::features::{mfa, passkeys};
 use crate::frame::authorization::Authorization;
-use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use crate::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::view::View;
@@ -144,11 +144,7 @@ impl ImportOutcome {
     }
 }
 
-impl Reply for Vec<ImportOutcome> {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
+impl ImpersonalReply for Vec<ImportOutcome> {}
 
 impl Command for Import {
     const NAME: &'static str = "users.import";
