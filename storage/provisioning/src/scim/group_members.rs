@@ -1,7 +1,5 @@
 //! Members of groups. They change in steps, so that a group can have any size, and a user any number of groups.
 
-use std::ops::ControlFlow;
-
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::command::{ApplyError, Rejection};
@@ -240,14 +238,10 @@ impl Job for GroupUpdate {
         let exists = context.contains::<Group>((scope, group))?;
         let default = default_role(&context.view(), scope)?;
         let after = self.after.map(|user| (scope, (group, user)));
-        let mut members = Vec::new();
-        context.view().scan((scope, group), after, |member: GroupMember| {
-            members.push(member.user);
-            if members.len() == CHUNK { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        })?;
+        let members = context.view().list_after::<GroupMember>((scope, group), after, CHUNK)?;
         context.reads += members.len();
         let mut has_more = members.len() == CHUNK;
-        for user in members {
+        for GroupMember { user, .. } in members {
             if !context.has_room() {
                 has_more = true;
                 break;

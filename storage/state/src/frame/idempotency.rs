@@ -6,7 +6,6 @@
 //!
 //! Invariant: no recorded outcome contains data of a user whose account was deleted.
 
-use std::ops::ControlFlow;
 use std::time::Duration;
 
 use janua_base::encryption::Encrypted;
@@ -181,16 +180,8 @@ pub(crate) fn erase(
     user: UserId,
 ) -> Result<bool, StorageError> {
     let prefix = record::range::<OutcomeOfUser>(context.tenant, user);
-    let mut digests: Vec<[u8; 32]> = Vec::new();
-    context.records().scan(&prefix, None, &mut |key, _| {
-        digests.extend(key[prefix.len()..].first_chunk());
-        if digests.len() < ERASED_AT_ONCE {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        }
-    })?;
-    for digest in &digests {
+    let keys = context.first_keys(&prefix, ERASED_AT_ONCE)?;
+    for digest in keys.iter().filter_map(|key| key[prefix.len()..].first_chunk::<32>()) {
         if let Some(record) = context.get::<RecordedOutcome>(*digest)? {
             let outcome = Outcome::new(Err(Rejection::NotFound));
             let record = RecordedOutcome { outcome, user: None, ..record };
@@ -198,5 +189,5 @@ pub(crate) fn erase(
         }
         context.delete::<OutcomeOfUser>((user, *digest));
     }
-    Ok(digests.len() == ERASED_AT_ONCE)
+    Ok(keys.len() == ERASED_AT_ONCE)
 }

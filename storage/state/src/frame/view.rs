@@ -36,11 +36,23 @@ impl<'a> View<'a> {
 
     /// Reads all records whose keys begin with these parts, in the order of their keys.
     pub fn list<R: Record>(&self, parts: impl KeyPart) -> Result<Vec<R>, StorageError> {
+        self.list_after(parts, None, usize::MAX)
+    }
+
+    /// Does the same as `list`, for at most `max` records behind the key `after`.
+    pub fn list_after<R: Record>(
+        &self,
+        parts: impl KeyPart,
+        after: Option<R::Key<'_>>,
+        max: usize,
+    ) -> Result<Vec<R>, StorageError> {
         let mut found = Vec::new();
-        self.scan(parts, None, |record| {
-            found.push(record);
-            ControlFlow::Continue(())
-        })?;
+        if max > 0 {
+            self.scan::<R>(parts, after, |record| {
+                found.push(record);
+                if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            })?;
+        }
         Ok(found)
     }
 

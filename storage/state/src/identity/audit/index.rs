@@ -351,12 +351,9 @@ impl View<'_> {
         after: u64,
         max: usize,
     ) -> Result<Vec<u64>, StorageError> {
-        let (key, mut found) = (digest(address), Vec::new());
-        self.scan(key, Some((key, after)), |AddressEntry(sequence)| {
-            found.push(sequence);
-            if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        })?;
-        Ok(found)
+        let key = digest(address);
+        let entries = self.list_after::<AddressEntry>(key, Some((key, after)), max)?;
+        Ok(entries.into_iter().map(|AddressEntry(sequence)| sequence).collect())
     }
 }
 

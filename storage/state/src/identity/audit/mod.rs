@@ -339,13 +339,6 @@ impl View<'_> {
 
     /// The first events after a sequence, oldest first.
     pub fn events_after(&self, sequence: u64, max: usize) -> Result<Vec<Event>, StorageError> {
-        let mut found = Vec::new();
-        if max > 0 {
-            self.scan((), Some(sequence), |event: Event| {
-                found.push(event);
-                if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-            })?;
-        }
-        Ok(found)
+        self.list_after::<Event>((), Some(sequence), max)
     }
 }

@@ -1,17 +1,13 @@
 //! Effect of a changed `roleMapping` on existing groups and members, in steps.
 
-use std::ops::ControlFlow;
-
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
-use janua_base::key_part::KeyPart;
 use serde::{Deserialize, Serialize};
 
 use super::{Group, GroupId, Scope, roles};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::job::Job;
-use crate::frame::record::Record;
 use crate::identity::organizations::{Member, Organization, RoleSources};
 use crate::identity::single_sign_on;
 
@@ -77,7 +73,8 @@ impl Remapping {
         after: Option<GroupId>,
     ) -> Result<Position, StorageError> {
         let (organization, scope) = (self.organization, Scope::Organization(self.organization));
-        let groups: Vec<Group> = next_chunk(context, scope, after.map(|id| (scope, id)))?;
+        let key = after.map(|id| (scope, id));
+        let groups = context.view().list_after::<Group>(scope, key, CHUNK)?;
         let Some(last) = groups.last().map(|group| group.id) else {
             return Ok(Position::Members(None));
         };
@@ -94,7 +91,7 @@ impl Remapping {
         let connections = context.view().enabled_connections(organization)?;
         let default = roles::default_role(&context.view(), scope)?;
         let key = after.map(|user| (organization, user));
-        let members: Vec<Member> = next_chunk(context, organization, key)?;
+        let members = context.view().list_after::<Member>(organization, key, CHUNK)?;
         if members.is_empty() {
             return Ok(Position::End);
         }
@@ -112,17 +109,4 @@ impl Remapping {
         }
         Ok(Position::Members(after))
     }
-}
-
-fn next_chunk<R: Record>(
-    context: &ApplyContext<'_, '_>,
-    parts: impl KeyPart,
-    after: Option<R::Key<'_>>,
-) -> Result<Vec<R>, StorageError> {
-    let mut chunk = Vec::new();
-    context.view().scan(parts, after, |record: R| {
-        chunk.push(record);
-        if chunk.len() < CHUNK { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-    })?;
-    Ok(chunk)
 }

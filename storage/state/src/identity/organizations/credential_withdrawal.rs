@@ -3,8 +3,6 @@
 //!
 //! Decision: the entry of the cause does the work, up to a limit. A job continues it.
 
-use std::ops::ControlFlow;
-
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
@@ -307,15 +305,8 @@ impl Withdrawal {
         let organization = self.organization;
         let author = self.author.as_ref().map_or(&[][..], |author| author.as_bytes());
         let after = self.after.map(|after| (organization, after));
-        let mut entries = Vec::new();
-        context.view().scan((organization, author), after, |entry: AuthoredInvitation| {
-            entries.push(entry);
-            if entries.len() < READ_AT_ONCE {
-                ControlFlow::Continue(())
-            } else {
-                ControlFlow::Break(())
-            }
-        })?;
+        let entries: Vec<AuthoredInvitation> =
+            context.view().list_after((organization, author), after, READ_AT_ONCE)?;
         let is_last_step = entries.len() < READ_AT_ONCE;
         for AuthoredInvitation(author, id) in entries {
             if let Some(invitation) = context.get::<Invitation>((organization, id))?
