@@ -6,7 +6,7 @@ pub mod tenant;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{BufReader, Read, Write};
+use std::io::{self, BufReader, Read};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
@@ -25,7 +25,7 @@ use janua_state::cluster::copies::{Inventories, TenantCopy};
 
 use crate::replication::StateMachine;
 
-/// Number of bytes copied at once.
+/// Number of bytes read at once.
 const BLOCK: usize = 256 * 1024;
 
 /// Reasons why a restore fails, one line each, for the operator.
@@ -143,7 +143,7 @@ pub fn inspect(file: &Path, key: &RecoveryKey) -> Result<ArchiveSummary, Archive
     loop {
         match archive.item()? {
             Item::Shard(head) => current = Some(head),
-            Item::Snapshot(bytes) | Item::Entries(bytes) => archive.skip(bytes)?,
+            Item::Snapshot(bytes) | Item::Entries(bytes) => archive.copy(bytes, io::sink())?,
             Item::ShardEnd(end) => {
                 let head = current.take().ok_or_else(misplaced)?;
                 if usize::from(head.shard.0) != shards.len() {
@@ -305,16 +305,8 @@ fn receive(
     bytes: u64,
     to: &Path,
 ) -> Result<(), ArchiveError> {
-    let mut file = File::options().write(true).create(true).truncate(true).mode(0o600).open(to)?;
-    let mut block = vec![0; BLOCK];
-    let mut left = bytes;
-    while left > 0 {
-        let length = left.min(BLOCK as u64) as usize;
-        archive.content(&mut block[..length])?;
-        file.write_all(&block[..length])?;
-        left -= length as u64;
-    }
-    Ok(())
+    let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(to)?;
+    archive.copy(bytes, file)
 }
 
 fn range(head: ShardHead, end: ShardEnd) -> ShardRange {

@@ -4,7 +4,7 @@
 //! Decision: the archive contains the shard's existing snapshot file and the log after it. So a
 //! backup writes nothing on the node, and the archive can be restored to any position in that log.
 
-use std::io::Read;
+use std::io::{Read, Write};
 
 use janua_base::codec;
 use janua_base::error::StorageError;
@@ -138,19 +138,22 @@ impl Encryption for Plaintext {
     }
 }
 
+/// Receiver of the chunks of an archive.
+pub type Output<'a> = &'a mut dyn FnMut(Vec<u8>) -> Result<(), StorageError>;
+
 /// Writer of an archive, or of a part of one. It passes its output to `out` in chunks.
-pub struct Writer<W, F> {
+pub struct Writer<'a, W> {
     encryption: W,
     buffer: Vec<u8>,
-    out: F,
+    out: Output<'a>,
 }
 
 /// Number of bytes passed on at once.
 const CHUNK: usize = 256 * 1024;
 
-impl<W: Encryption, F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<W, F> {
+impl<'a, W: Encryption> Writer<'a, W> {
     /// Creates a writer; `out` must have received the head already.
-    pub fn new(encryption: W, out: F) -> Self {
+    pub fn new(encryption: W, out: Output<'a>) -> Self {
         Self { encryption, buffer: Vec::new(), out }
     }
 
@@ -172,7 +175,7 @@ impl<W: Encryption, F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<W, F> 
     }
 }
 
-impl<F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<Encryptor, F> {
+impl Writer<'_, Encryptor> {
     /// Writes the end of the archive, and its signature.
     pub fn finish(mut self, signer: &Signer) -> Result<(), StorageError> {
         self.item(&Item::End)?;
@@ -183,9 +186,9 @@ impl<F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<Encryptor, F> {
     }
 }
 
-impl<F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<Plaintext, F> {
+impl Writer<'_, Plaintext> {
     /// Writes the end of a part.
-    pub fn flush(mut self) -> Result<(), StorageError> {
+    pub fn flush(self) -> Result<(), StorageError> {
         (self.out)(self.buffer)
     }
 }
@@ -229,13 +232,14 @@ impl<R: Read> Reader<R> {
         Ok(())
     }
 
-    /// Skips content.
-    pub fn skip(&mut self, bytes: u64) -> Result<(), ArchiveError> {
+    /// Copies content that the last item has announced.
+    pub fn copy(&mut self, bytes: u64, mut to: impl Write) -> Result<(), ArchiveError> {
         let mut buffer = vec![0; CHUNK];
         let mut left = bytes;
         while left > 0 {
             let length = left.min(CHUNK as u64) as usize;
             self.content(&mut buffer[..length])?;
+            to.write_all(&buffer[..length])?;
             left -= length as u64;
         }
         Ok(())

@@ -16,7 +16,8 @@ use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
 use super::archive::{
-    ClusterHead, Encryption, Item, Plaintext, Position, RangeHead, ShardEnd, ShardHead, Writer,
+    ClusterHead, Encryption, Item, Output, Plaintext, Position, RangeHead, ShardEnd, ShardHead,
+    Writer,
 };
 use super::recovery_key::Recipient;
 use super::signer::Signer;
@@ -111,11 +112,7 @@ impl Archive {
     }
 
     fn writing(
-        write: impl FnOnce(
-            &mut dyn FnMut(Vec<u8>) -> Result<(), StorageError>,
-        ) -> Result<(), StorageError>
-        + Send
-        + 'static,
+        write: impl FnOnce(Output<'_>) -> Result<(), StorageError> + Send + 'static,
     ) -> Self {
         let (sender, chunks) = mpsc::channel(WAITING);
         let writing = tokio::task::spawn_blocking(move || {
@@ -203,14 +200,11 @@ impl Shard {
     }
 }
 
-fn write<F>(
+fn write(
     options: &BackupOptions,
     parts: Vec<Part>,
-    mut archive: Writer<Encryptor, F>,
-) -> Result<(), StorageError>
-where
-    F: FnMut(Vec<u8>) -> Result<(), StorageError>,
-{
+    mut archive: Writer<'_, Encryptor>,
+) -> Result<(), StorageError> {
     archive.item(&Item::Cluster(ClusterHead {
         cluster: options.cluster,
         data_version: options.data_version,
@@ -229,14 +223,10 @@ where
     archive.finish(&Signer::of(&options.key)?)
 }
 
-fn copy<W, F>(
+fn copy(
     mut chunks: mpsc::Receiver<PartChunk>,
-    archive: &mut Writer<W, F>,
-) -> Result<(), StorageError>
-where
-    W: Encryption,
-    F: FnMut(Vec<u8>) -> Result<(), StorageError>,
-{
+    archive: &mut Writer<'_, impl Encryption>,
+) -> Result<(), StorageError> {
     loop {
         match chunks.blocking_recv() {
             Some(PartChunk::Bytes(bytes)) => archive.content(&bytes)?,
@@ -247,11 +237,10 @@ where
     }
 }
 
-fn write_shard<W, F>(part: &LocalPart, archive: &mut Writer<W, F>) -> Result<(), StorageError>
-where
-    W: Encryption,
-    F: FnMut(Vec<u8>) -> Result<(), StorageError>,
-{
+fn write_shard(
+    part: &LocalPart,
+    archive: &mut Writer<'_, impl Encryption>,
+) -> Result<(), StorageError> {
     for _ in 0..TRIES {
         if let ControlFlow::Break(end) = try_shard(part, archive)? {
             return archive.item(&Item::ShardEnd(end));
@@ -262,14 +251,10 @@ where
 }
 
 /// Writes a shard once; returns `Continue` if its log was purged meanwhile.
-fn try_shard<W, F>(
+fn try_shard(
     part: &LocalPart,
-    archive: &mut Writer<W, F>,
-) -> Result<ControlFlow<ShardEnd>, StorageError>
-where
-    W: Encryption,
-    F: FnMut(Vec<u8>) -> Result<(), StorageError>,
-{
+    archive: &mut Writer<'_, impl Encryption>,
+) -> Result<ControlFlow<ShardEnd>, StorageError> {
     let shard = &part.shard;
     let snapshot = sound_snapshot(shard)?;
     let base = snapshot.as_ref().map(|snapshot| snapshot.meta(shard.id())).transpose()?;
@@ -324,14 +309,10 @@ fn sound_snapshot(shard: &Shard) -> Result<Option<SnapshotFile>, StorageError> {
     }
 }
 
-fn write_snapshot<W, F>(
+fn write_snapshot(
     snapshot: &SnapshotFile,
-    archive: &mut Writer<W, F>,
-) -> Result<(), StorageError>
-where
-    W: Encryption,
-    F: FnMut(Vec<u8>) -> Result<(), StorageError>,
-{
+    archive: &mut Writer<'_, impl Encryption>,
+) -> Result<(), StorageError> {
     let (bytes, mut at) = (snapshot.bytes(), 0);
     archive.item(&Item::Snapshot(bytes))?;
     let mut block = vec![0; BLOCK];
@@ -347,11 +328,10 @@ where
     Ok(())
 }
 
-fn write_entries<W, F>(entries: &[Entry], archive: &mut Writer<W, F>) -> Result<(), StorageError>
-where
-    W: Encryption,
-    F: FnMut(Vec<u8>) -> Result<(), StorageError>,
-{
+fn write_entries(
+    entries: &[Entry],
+    archive: &mut Writer<'_, impl Encryption>,
+) -> Result<(), StorageError> {
     let mut bytes = Vec::new();
     for entry in entries {
         let entry = codec::encode(entry)?;
