@@ -42,7 +42,7 @@ impl Claim {
     /// Locks the directory, and creates it if necessary. Changes none of its files.
     pub fn take(disk: &dyn Disk, dir: &Path) -> Result<Self, OpenError> {
         reject_obsolete(dir)?;
-        fs::create_dir_all(dir).map_err(|error| unusable(dir, &error))?;
+        fs::create_dir_all(dir).map_err(|error| OpenError::unusable(dir, error))?;
         let claim = Self { dir: dir.into(), lock: lock(dir)? };
         claim.format(disk)?;
         Ok(claim)
@@ -51,7 +51,7 @@ impl Claim {
     /// Opens the directory; an empty one is initialized.
     pub fn open(self, disk: &Arc<dyn Disk>, shards: u16) -> Result<DataDirectory, OpenError> {
         let dir = &self.dir;
-        let unusable = |error: io::Error| unusable(dir, &error);
+        let unusable = |error: io::Error| OpenError::unusable(dir, error);
         let version = match self.format(&**disk)? {
             Some((version, found)) if found == u32::from(shards) => version,
             Some((_, found)) => {
@@ -72,7 +72,7 @@ impl Claim {
     /// Returns the directory's version and number of shards; `None` if it is empty.
     fn format(&self, disk: &dyn Disk) -> Result<Option<(u32, u32)>, OpenError> {
         let found = read_all(disk, &self.dir.join("format"));
-        match found.map_err(|error| unusable(&self.dir, &error))? {
+        match found.map_err(|error| OpenError::unusable(&self.dir, error))? {
             Some(content) => read_format(&self.dir, &content).map(Some),
             None => check_empty(disk, &self.dir).map(|()| None),
         }
@@ -169,7 +169,7 @@ pub fn is_in_use(dir: &Path) -> bool {
 }
 
 fn lock(dir: &Path) -> Result<File, OpenError> {
-    let unusable = |error: io::Error| unusable(dir, &error);
+    let unusable = |error: io::Error| OpenError::unusable(dir, error);
     let mut options = File::options();
     let file = options.write(true).create(true).truncate(false).open(dir.join("lock"));
     let file = file.map_err(unusable)?;
@@ -207,10 +207,6 @@ fn check_empty(disk: &dyn Disk, dir: &Path) -> Result<(), OpenError> {
     } else {
         Ok(())
     }
-}
-
-fn unusable(dir: &Path, error: &io::Error) -> OpenError {
-    OpenError::DataDirectory { path: dir.into(), problem: error.to_string() }
 }
 
 fn foreign(dir: &Path, problem: &str) -> OpenError {

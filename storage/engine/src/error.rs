@@ -104,6 +104,11 @@ pub enum OpenError {
 }
 
 impl OpenError {
+    /// The error for a path that cannot be created, read or written.
+    pub(crate) fn unusable(path: impl Into<PathBuf>, problem: impl ToString) -> Self {
+        Self::DataDirectory { path: path.into(), problem: problem.to_string() }
+    }
+
     /// Describes the damage, if it concerns one replica that another node can send again.
     pub(crate) fn replica_damage(&self) -> Option<String> {
         match self {

@@ -1,6 +1,5 @@
 //! Steps of opening a node: the directory, the log, the state, and then each shard separately.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
@@ -24,8 +23,8 @@ use super::files::Disk;
 use super::leader_liveness::LeaderLiveness;
 use super::lease::Lease;
 use super::link::{Identity, IdentityError, Link, ShardLatency};
+use super::log::Log;
 use super::log::store::ShardLog;
-use super::log::{Log, LogOptions};
 use super::promise::Promises;
 use super::raft::machine::Core;
 use super::read_index::ApplyProgress;
@@ -73,30 +72,16 @@ impl Opening {
             }
             options.fit_into(disk);
         }
-        let unusable = |path: PathBuf| {
-            move |error: std::io::Error| OpenError::DataDirectory {
-                path,
-                problem: error.to_string(),
-            }
-        };
         let fatal_state = Arc::new(FatalState::default());
-        let log_options = LogOptions {
-            dir: dir.join("log"),
-            file_bytes: options.log_file_bytes,
-            purge_bytes: options.log_purge_bytes,
-            clean: directory.clean_log,
-        };
-        components.disk.create_dir(&log_options.dir).map_err(unusable(dir.join("log")))?;
         let log_disk: Arc<dyn Disk> =
             Arc::new(Waiting { inner: components.disk.clone(), space: space.clone() });
-        let log = Arc::new(Log::open(log_options, &log_disk, &fatal_state)?);
-        let snapshots = Snapshots::open(&components.disk, dir.join("snapshots"));
-        let snapshots = Arc::new(snapshots.map_err(unusable(dir.join("snapshots")))?);
-        components.disk.sync_dir(&dir).map_err(unusable(dir.clone()))?;
-        directory.begin_state().map_err(unusable(dir.clone()))?;
+        let log = Arc::new(Log::open(&options, directory.clean_log, &log_disk, &fatal_state)?);
+        let snapshots = Arc::new(Snapshots::open(&components.disk, &dir)?);
+        components.disk.sync_dir(&dir).map_err(|error| OpenError::unusable(&dir, error))?;
+        directory.begin_state().map_err(|error| OpenError::unusable(&dir, error))?;
         let state = dir.join("state");
         let store = Store::open(&state, options.cache_bytes, options.shards)
-            .map_err(unusable(state.clone()))?;
+            .map_err(|error| OpenError::unusable(&state, error))?;
         let (store, changed) = (Arc::new(store.with_space(space)), Arc::new(Notify::new()));
         let data_versions = Arc::new(DataVersions::new(options.supported));
         data_versions.record_agreed(options.agreed);
@@ -145,10 +130,7 @@ impl Opening {
         runtime: &Handle,
     ) -> Result<Arc<Link>, OpenError> {
         let node = self.options.node;
-        let unmade = |error: IdentityError| OpenError::DataDirectory {
-            path: self.options.data_dir.clone(),
-            problem: error.to_string(),
-        };
+        let unmade = |error: IdentityError| OpenError::unusable(&self.options.data_dir, error);
         let identity =
             Identity::new(&cluster.secrets, node, cluster.clock.system_time()).map_err(unmade)?;
         let (process, handle) = (cluster.process.clone(), runtime.clone());
@@ -243,10 +225,8 @@ pub async fn prepare_shard(
     has_peers: bool,
 ) -> Result<Prepared, OpenError> {
     let core = opening.core(id)?;
-    let state_failed = |error: StorageError| OpenError::DataDirectory {
-        path: opening.options.data_dir.join("state"),
-        problem: error.to_string(),
-    };
+    let state_failed =
+        |error: StorageError| OpenError::unusable(opening.options.data_dir.join("state"), error);
     tree_loading::open_tree(&core, opening.directory.clean_state).map_err(state_failed)?;
     if core.log.is_removal_pending() {
         core.snapshots.forget(id).map_err(|error| state_failed(error.into()))?;

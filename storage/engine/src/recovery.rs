@@ -10,7 +10,7 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
@@ -26,10 +26,9 @@ use openraft::storage::RaftLogStorage;
 
 use super::data_directory::DataDirectory;
 use super::error::OpenError;
-use super::fatal_state::FatalState;
 use super::files::{Disk, RealDisk};
+use super::log::Log;
 use super::log::store::ShardLog;
-use super::log::{Log, LogOptions};
 use super::payload::payload_of;
 use super::raft::{Entry, LogId, Membership, Vote, position};
 use super::snapshot::{SnapshotFile, Snapshots, snapshot_timeline};
@@ -68,16 +67,12 @@ impl RecoveryTarget {
     pub fn begin(options: &Options, logic: impl Logic) -> Result<Self, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
         let dir = &options.data_dir;
-        let unusable = |path: PathBuf| {
-            move |error: io::Error| OpenError::DataDirectory { path, problem: error.to_string() }
-        };
         let directory = DataDirectory::open(&disk, dir, options.shards)?;
-        let log = open_log(&disk, options, &Arc::default())?;
-        let snapshots = Snapshots::open(&disk, dir.join("snapshots"));
-        let snapshots = Arc::new(snapshots.map_err(unusable(dir.join("snapshots")))?);
+        let log = Arc::new(Log::open(options, false, &disk, &Arc::default())?);
+        let snapshots = Arc::new(Snapshots::open(&disk, dir)?);
         let state = dir.join("state");
         let store = Store::open(&state, options.cache_bytes, options.shards)
-            .map_err(unusable(state.clone()))?;
+            .map_err(|error| OpenError::unusable(&state, error))?;
         let (logic, store) = (Arc::new(logic), Arc::new(store));
         Ok(Self { node: options.node, logic, disk, directory, log, store, snapshots })
     }
@@ -237,10 +232,8 @@ impl RecoverySource {
     pub fn open(options: &Options, logic: impl Logic) -> Result<Self, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
         let directory = DataDirectory::open_present(&disk, &options.data_dir, options.shards)?;
-        let log = open_log(&disk, options, &Arc::default())?;
-        let dir = options.data_dir.join("snapshots");
-        let snapshots = Snapshots::open(&disk, dir.clone())
-            .map_err(|error| OpenError::DataDirectory { path: dir, problem: error.to_string() })?;
+        let log = Arc::new(Log::open(options, false, &disk, &Arc::default())?);
+        let snapshots = Snapshots::open(&disk, &options.data_dir)?;
         Ok(Self { logic: Box::new(logic), log, snapshots, _directory: directory })
     }
 
@@ -326,24 +319,4 @@ impl ShardSummary {
         }
         Ok(())
     }
-}
-
-fn open_log(
-    disk: &Arc<dyn Disk>,
-    options: &Options,
-    fatal_state: &Arc<FatalState>,
-) -> Result<Arc<Log>, OpenError> {
-    let dir = options.data_dir.join("log");
-    let unusable = |error: io::Error| OpenError::DataDirectory {
-        path: dir.clone(),
-        problem: error.to_string(),
-    };
-    disk.create_dir(&dir).map_err(unusable)?;
-    let options = LogOptions {
-        dir,
-        file_bytes: options.log_file_bytes,
-        purge_bytes: options.log_purge_bytes,
-        clean: false,
-    };
-    Log::open(options, disk, fatal_state).map(Arc::new)
 }

@@ -27,6 +27,7 @@ use self::files::LogFiles;
 use self::frame::Frames;
 use self::progress::Progress;
 use self::writer::{LogEngine, Request, Writer};
+use super::Options;
 use super::error::OpenError;
 use super::fatal_state::FatalState;
 use super::files::Disk;
@@ -50,26 +51,17 @@ pub struct Log {
 
 type HoldUpHook = Box<dyn Fn(ShardId) + Send + Sync>;
 
-/// Options for opening the log.
-pub struct LogOptions {
-    /// Directory of the log.
-    pub dir: PathBuf,
-    /// Size at which a new file is started.
-    pub file_bytes: u64,
-    /// Total size above which files without needed entries are deleted.
-    pub purge_bytes: u64,
-    /// The last stop was clean: a file that does not decode to its end is damaged, not torn.
-    pub clean: bool,
-}
-
 impl Log {
-    /// Opens the log, and creates it if necessary.
+    /// Opens the log, and creates it if necessary. After a `clean` stop, a file that does not
+    /// decode to its end is damaged, not torn.
     pub fn open(
-        options: LogOptions,
+        options: &Options,
+        clean: bool,
         disk: &Arc<dyn Disk>,
         fatal_state: &Arc<FatalState>,
     ) -> Result<Self, OpenError> {
-        let LogOptions { dir, file_bytes, purge_bytes, clean } = options;
+        let dir = options.data_dir.join("log");
+        disk.create_dir(&dir).map_err(|error| OpenError::unusable(&dir, error))?;
         let mode = if clean {
             RecoveryMode::AbsoluteConsistency
         } else {
@@ -81,8 +73,8 @@ impl Log {
             recovery_threads: 2,
             // Encrypted and hashed values do not compress, and `tail` reads uncompressed batches.
             batch_compression_threshold: ReadableSize(0),
-            target_file_size: ReadableSize(file_bytes),
-            purge_threshold: ReadableSize(purge_bytes.max(file_bytes)),
+            target_file_size: ReadableSize(options.log_file_bytes),
+            purge_threshold: ReadableSize(options.log_purge_bytes.max(options.log_file_bytes)),
             enable_log_recycle: false,
             prefill_for_recycle: false,
             ..Config::default()
@@ -94,7 +86,7 @@ impl Log {
         let problem = match opened {
             Ok(Ok(engine)) => return Self::start(engine, (disk.clone(), files), dir, fatal_state),
             Ok(Err(raft_engine::Error::Io(error))) if files.damaged().is_none() => {
-                return Err(OpenError::DataDirectory { path: dir, problem: error.to_string() });
+                return Err(OpenError::unusable(dir, error));
             }
             Ok(Err(error)) => error.to_string(),
             Err(panic) => writer::panic_text(&*panic).to_owned(),

@@ -15,6 +15,7 @@ use janua_base::ids::ShardId;
 use parking_lot::Mutex;
 
 use self::file::{Reader, Writer};
+use super::error::OpenError;
 use super::files::{Disk, DiskFile, put_in_place};
 use super::raft::{LogId, SnapshotMeta};
 use super::threads::give_way;
@@ -132,11 +133,13 @@ pub struct Snapshots {
 
 impl Snapshots {
     /// Opens the snapshots in a directory, and removes unfinished files of an earlier run.
-    pub fn open(disk: &Arc<dyn Disk>, dir: PathBuf) -> io::Result<Self> {
-        disk.create_dir(&dir)?;
-        for path in disk.list(&dir)? {
+    pub fn open(disk: &Arc<dyn Disk>, data_dir: &Path) -> Result<Self, OpenError> {
+        let dir = data_dir.join("snapshots");
+        let unusable = |error: io::Error| OpenError::unusable(&dir, error);
+        disk.create_dir(&dir).map_err(unusable)?;
+        for path in disk.list(&dir).map_err(unusable)? {
             if path.extension().is_some_and(|extension| extension == "tmp") {
-                disk.remove(&path)?;
+                disk.remove(&path).map_err(unusable)?;
             }
         }
         Ok(Self { disk: disk.clone(), dir, placing: Mutex::default(), received: AtomicU64::new(0) })

@@ -13,8 +13,8 @@ use parking_lot::{Mutex, RwLock};
 
 use super::*;
 use crate::fatal_state::FatalState;
+use crate::log::Log;
 use crate::log::store::ShardLog;
-use crate::log::{Log, LogOptions};
 use crate::raft::machine::{Core, Machine};
 use crate::raft::{Entry, LogId, Membership, SnapshotMeta, Types};
 use crate::read_index::ApplyProgress;
@@ -110,14 +110,12 @@ impl StoreBuilder<Types, ShardLog, Filled, ()> for Builder {
         let dir = self.dir.path().join(number.to_string());
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
         let fatal_state = Arc::new(FatalState::default());
-        fs::create_dir_all(dir.join("log")).expect("a directory");
-        let options = LogOptions {
-            dir: dir.join("log"),
-            file_bytes: 64 * 1024,
-            purge_bytes: 128 * 1024,
-            clean: false,
+        let options = Options {
+            log_file_bytes: 64 * 1024,
+            log_purge_bytes: 128 * 1024,
+            ..Options::new(&dir)
         };
-        let log = Arc::new(Log::open(options, &disk, &fatal_state).expect("a log"));
+        let log = Arc::new(Log::open(&options, false, &disk, &fatal_state).expect("a log"));
         let store = Store::open(&dir.join("state"), 1024 * 1024, 1).expect("a state");
         let core = Core {
             applying_since: Default::default(),
@@ -125,9 +123,7 @@ impl StoreBuilder<Types, ShardLog, Filled, ()> for Builder {
             node: 1,
             shard: ShardId(0),
             store: Arc::new(store),
-            snapshots: Arc::new(
-                Snapshots::open(&disk, dir.join("snapshots")).expect("a directory"),
-            ),
+            snapshots: Arc::new(Snapshots::open(&disk, &dir).expect("a directory")),
             log: ShardLog::open(&log, ShardId(0)).expect("a shard"),
             fatal_state,
             logic: Arc::new(Pairs),

@@ -20,10 +20,7 @@ async fn the_log_writes_of_other_nodes_are_stored_without_further_writes() {
 
     // A power failure.
     let image = tempfile::tempdir().expect("a directory");
-    for file in fs::read_dir(dir.path()).expect("a directory") {
-        let file = file.expect("a file");
-        fs::copy(file.path(), image.path().join(file.file_name())).expect("a copy");
-    }
+    copy(dir.path(), image.path());
     assert_eq!(open(image.path()).0.peer_writes(), Some([2].as_slice()));
 
     // A graceful stop.

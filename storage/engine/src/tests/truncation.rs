@@ -8,19 +8,17 @@ use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
 
 use super::*;
 use crate::fatal_state::FatalState;
+use crate::log::Log;
 use crate::log::store::ShardLog;
-use crate::log::{Log, LogOptions};
 use crate::raft::{Entry, LogId};
 
 pub(super) fn open(dir: &Path) -> (Arc<Log>, ShardLog) {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-    let options = LogOptions {
-        dir: dir.into(),
-        file_bytes: 64 * 1024,
-        purge_bytes: 128 * 1024,
-        clean: false,
-    };
-    let log = Arc::new(Log::open(options, &disk, &Arc::new(FatalState::default())).expect("a log"));
+    let options =
+        Options { log_file_bytes: 64 * 1024, log_purge_bytes: 128 * 1024, ..Options::new(dir) };
+    let log = Arc::new(
+        Log::open(&options, false, &disk, &Arc::new(FatalState::default())).expect("a log"),
+    );
     let shard = ShardLog::open(&log, ShardId(0)).expect("a shard");
     (log, shard)
 }
