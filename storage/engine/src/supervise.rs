@@ -120,14 +120,6 @@ impl Start {
     }
 }
 
-enum Event {
-    Metrics,
-    Damage,
-    SnapshotWanted,
-    Removal(ReplicaRemoval),
-    Stop,
-}
-
 /// Supervises a shard until it is stopped.
 pub async fn supervise(
     shard: Arc<Shard>,
@@ -219,33 +211,26 @@ async fn follow(
                 Err(_) => return EndReason::Stop,
             }
         }
-        let event = tokio::select! {
+        tokio::select! {
             biased;
             // Damage goes first: an instance that found it while applying entries has ended as
             // well.
-            () = tree.damaged() => Event::Damage,
+            () = tree.damaged() => {}
             // After a fatal error the node must not lead, even if nothing is written.
             () = shard.core.fatal_state.stopped() => {
                 let reason = shard.core.fatal_state.reason().unwrap_or("storage has stopped");
                 return EndReason::Fatal(reason.into());
             }
-            changed = server_state.changed() => match changed {
-                Ok(()) => Event::Metrics,
-                Err(_) => return EndReason::Fatal(end_reason(&metrics.borrow_and_update())),
+            changed = server_state.changed() => if changed.is_err() {
+                return EndReason::Fatal(end_reason(&metrics.borrow_and_update()));
             },
             // This channel ends together with the other one.
-            Ok(()) = metrics.changed(), if catches_up => Event::Metrics,
-            () = shard.snapshot_wanted.notified() => Event::SnapshotWanted,
-            // The sender lives as long as the shard.
-            Some(removal_requests) = removal_requests.recv() => Event::Removal(removal_requests),
-            () = shard.stop.notified() => Event::Stop,
-        };
-        match event {
-            Event::Metrics | Event::Damage => {}
+            Ok(()) = metrics.changed(), if catches_up => {}
             // Only a stopped instance rejects this, which the metrics also report.
-            Event::SnapshotWanted => drop(running.raft.trigger().snapshot().await),
-            Event::Removal(removal_requests) => return EndReason::Removal(removal_requests),
-            Event::Stop => return EndReason::Stop,
+            () = shard.snapshot_wanted.notified() => drop(running.raft.trigger().snapshot().await),
+            // The sender lives as long as the shard.
+            Some(removal) = removal_requests.recv() => return EndReason::Removal(removal),
+            () = shard.stop.notified() => return EndReason::Stop,
         }
     }
 }
