@@ -9,7 +9,6 @@ use janua_base::version::NEWEST;
 use janua_engine::link::wire::Hello;
 use janua_engine::link::{Identity, IdentityError, Secrets};
 use janua_state::cluster::ReplaceOperatorToken;
-use janua_state::frame::command::EncodedCommand;
 use serde::{Deserialize, Serialize};
 
 use super::control::{ControlRequest, ControlResponse};
@@ -66,10 +65,7 @@ pub async fn replace(
     for address in addresses {
         let hello = Hello { data: NEWEST, ..Hello::default() };
         match join::send_to_member(&identity, address, hello, &message).await {
-            Ok((_, ControlResponse::Outcome(outcome))) => match outcome.result {
-                Ok(_) => return Ok(()),
-                Err(rejection) => problems.push(format!("{address}: {rejection:?}")),
-            },
+            Ok((_, ControlResponse::Done)) => return Ok(()),
             Ok((_, ControlResponse::Rejected(problem) | ControlResponse::Unavailable(problem))) => {
                 problems.push(format!("{address}: {problem}"));
             }
@@ -81,32 +77,17 @@ pub async fn replace(
 }
 
 impl Inner {
-    /// Replaces the token on this node, or, for a client without a node id, through the leader.
-    pub(super) async fn replace_operator_token(
-        &self,
-        from: u64,
-        request: Replacement,
-    ) -> ControlResponse {
+    /// Verifies the proof, and proposes the new token.
+    pub(super) async fn replace_operator_token(&self, request: Replacement) -> ControlResponse {
         if !request.is_proved(&self.key) {
             return ControlResponse::Rejected("the caller does not have the cluster's key".into());
         }
-        let command = match EncodedCommand::new(&ReplaceOperatorToken { token: request.token }) {
-            Ok(command) => command,
-            Err(error) => return ControlResponse::Rejected(error.to_string()),
-        };
-        let decided = match from {
-            0 => self
-                .propose_or_forward(command, &ControlRequest::ReplaceOperatorToken(request))
-                .await
-                .map_err(|u| u.to_string()),
-            _ => self.propose_locally(command).await.map_err(|unavailable| unavailable.to_string()),
-        };
-        match decided {
-            Ok(outcome) => {
+        match self.propose(&ReplaceOperatorToken { token: request.token }).await {
+            Ok(()) => {
                 tracing::warn!("the operator token has been reset, from a node's data directory");
-                ControlResponse::Outcome(Box::new(outcome))
+                ControlResponse::Done
             }
-            Err(problem) => ControlResponse::Unavailable(problem),
+            Err(problem) => ControlResponse::Unavailable(problem.to_string()),
         }
     }
 }

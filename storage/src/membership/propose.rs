@@ -46,27 +46,22 @@ impl From<StorageError> for ProposalError {
 impl Inner {
     /// Proposes a command about nodes, and returns its reply.
     pub async fn propose<C: Command>(&self, command: &C) -> Result<C::Reply, ProposalError> {
-        let command = EncodedCommand::new(command)?;
-        let outcome =
-            self.propose_or_forward(command.clone(), &ControlRequest::Propose(command)).await?;
+        let outcome = self.propose_or_forward(EncodedCommand::new(command)?).await?;
         let content = outcome.result.map_err(ProposalError::Rejected)?;
         Ok(codec::decode(&content)?)
     }
 
-    /// Proposes a command on this node, or through `message` on the leader of shard 0. All these
+    /// Proposes a command on this node, or on the leader of shard 0. All these
     /// commands may be applied twice.
-    pub(super) async fn propose_or_forward(
-        &self,
-        command: EncodedCommand,
-        message: &ControlRequest,
-    ) -> Result<Outcome, ProposalError> {
+    async fn propose_or_forward(&self, command: EncodedCommand) -> Result<Outcome, ProposalError> {
+        let message = ControlRequest::Propose(command.clone());
         // The time suffices for a change of the leader.
         let deadline = Instant::now() + self.call_deadline() * 2;
         loop {
             let problem = match self.propose_exclusively(command.clone()).await {
                 Ok(outcome) => return Ok(outcome),
                 Err(unavailable) if unavailable.is_not_leader() => {
-                    match self.forward(&unavailable, message).await {
+                    match self.forward(&unavailable, &message).await {
                         Ok(outcome) => return Ok(outcome),
                         Err(problem) => problem,
                     }
@@ -80,11 +75,12 @@ impl Inner {
         }
     }
 
-    /// Proposes a command, if this node leads shard 0.
-    pub(super) async fn propose_locally(
+    /// Proposes a command on this node, while no node joins: a joining node must be counted.
+    pub(super) async fn propose_exclusively(
         &self,
         command: EncodedCommand,
     ) -> Result<Outcome, Unavailable> {
+        let _guard = self.proposal_lock.lock().await;
         let shard = self.shards.shard(ShardId(0));
         if !shard.is_leader() {
             let leader = shard.known_leader().max(self.link.leader_of(ShardId(0)));
@@ -170,7 +166,7 @@ impl Inner {
             ControlRequest::Join { node, public_url } => self.admit_node(*node, &public_url).await,
             ControlRequest::Recover(lost) => self.recover(lost).await,
             ControlRequest::ReplaceOperatorToken(request) => {
-                self.replace_operator_token(from, request).await
+                self.replace_operator_token(request).await
             }
             ControlRequest::Repair(step) => match self.repair(step).await {
                 Ok(dispute) => ControlResponse::Dispute(dispute),

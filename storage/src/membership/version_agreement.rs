@@ -9,12 +9,11 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use janua_base::version::{OLDEST, TooOld};
-use janua_engine::Unavailable;
 use janua_state::cluster::{
     self, AgreeOnVersion, Exclusions, Node, NodeState, PlacementSettings, SetPlacement,
     SetShardMap, ShardMap, Topology,
 };
-use janua_state::frame::command::{EncodedCommand, Outcome};
+use janua_state::frame::command::EncodedCommand;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
@@ -137,15 +136,6 @@ impl Inner {
             .chain([recorded, self.shards.data_versions().supported()])
             .min()
             .unwrap_or(OLDEST)
-    }
-
-    /// Proposes a command on this node, while no node joins: a joining node must be counted.
-    pub(super) async fn propose_exclusively(
-        &self,
-        command: EncodedCommand,
-    ) -> Result<Outcome, Unavailable> {
-        let _guard = self.proposal_lock.lock().await;
-        self.propose_locally(command).await
     }
 
     /// Applies the recorded settings, and stores the version for the next start.
