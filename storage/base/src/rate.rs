@@ -40,15 +40,6 @@ impl Rate {
     pub const fn per(self) -> Duration {
         self.per
     }
-
-    /// True if this rate permits a larger burst or more requests over time than `other`.
-    pub fn allows_more_than(self, other: Self) -> bool {
-        match (self.count, other.count) {
-            (_, 0) => false,
-            (0, _) => true,
-            (mine, theirs) => mine > theirs || self.per * theirs < other.per * mine,
-        }
-    }
 }
 
 /// The used part of a limit. Its rate must not be off.
@@ -236,28 +227,6 @@ mod tests {
             assert_eq!(rate.to_string(), text);
         }
         assert_eq!("0/min".parse(), Ok(Rate::new(0, Duration::from_secs(60))));
-    }
-
-    #[test]
-    fn a_rate_allows_more_by_its_burst_or_by_its_refill() {
-        let allows_more = |one: &str, other: &str| {
-            let [one, other]: [Rate; 2] = [one, other].map(|text| text.parse().unwrap());
-            one.allows_more_than(other)
-        };
-        for (more, less) in [
-            ("11/min", "10/min"),
-            ("10/second", "10/min"),
-            ("1/second", "10/min"),
-            ("100/hour", "10/min"),
-            ("0", "1000000/second"),
-        ] {
-            assert!(allows_more(more, less), "{more} {less}");
-        }
-        for (no_more, than) in
-            [("10/min", "10/min"), ("10/min", "11/min"), ("10/hour", "10/min"), ("0", "0")]
-        {
-            assert!(!allows_more(no_more, than), "{no_more} {than}");
-        }
     }
 
     #[test]

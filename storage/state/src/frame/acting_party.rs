@@ -17,9 +17,4 @@ impl ActingParty {
     pub fn new(sub: String, earlier: Option<Self>) -> Self {
         Self { sub, act: earlier.map(Box::new) }
     }
-
-    /// The ids of all parties, from the present one to the first. An impersonator is always the last of this list.
-    pub fn chain(&self) -> impl Iterator<Item = &str> {
-        std::iter::successors(Some(self), |party| party.act.as_deref()).map(|party| &*party.sub)
-    }
 }

@@ -63,11 +63,6 @@ impl Cursor {
         Self { position: bytes, count: 0, is_total: false }
     }
 
-    /// A cursor at a position of a list whose number of items is known.
-    pub fn with_total(position: impl KeyPart, total: u32) -> Self {
-        Self { count: total, is_total: true, ..Self::at(position) }
-    }
-
     /// The end of the key of the last record that was read.
     pub fn position(&self) -> &[u8] {
         &self.position
