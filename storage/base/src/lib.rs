@@ -11,6 +11,7 @@ pub mod error;
 pub mod golden;
 pub mod ids;
 pub mod key_part;
+mod named_enum;
 pub mod network;
 pub mod node_clock;
 pub mod password;

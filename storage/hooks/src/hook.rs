@@ -4,6 +4,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use janua_base::error::StorageError;
+use janua_base::named_enum;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use janua_state::frame::context::ApplyContext;
@@ -22,26 +23,16 @@ use crate::{CREATED, DELETED, UPDATED};
 /// Time for which calls are also signed with the old secret after a rotation.
 const GRACE: Duration = Duration::from_secs(24 * 3600);
 
-/// The point at which a hook runs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Point {
-    /// Before a person's own action creates an account.
-    Registration,
-    /// After all factors, before the session starts.
-    Login,
-    /// At a login with a password that only a former server can verify.
-    Password,
-}
-
-impl Point {
-    /// The name in paths and requests.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Registration => "registration",
-            Self::Login => "login",
-            Self::Password => "password",
-        }
+named_enum! {
+    /// The point at which a hook runs.
+    #[serde(rename_all = "lowercase")]
+    Point {
+        /// Before a person's own action creates an account.
+        Registration = "registration",
+        /// After all factors, before the session starts.
+        Login = "login",
+        /// At a login with a password that only a former server can verify.
+        Password = "password",
     }
 }
 
@@ -49,8 +40,7 @@ impl FromStr for Point {
     type Err = ();
 
     fn from_str(name: &str) -> Result<Self, ()> {
-        let all = [Self::Registration, Self::Login, Self::Password];
-        all.into_iter().find(|point| point.name() == name).ok_or(())
+        Self::parse(name).ok_or(())
     }
 }
 

@@ -8,6 +8,7 @@ use std::net::IpAddr;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_base::named_enum;
 use janua_state::frame::command::{ApplyError, Class, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::PendingEvent;
@@ -22,7 +23,6 @@ use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::client_options::named_enum;
 use crate::events::ACCESS_DENIED;
 use crate::{Authorization, Client, ClientId, Family, MfaRule, scopes};
 

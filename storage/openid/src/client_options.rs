@@ -1,36 +1,7 @@
 //! The options of a client that have a fixed set of values.
 
+use janua_base::named_enum;
 use janua_state::identity::users::Profile;
-use serde::{Deserialize, Serialize};
-
-/// Declares an append-only enum whose variants have names in the API.
-macro_rules! named_enum {
-    ($(#[$doc:meta])* $name:ident { $($variant:ident = $text:literal,)* }) => {
-        $(#[$doc])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-        pub enum $name {
-            $(#[doc = $text] $variant,)*
-        }
-
-        impl $name {
-            /// All variants.
-            pub const ALL: [Self; [$($text),*].len()] = [$(Self::$variant),*];
-
-            /// The name in requests and responses.
-            pub const fn name(self) -> &'static str {
-                match self {
-                    $(Self::$variant => $text,)*
-                }
-            }
-
-            /// Finds the variant with this name.
-            pub fn parse(name: &str) -> Option<Self> {
-                Self::ALL.into_iter().find(|known| known.name() == name)
-            }
-        }
-    };
-}
-pub(crate) use named_enum;
 
 named_enum! {
     /// Authentication method of a client (RFC 7591 §2).

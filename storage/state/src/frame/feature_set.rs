@@ -1,34 +1,24 @@
 //! Sets of the features that a tenant grants to organizations. Proposals and rejections contain them.
 
+use janua_base::named_enum;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::command::Rejection;
 
-/// A feature that members can set up only if the tenant has granted it. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Feature {
-    /// Connections, domains and setup links.
-    Sso,
-    /// SCIM tokens, domains and setup links.
-    Scim,
-    #[serde(rename = "webhooks")]
-    EventDelivery,
+named_enum! {
+    /// A feature that members can set up only if the tenant has granted it. Append-only.
+    #[serde(rename_all = "lowercase")]
+    Feature {
+        /// Connections, domains and setup links.
+        Sso = "sso",
+        /// SCIM tokens, domains and setup links.
+        Scim = "scim",
+        #[serde(rename = "webhooks")]
+        EventDelivery = "webhooks",
+    }
 }
 
 impl Feature {
-    /// All features, in the order of lists.
-    pub const ALL: [Self; 3] = [Self::Sso, Self::Scim, Self::EventDelivery];
-
-    /// The name in requests and settings.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Sso => "sso",
-            Self::Scim => "scim",
-            Self::EventDelivery => "webhooks",
-        }
-    }
-
     const fn bit(self) -> u8 {
         1 << self as u8
     }

@@ -5,6 +5,7 @@
 
 use janua_base::email::EmailAddress;
 use janua_base::error::StorageError;
+use janua_base::named_enum;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -72,23 +73,20 @@ impl Default for LoginSettings {
     }
 }
 
-/// A login method that a tenant can disable. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub enum LoginMethod {
-    Password,
-    MagicLink,
-    EmailCode,
-    Passkey,
-    /// An identity provider of the tenant, but no connection of an organization.
-    Provider,
+named_enum! {
+    /// A login method that a tenant can disable. Append-only.
+    #[serde(rename_all = "camelCase")]
+    LoginMethod {
+        Password = "password",
+        MagicLink = "magicLink",
+        EmailCode = "emailCode",
+        Passkey = "passkey",
+        /// An identity provider of the tenant, but no connection of an organization.
+        Provider = "provider",
+    }
 }
 
 impl LoginMethod {
-    /// All methods.
-    pub const ALL: [Self; 5] =
-        [Self::Password, Self::MagicLink, Self::EmailCode, Self::Passkey, Self::Provider];
-
     /// The login method of a first factor.
     pub const fn of(method: Method) -> Option<Self> {
         match method {
@@ -102,17 +100,6 @@ impl LoginMethod {
             | Method::ProviderMfa
             | Method::RememberedDevice
             | Method::Impersonation => None,
-        }
-    }
-
-    /// The name in `login.methods`.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Password => "password",
-            Self::MagicLink => "magicLink",
-            Self::EmailCode => "emailCode",
-            Self::Passkey => "passkey",
-            Self::Provider => "provider",
         }
     }
 }

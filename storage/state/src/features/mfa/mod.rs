@@ -10,8 +10,8 @@ pub use disown::Disown;
 pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes, disable, replace_app};
 pub(crate) use enrolment::{import_app, reset};
 pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};
+use janua_base::named_enum;
 pub use login_enrolment::{EnrollAtLogin, NewFactor, PrepareAppAtLogin};
-use serde::{Deserialize, Serialize};
 pub(crate) use verification::FailedCodes;
 pub use verification::{GUESSES, Proof, StepUp, VerifySecondFactor, unlock};
 
@@ -58,24 +58,14 @@ pub const DISABLED: EventType = EventType::new("user.mfa_disabled", "MFA disable
     .with(&[METHOD])
     .showing(resources::USER);
 
-/// A second factor. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum SecondFactor {
-    /// A code of an authenticator app (RFC 6238).
-    Totp,
-    /// A backup code, for a lost authenticator app.
-    BackupCode,
-    Passkey,
-}
-
-impl SecondFactor {
-    /// Name of the factor in the API.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Totp => "totp",
-            Self::BackupCode => "backup_code",
-            Self::Passkey => "passkey",
-        }
+named_enum! {
+    /// A second factor. Append-only.
+    SecondFactor {
+        /// A code of an authenticator app (RFC 6238).
+        Totp = "totp",
+        /// A backup code, for a lost authenticator app.
+        BackupCode = "backup_code",
+        Passkey = "passkey",
     }
 }
 
