@@ -256,30 +256,16 @@ impl<'a> EmailVerification<'a> {
         self,
         email: &str,
     ) -> Result<OutgoingMessage, RequestError> {
-        let message = MailContent {
-            kind: MailKind::AlreadyRegistered,
-            to: email.into(),
-            name: None,
-            link: self.tenant.link("/ui/sign-in", &[("tenant", self.tenant.id().as_str())]),
-            valid_ms: None,
-            invitation: None,
-            code: None,
-        };
+        let link = self.tenant.link("/ui/sign-in", &[("tenant", self.tenant.id().as_str())]);
+        let message = MailContent::new(MailKind::AlreadyRegistered, email, link);
         self.tenant.outgoing_mail(&message, TTL).await
     }
 
     /// Creates the mail that reports removed credentials to the owner of an address. Their first
     /// login removes all credentials that were set up before it.
     pub(crate) async fn access_removed(self, email: &str) -> Result<OutgoingMessage, RequestError> {
-        let message = MailContent {
-            kind: MailKind::AccessRemoved,
-            to: email.into(),
-            name: None,
-            link: self.tenant.link("/ui/forgot", &[("tenant", self.tenant.id().as_str())]),
-            valid_ms: None,
-            invitation: None,
-            code: None,
-        };
+        let link = self.tenant.link("/ui/forgot", &[("tenant", self.tenant.id().as_str())]);
+        let message = MailContent::new(MailKind::AccessRemoved, email, link);
         self.tenant.outgoing_mail(&message, TTL).await
     }
 }

@@ -94,15 +94,8 @@ impl<'a> SetupLinks<'a> {
             let url = Secret::given(&link);
             let mail = match email {
                 Some(email) => {
-                    let content = MailContent {
-                        kind: MailKind::Extension("setup_link".into()),
-                        to: email.as_str().into(),
-                        name: None,
-                        link,
-                        valid_ms: None,
-                        invitation: None,
-                        code: None,
-                    };
+                    let kind = MailKind::Extension("setup_link".into());
+                    let content = MailContent::new(kind, email.as_str(), link);
                     Some((email.as_str().into(), self.tenant.outgoing_mail(&content, TTL).await?))
                 }
                 None => None,

@@ -5,6 +5,7 @@ use std::time::Duration;
 use janua_base::email::EmailAddress;
 use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret, SecretHash};
+use janua_state::frame::notice::NoticeKind;
 use janua_state::frame::outbox::{OutgoingMessage, TokenMail};
 use janua_state::identity::email_verification::Requester;
 use serde::{Deserialize, Serialize};
@@ -25,8 +26,6 @@ pub enum MailKind {
     MagicLink,
     /// Login by a code, without a link.
     EmailCode,
-    /// Notice that a pending account was approved.
-    AccountApproved,
     /// Attempt to register with an address that already has an account.
     AlreadyRegistered,
     /// Removal of older credentials by the first login of an address's owner.
@@ -37,44 +36,12 @@ pub enum MailKind {
     EmailChanged,
     /// Invitation to an organization.
     Invitation,
-    /// List of the things in organizations that a reset has ended.
-    AttachmentsEnded,
-    /// Notice to an owner that a SCIM token has ended with the authority of its author.
-    ScimTokenEnded,
-    /// Notice to an owner with the webhooks and connections of a former member.
-    AuthorLeft,
-    /// Notice to an owner that the organization has a new credential.
-    CredentialIssued,
-    /// Notice that a server has removed the second factor.
-    MfaReset,
-    /// Notice of a login on a new device.
-    NewDevice,
-    /// Notice that the password was changed or reset.
-    PasswordChanged,
-    /// Notice that an authenticator app was added.
-    MfaAdded,
-    /// Notice that the authenticator app was removed.
-    MfaRemoved,
-    /// Notice that a passkey was added.
-    PasskeyAdded,
-    /// Notice that a passkey was removed.
-    PasskeyRemoved,
-    /// Notice that an account at a provider was linked.
-    AccountLinked,
-    /// Notice that an account at a provider was unlinked.
-    AccountUnlinked,
     /// Test of a tenant's own delivery.
     Test,
-    /// Notice to an owner that the last certificate of a SAML connection expires soon.
-    CertificateExpiring,
     /// A mail of an extension, by its name.
     Extension(String),
-    /// Notice that wrong codes have locked the second factor.
-    CodesLocked,
-    /// Notice that a personal access key was created or rotated.
-    AccessKeyIssued,
-    /// Notice that the backend has reset the account.
-    AccountReset,
+    /// A mail that the state machine has written.
+    Notice(NoticeKind),
     /// Link with which a new user sets a password.
     Welcome,
 }
@@ -82,10 +49,12 @@ pub enum MailKind {
 impl MailKind {
     /// Returns the name, such as `password_reset`.
     pub fn name(&self) -> String {
-        match self {
-            Self::Extension(name) => name.clone(),
-            _ => serde_json::json!(self).as_str().unwrap_or_default().into(),
-        }
+        let name = match self {
+            Self::Extension(name) => return name.clone(),
+            Self::Notice(kind) => serde_json::json!(kind),
+            _ => serde_json::json!(self),
+        };
+        name.as_str().unwrap_or_default().into()
     }
 }
 
@@ -106,6 +75,13 @@ pub struct MailContent {
     pub valid_ms: Option<u64>,
     /// Description of the invitation, if it is one.
     pub invitation: Option<InvitationText>,
+}
+
+impl MailContent {
+    /// Creates a mail with only a link.
+    pub fn new(kind: MailKind, to: &str, link: String) -> Self {
+        Self { kind, to: to.into(), name: None, link, code: None, valid_ms: None, invitation: None }
+    }
 }
 
 /// Texts of an invitation. Members of an organization have written them.
@@ -188,16 +164,8 @@ impl TenantRef {
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<TokenMail, RequestError> {
         let (token, link) = self.token_link(&kind, post_login_redirect);
-        let (to, name) = (to.into(), name.map(str::to_owned));
-        let message = MailContent {
-            kind,
-            to,
-            name,
-            link,
-            valid_ms: Some(millis(ttl)),
-            invitation: None,
-            code: None,
-        };
+        let (name, valid_ms) = (name.map(str::to_owned), Some(millis(ttl)));
+        let message = MailContent { name, valid_ms, ..MailContent::new(kind, to, link) };
         Ok(TokenMail { token: token.hash(), mail: self.outgoing_mail(&message, ttl).await? })
     }
 
@@ -217,15 +185,8 @@ impl TenantRef {
             None => (MailKind::EmailCode, String::new(), None),
         };
         let (name, code) = (self.first_name(to).await?, Some(code));
-        let message = MailContent {
-            kind,
-            to: to.as_str().into(),
-            name,
-            link,
-            code,
-            valid_ms,
-            invitation: None,
-        };
+        let message =
+            MailContent { name, code, valid_ms, ..MailContent::new(kind, to.as_str(), link) };
         Ok(TokenMail { token: token.hash(), mail: self.outgoing_mail(&message, ttl).await? })
     }
 

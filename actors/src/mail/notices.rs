@@ -10,29 +10,17 @@ use crate::tenant::TenantRef;
 impl TenantRef {
     /// Returns the content of a notice. Its link leads to the page on which the recipient can react.
     pub(super) fn notice_content(&self, notice: &Notice) -> MailContent {
-        let (kind, page) = match notice.kind {
-            NoticeKind::AttachmentsEnded => (MailKind::AttachmentsEnded, "/ui/organizations"),
-            NoticeKind::ScimTokenEnded => (MailKind::ScimTokenEnded, "/ui/organizations"),
-            NoticeKind::AuthorLeft => (MailKind::AuthorLeft, "/ui/organizations"),
-            NoticeKind::CredentialIssued => (MailKind::CredentialIssued, "/ui/organizations"),
-            NoticeKind::CertificateExpiring => (MailKind::CertificateExpiring, "/ui/organizations"),
-            NoticeKind::AccountApproved => (MailKind::AccountApproved, "/ui/sign-in"),
-            NoticeKind::NewDevice => (MailKind::NewDevice, "/ui/account"),
-            NoticeKind::AccountReset => (MailKind::AccountReset, "/ui/sign-in"),
-            NoticeKind::MfaReset => (MailKind::MfaReset, "/ui/account"),
-            NoticeKind::PasswordChanged => (MailKind::PasswordChanged, "/ui/account"),
-            NoticeKind::CodesLocked => (MailKind::CodesLocked, "/ui/account"),
-            NoticeKind::MfaAdded => (MailKind::MfaAdded, "/ui/account"),
-            NoticeKind::MfaRemoved => (MailKind::MfaRemoved, "/ui/account"),
-            NoticeKind::PasskeyAdded => (MailKind::PasskeyAdded, "/ui/account"),
-            NoticeKind::PasskeyRemoved => (MailKind::PasskeyRemoved, "/ui/account"),
-            NoticeKind::AccessKeyIssued => (MailKind::AccessKeyIssued, "/ui/account"),
-            NoticeKind::AccountLinked => (MailKind::AccountLinked, "/ui/account"),
-            NoticeKind::AccountUnlinked => (MailKind::AccountUnlinked, "/ui/account"),
+        let page = match notice.kind {
+            NoticeKind::AttachmentsEnded
+            | NoticeKind::ScimTokenEnded
+            | NoticeKind::AuthorLeft
+            | NoticeKind::CredentialIssued
+            | NoticeKind::CertificateExpiring => "/ui/organizations",
+            NoticeKind::AccountApproved | NoticeKind::AccountReset => "/ui/sign-in",
+            _ => "/ui/account",
         };
         let link = self.link(page, &[("tenant", self.id().as_str())]);
-        let to = notice.to.clone();
-        MailContent { kind, to, name: None, link, valid_ms: None, invitation: None, code: None }
+        MailContent::new(MailKind::Notice(notice.kind), &notice.to, link)
     }
 }
 

@@ -293,13 +293,19 @@ mod tests {
         assert!(mail.html.contains("redirect_uri=b\""), "{}", mail.html);
     }
 
+    /// Returns the variants without fields. The error for an unknown name lists them.
+    fn variants<T: serde::de::DeserializeOwned + std::fmt::Debug>() -> Vec<T> {
+        let error = serde_json::from_value::<T>("".into()).expect_err("no kind").to_string();
+        error.split('`').filter_map(|name| serde_json::from_value(name.into()).ok()).collect()
+    }
+
     #[test]
     fn every_kind_of_mail_has_its_texts() {
-        // The error lists the names of all kinds.
-        let error = serde_json::from_value::<MailKind>("".into()).expect_err("no kind").to_string();
-        let names = error.split('`').filter_map(|name| serde_json::from_value(name.into()).ok());
-        let kinds: Vec<MailKind> = names.collect();
-        assert!(kinds.contains(&MailKind::Invitation), "{error}");
+        let mut kinds = variants::<MailKind>();
+        kinds.extend(variants().into_iter().map(MailKind::Notice));
+        for name in ["invitation", "new_device"] {
+            assert!(kinds.iter().any(|kind| kind.name() == name), "{kinds:?}");
+        }
         for kind in kinds {
             let mut message = MailContent { kind, ..message("Ann") };
             // A code with a link has the kind `MagicLink`.

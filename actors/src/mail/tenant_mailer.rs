@@ -45,15 +45,8 @@ impl<'a> TenantMailer<'a> {
         if node.are_deliveries_paused(self.tenant.number()) {
             return Ok(Err("Mail is paused after a restore or a suspension".into()));
         }
-        let content = MailContent {
-            kind: MailKind::Test,
-            to: to.as_str().into(),
-            name: None,
-            link: self.tenant.link("/ui/sign-in", self.tenant.tenant_parameter().as_slice()),
-            valid_ms: None,
-            invitation: None,
-            code: None,
-        };
+        let link = self.tenant.link("/ui/sign-in", self.tenant.tenant_parameter().as_slice());
+        let content = MailContent::new(MailKind::Test, to.as_str(), link);
         let mail = render(content, settings)?.with_branded_sender(settings, &node.defaults);
         let (ms, random) = node.clock.id_bits();
         let sending = self.send(&cached, &mail, MessageId::new(ms, random), node.clock.now());

@@ -158,16 +158,9 @@ impl Work {
         let administrators = tenant.node().administrators()?;
         let page = format!("ldap/{}?run={}", run.connection, run.id);
         for to in administrators.contacts(tenant)? {
-            let content = MailContent {
-                kind: MailKind::Extension("ldap_run_held".into()),
-                to,
-                name: None,
-                link: administrators.link(tenant, &page),
-                valid_ms: None,
-                invitation: None,
-                code: None,
-            };
-            mails.push((content.to.clone(), tenant.outgoing_mail(&content, MAIL_TTL).await?));
+            let kind = MailKind::Extension("ldap_run_held".into());
+            let content = MailContent::new(kind, &to, administrators.link(tenant, &page));
+            mails.push((to, tenant.outgoing_mail(&content, MAIL_TTL).await?));
         }
         Ok(mails)
     }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 /// Cause of a notice. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum NoticeKind {
     /// A reset has ended things that the account had set up in organizations.
     AttachmentsEnded,
