@@ -82,7 +82,9 @@ impl MailHealth {
                 *attempts = Attempts { last_success: Some(now), failure: None };
                 return metrics::gauge!("janua_mail_failing").set(0);
             }
-            Err(SmtpError::Permanent(_) | SmtpError::Deferred(_)) => return,
+            Err(SmtpError::Permanent(_) | SmtpError::Deferred(_) | SmtpError::OwnSender(_)) => {
+                return;
+            }
             Err(SmtpError::Temporary(error)) => (error.clone(), false),
             Err(SmtpError::SenderRejected(error)) => (error.clone(), true),
         };

@@ -5,7 +5,7 @@ use std::time::Duration;
 use janua_base::email::EmailAddress;
 use janua_base::ids::MessageId;
 use janua_base::timestamp::Timestamp;
-use janua_base::url_source::UrlSource;
+use janua_services::outbound::standard_signature;
 use janua_services::smtp::SmtpError;
 use serde_json::json;
 use tokio::time::timeout;
@@ -79,15 +79,13 @@ impl<'a> TenantMailer<'a> {
             "id": id, "type": kind, "to": to, "locale": locale,
             "subject": subject, "text": text, "html": html, "variables": variables,
         });
-        let (url, now) = (&settings.relay_url, node.clock.now().unix_seconds());
-        let sending = node.outbound.post_standard(
-            url,
-            UrlSource::Server,
-            &secret,
-            &id,
-            now,
-            body.to_string(),
-        );
+        let (body, now) = (body.to_string(), node.clock.now().unix_seconds());
+        let headers = vec![
+            ("webhook-timestamp", now.to_string()),
+            ("webhook-signature", standard_signature(&secret, &id, now, &body)),
+            ("webhook-id", id),
+        ];
+        let sending = node.outbound.post_json(&settings.relay_url, headers, body);
         Ok(format!("HTTP {}", sending.await.map_err(temporary)?))
     }
 }

@@ -24,33 +24,7 @@ const MAX_TENANTS: usize = 1000;
 /// Delay before another attempt to remove a sent message.
 const REMOVE_AGAIN: Duration = Duration::from_millis(200);
 
-/// Failure to send a mail or a text message.
-#[derive(Debug)]
-pub enum DeliveryError {
-    /// The receiver may accept the message later.
-    Temporary(String),
-    /// The mail server works, and may accept this recipient later.
-    Deferred(String),
-    /// The mail server rejects this sender until the operator corrects the configuration.
-    SenderRejected(String),
-    /// The mail server works, but does not accept a mail with the tenant's own sender.
-    OwnSender(String),
-    /// The receiver will never accept the message.
-    Permanent(String),
-}
-
-impl From<SmtpError> for DeliveryError {
-    fn from(error: SmtpError) -> Self {
-        match error {
-            SmtpError::Temporary(reason) => Self::Temporary(reason),
-            SmtpError::Deferred(reason) => Self::Deferred(reason),
-            SmtpError::SenderRejected(reason) => Self::SenderRejected(reason),
-            SmtpError::Permanent(reason) => Self::Permanent(reason),
-        }
-    }
-}
-
-impl From<RequestError> for DeliveryError {
+impl From<RequestError> for SmtpError {
     /// The message could not be read.
     fn from(error: RequestError) -> Self {
         Self::Temporary(error.to_string())
@@ -121,23 +95,23 @@ impl Deliveries {
         };
         match sent {
             Ok(()) => count(message.channel, "sent"),
-            Err(DeliveryError::Permanent(reason)) => {
+            Err(SmtpError::Permanent(reason)) => {
                 count(message.channel, "refused");
                 tracing::warn!(id = %message.id, reason, "a message was rejected permanently and is not sent");
             }
-            Err(DeliveryError::SenderRejected(reason)) => {
+            Err(SmtpError::SenderRejected(reason)) => {
                 count(message.channel, "sender_rejected");
                 return DeliveryResult::Failed(reason);
             }
-            Err(DeliveryError::OwnSender(reason)) => {
+            Err(SmtpError::OwnSender(reason)) => {
                 count(message.channel, "sender_rejected");
                 return DeliveryResult::Postponed(reason);
             }
-            Err(DeliveryError::Deferred(reason)) => {
+            Err(SmtpError::Deferred(reason)) => {
                 count(message.channel, "deferred");
                 return DeliveryResult::Postponed(reason);
             }
-            Err(DeliveryError::Temporary(reason)) => {
+            Err(SmtpError::Temporary(reason)) => {
                 count(message.channel, "delayed");
                 return DeliveryResult::Failed(reason);
             }
@@ -152,17 +126,17 @@ impl Deliveries {
         cached: &CachedTenant,
         message: &Message,
         server: &Connections,
-    ) -> Result<(), DeliveryError> {
+    ) -> Result<(), SmtpError> {
         let mail = tenant.rendered_with(cached, message).await?;
         let sent = server.send(mail.for_smtp(message.id, message.created)).await;
         if let Err(SmtpError::SenderRejected(reason) | SmtpError::Temporary(reason)) = &sent
             && cached.settings.mail.from != self.node.defaults.mail.from
             && server.accepts_session().await
         {
-            return Err(DeliveryError::OwnSender(reason.clone()));
+            return Err(SmtpError::OwnSender(reason.clone()));
         }
         self.node.mail_health.record(&sent, self.node.clock.now());
-        Ok(sent.map(drop)?)
+        sent.map(drop)
     }
 
     /// Reads and renders a mail that was stored instead of sent.
@@ -216,7 +190,7 @@ async fn send_own_mail(
     tenant: &TenantRef,
     cached: &CachedTenant,
     message: &Message,
-) -> Result<(), DeliveryError> {
+) -> Result<(), SmtpError> {
     let mail = tenant.rendered_with(cached, message).await?;
     TenantMailer::of(tenant).send(cached, &mail, message.id, message.created).await?;
     Ok(())

@@ -1,13 +1,13 @@
 //! Text messages, and their delivery to the SMS relay of a tenant.
 
-use janua_base::url_source::UrlSource;
+use janua_services::outbound::signature;
+use janua_services::smtp::SmtpError;
 use janua_services::trace;
 use janua_state::frame::outbox::Message;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::decrypt;
-use super::delivery::DeliveryError;
 use crate::error::RequestError;
 use crate::settings::decrypt_setting;
 use crate::tenant::TenantRef;
@@ -22,12 +22,12 @@ pub struct TextMessage {
 }
 
 /// Sends a text message through the SMS relay of the tenant.
-pub(super) async fn send(tenant: &TenantRef, message: &Message) -> Result<(), DeliveryError> {
+pub(super) async fn send(tenant: &TenantRef, message: &Message) -> Result<(), SmtpError> {
     let cached = tenant.cached().await?;
     let sms = &cached.settings.sms;
     if sms.relay_url.is_empty() {
         let reason = "the tenant has no relay for text messages";
-        return Err(DeliveryError::Temporary(reason.into()));
+        return Err(SmtpError::Temporary(reason.into()));
     }
     let secret =
         sms.secret.as_deref().map(|secret| decrypt_setting(&cached, secret)).transpose()?;
@@ -46,8 +46,12 @@ pub(super) async fn send(tenant: &TenantRef, message: &Message) -> Result<(), De
     let secret = secret.as_ref().map_or(&[][..], |secret| secret.expose().as_bytes());
     let outbound = &tenant.node().outbound;
     let _slot = outbound.slot(tenant.payer(None)).await.map_err(RequestError::from)?;
-    let sending =
-        outbound.post_signed(&sms.relay_url, UrlSource::Server, secret, now, body.to_string());
+    let body = body.to_string();
+    let headers = vec![
+        ("x-janua-timestamp", now.to_string()),
+        ("x-janua-signature", signature(secret, now, &body)),
+    ];
+    let sending = outbound.post_json(&sms.relay_url, headers, body);
     let sent = trace::scope(tenant.node().recent_traces.of_message(message.id), sending).await;
-    sent.map_err(|error| DeliveryError::Temporary(error.to_string()))
+    sent.map(drop).map_err(|error| SmtpError::Temporary(error.to_string()))
 }

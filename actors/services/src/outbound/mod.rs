@@ -162,51 +162,22 @@ impl Outbound {
         is_web_url(url) && Url::parse(url).is_ok_and(is_allowed)
     }
 
-    /// Posts a JSON body with a signature: HMAC-SHA-256 of timestamp, dot and body.
-    pub async fn post_signed(
+    /// Posts a JSON body to a URL from the settings of a tenant, and returns the status of a success.
+    pub async fn post_json(
         &self,
         url: &str,
-        source: UrlSource,
-        secret: &[u8],
-        timestamp: u64,
-        body: String,
-    ) -> Result<(), OutboundError> {
-        let request = oauth2::http::Request::builder()
-            .header("x-janua-timestamp", timestamp)
-            .header("x-janua-signature", signature(secret, timestamp, &body));
-        self.post(request, url, source, body).await.map(drop)
-    }
-
-    /// Posts a JSON body with the headers of Standard Webhooks, and returns the status of a success.
-    pub async fn post_standard(
-        &self,
-        url: &str,
-        source: UrlSource,
-        secret: &Secret,
-        id: &str,
-        timestamp: u64,
-        body: String,
-    ) -> Result<u16, OutboundError> {
-        let request = oauth2::http::Request::builder()
-            .header("webhook-id", id)
-            .header("webhook-timestamp", timestamp)
-            .header("webhook-signature", standard_signature(secret, id, timestamp, &body));
-        self.post(request, url, source, body).await
-    }
-
-    async fn post(
-        &self,
-        request: oauth2::http::request::Builder,
-        url: &str,
-        source: UrlSource,
+        headers: Vec<(&'static str, String)>,
         body: String,
     ) -> Result<u16, OutboundError> {
         let forbidden = |why| OutboundError::Forbidden("the address".into(), why);
-        let url = self.check(url, source).map_err(forbidden)?;
-        let request =
-            request.method("POST").uri(url.as_str()).header("content-type", "application/json");
+        let url = self.check(url, UrlSource::Server).map_err(forbidden)?;
+        let mut request =
+            oauth2::http::Request::post(url.as_str()).header("content-type", "application/json");
+        for (name, value) in headers {
+            request = request.header(name, value);
+        }
         let request = request.body(body.into_bytes()).map_err(|_| forbidden("must be a URL"))?;
-        let status = self.send(request, source).await?.status();
+        let status = self.send(request, UrlSource::Server).await?.status();
         let host = || url.host_str().unwrap_or_default().to_owned();
         if status.is_success() {
             Ok(status.as_u16())

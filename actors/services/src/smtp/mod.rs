@@ -58,7 +58,7 @@ pub struct Mail<'a> {
     pub html: &'a str,
 }
 
-/// Failure to send a mail.
+/// Failure to send a mail or a text message.
 #[derive(Debug, thiserror::Error)]
 pub enum SmtpError {
     /// The server may accept the mail later.
@@ -70,6 +70,9 @@ pub enum SmtpError {
     /// The server rejects mail of this sender until the operator corrects the configuration.
     #[error("{0}")]
     SenderRejected(String),
+    /// The server works, but does not accept a mail with the tenant's own sender.
+    #[error("{0}")]
+    OwnSender(String),
     /// The server will never accept the mail.
     #[error("{0}")]
     Permanent(String),
