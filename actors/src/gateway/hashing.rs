@@ -9,7 +9,8 @@ use futures::future::BoxFuture;
 use janua_base::codec;
 use janua_base::password::Password;
 use janua_base::payer::Payer;
-use janua_services::hashing::{PasswordCheck, Plaintext};
+use janua_services::hashing::{HashingError, PasswordCheck, Plaintext};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroize;
 
@@ -37,13 +38,8 @@ enum HashingTask {
     Comparison(Option<Password>),
 }
 
-#[derive(Serialize, Deserialize)]
-enum HashingReply {
-    Hashed(String),
-    Compared(PasswordCheck),
-    Busy { retry_after_ms: u64 },
-    Failed(String),
-}
+/// Result of a job: the PHC string of a new password, or the result of a comparison.
+type HashingReply<T> = Result<T, HashingError>;
 
 impl LocalNode {
     /// Returns the PHC string of a new password. If another node received the request, that node may hash.
@@ -54,7 +50,7 @@ impl LocalNode {
     ) -> BoxFuture<'_, Result<String, RequestError>> {
         Box::pin(async move {
             if let Some(origin) = ReceivingNode::for_job(|| self.hashing.backlog())
-                && let Some(phc) = origin.hash(payer, &password).await?
+                && let Some(phc) = origin.delegate(payer, &password, HashingTask::Hash).await?
             {
                 return Ok(phc);
             }
@@ -73,7 +69,9 @@ impl LocalNode {
         let stored = stored.filter(|stored| !stored.phc.is_empty());
         Box::pin(async move {
             if let Some(origin) = ReceivingNode::for_job(|| self.hashing.backlog())
-                && let Some(check) = origin.verify(payer, &password, stored.clone()).await?
+                && let Some(check) = origin
+                    .delegate(payer, &password, HashingTask::Comparison(stored.clone()))
+                    .await?
             {
                 return Ok(check);
             }
@@ -83,43 +81,17 @@ impl LocalNode {
 }
 
 impl ReceivingNode {
-    /// Returns the PHC string of a new password; `None` if the node cannot be reached.
-    async fn hash(
-        &self,
-        payer: Payer,
-        password: &Plaintext,
-    ) -> Result<Option<String>, RequestError> {
-        match self.delegate(payer, password, HashingTask::Hash).await? {
-            Some(HashingReply::Hashed(phc)) => Ok(Some(phc)),
-            Some(reply) => Err(reply.error()),
-            None => Ok(None),
-        }
-    }
-
-    /// Verifies `password` against the stored one; `None` if the node cannot be reached.
-    async fn verify(
-        &self,
-        payer: Payer,
-        password: &Plaintext,
-        stored: Option<Password>,
-    ) -> Result<Option<PasswordCheck>, RequestError> {
-        match self.delegate(payer, password, HashingTask::Comparison(stored)).await? {
-            Some(HashingReply::Compared(check)) => Ok(Some(check)),
-            Some(reply) => Err(reply.error()),
-            None => Ok(None),
-        }
-    }
-
-    async fn delegate(
+    /// Runs a job at this node; `None` if it cannot be reached.
+    async fn delegate<T: DeserializeOwned>(
         &self,
         payer: Payer,
         password: &Plaintext,
         wanted: HashingTask,
-    ) -> Result<Option<HashingReply>, RequestError> {
+    ) -> Result<Option<T>, RequestError> {
         let job = codec::encode(&Job { payer, password: password.expose_sent().into(), wanted })?;
         let (gateway, within) = (&self.gateway, self.left());
         match gateway.call(self.peer, Kind::Hash, job.into(), Bytes::new(), within).await {
-            Ok(reply) => Ok(Some(codec::decode(&reply.bytes)?)),
+            Ok(reply) => Ok(Some(codec::decode::<HashingReply<T>>(&reply.bytes)??)),
             Err(CallError::Busy) => {
                 Err(RequestError::Overloaded { retry_after: Duration::from_secs(1) })
             }
@@ -128,41 +100,16 @@ impl ReceivingNode {
     }
 }
 
-impl HashingReply {
-    fn of(error: RequestError) -> Self {
-        match error {
-            RequestError::Overloaded { retry_after } => {
-                let retry_after_ms = u64::try_from(retry_after.as_millis()).unwrap_or(u64::MAX);
-                Self::Busy { retry_after_ms }
-            }
-            error => Self::Failed(error.to_string()),
-        }
-    }
-
-    fn error(self) -> RequestError {
-        match self {
-            Self::Busy { retry_after_ms } => {
-                RequestError::Overloaded { retry_after: Duration::from_millis(retry_after_ms) }
-            }
-            Self::Failed(reason) => RequestError::unavailable(reason),
-            Self::Hashed(_) | Self::Compared(_) => {
-                RequestError::unavailable("the result belongs to another kind of hashing job")
-            }
-        }
-    }
-}
-
 /// Runs a hashing job for another node.
 pub(super) async fn work(node: &Arc<LocalNode>, job: &[u8]) -> Option<Vec<u8>> {
     let mut job: Job = codec::decode(job).ok()?;
     let password = Plaintext::new(&job.password)?;
-    let done = match std::mem::replace(&mut job.wanted, HashingTask::Hash) {
-        HashingTask::Hash => node.hashing.hash(job.payer, password).await.map(HashingReply::Hashed),
+    match std::mem::replace(&mut job.wanted, HashingTask::Hash) {
+        HashingTask::Hash => codec::encode(&node.hashing.hash(job.payer, password).await).ok(),
         HashingTask::Comparison(stored) => {
-            node.hashing.verify(job.payer, password, stored).await.map(HashingReply::Compared)
+            codec::encode(&node.hashing.verify(job.payer, password, stored).await).ok()
         }
-    };
-    codec::encode(&done.unwrap_or_else(|error| HashingReply::of(error.into()))).ok()
+    }
 }
 
 #[cfg(test)]
@@ -173,8 +120,11 @@ mod tests {
 
     #[test]
     fn messages_are_read_and_written_alike() {
-        let formats =
-            [("job", Format::of_value::<Job>()), ("reply", Format::of_value::<HashingReply>())];
+        let formats = [
+            ("job", Format::of_value::<Job>()),
+            ("hash", Format::of_value::<HashingReply<String>>()),
+            ("comparison", Format::of_value::<HashingReply<PasswordCheck>>()),
+        ];
         golden::check("golden/hashing.txt", &formats);
     }
 }

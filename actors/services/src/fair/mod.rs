@@ -16,7 +16,7 @@ pub use self::queue::FairQueue;
 pub use self::threads::Threads;
 
 /// Failure of a pool to run a job.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize)]
 pub enum PoolError {
     /// The party has too many waiting jobs, or the job has waited too long.
     #[error("too busy")]

@@ -124,7 +124,7 @@ impl Memory {
 }
 
 /// Failure to create or verify a hash.
-#[derive(Debug, Clone, thiserror::Error)]
+#[derive(Debug, Clone, thiserror::Error, Serialize, Deserialize)]
 pub enum HashingError {
     /// The parameters or the stored hash are invalid.
     #[error("password hash: {0}")]
