@@ -18,10 +18,9 @@ use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::statistics::Totals;
-use janua_state::identity::tenants::{
-    LostTenant, Pause, PublicAddress, Suspension, Tenant, TenantDomain,
-};
+use janua_state::identity::tenants::{LostTenant, Pause, Suspension, Tenant, TenantDomain};
 use janua_state::space::TenantStorage;
+use tokio::sync::Mutex;
 
 use super::{TenantInfo, Tenants};
 
@@ -96,6 +95,10 @@ impl TenantFilter {
     }
 }
 
+/// Complete settings, by a tenant's own settings and URL. Many tenants have the same, and merging them costs more than
+/// reading them.
+type MergedSettings = Mutex<HashMap<(String, Option<String>), Arc<Settings>>>;
+
 impl Tenants<'_> {
     /// Lists tenants in the order of their ids, or of their load.
     pub async fn list(
@@ -106,45 +109,15 @@ impl Tenants<'_> {
         let node = self.runtime.node();
         let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
         let page = filter.page(&View::new(&records, TenantNumber::CLUSTER), request)?;
-        // Many tenants have the same settings, and merging them costs more than reading them.
-        let mut merged: HashMap<_, Arc<Settings>> = HashMap::new();
+        let merged = MergedSettings::default();
         let mut items = Vec::with_capacity(page.items.len());
         for entries in page.items.chunks(READ_AT_ONCE) {
             let reads: Vec<_> =
-                entries.iter().map(|entry| self.read_tenant(entry.number)).collect();
+                entries.iter().map(|entry| self.read_tenant(entry.number, &merged)).collect();
             for (entry, found) in entries.iter().zip(try_join_all(reads).await?) {
-                let Some(TenantRecords {
-                    address,
-                    tenant,
-                    totals,
-                    storage,
-                    suspension,
-                    is_paused,
-                    moving_to,
-                }) = found
-                else {
+                let Some(info) = found else {
                     items.extend(self.lost_entry(entry.clone()).await?.map(ListedTenant::Lost));
                     continue;
-                };
-                let key = (tenant.settings.clone(), address.url.clone());
-                let settings = match merged.get(&key) {
-                    Some(known) => known.clone(),
-                    None => Arc::new(node.settings_at(&address, &tenant.own_settings())?),
-                };
-                merged.insert(key, settings.clone());
-                let shard = node.shards.shard_of(tenant.number);
-                let (users, managed_by) = (totals.users, Default::default());
-                let info = TenantInfo {
-                    address,
-                    tenant,
-                    settings,
-                    users,
-                    storage,
-                    shard,
-                    moving_to,
-                    suspension,
-                    is_paused,
-                    managed_by,
                 };
                 items.push(ListedTenant::Active(Box::new(info)));
             }
@@ -183,7 +156,8 @@ impl Tenants<'_> {
     async fn read_tenant(
         self,
         number: TenantNumber,
-    ) -> Result<Option<TenantRecords>, RequestError> {
+        merged: &MergedSettings,
+    ) -> Result<Option<TenantInfo>, RequestError> {
         let node = self.runtime.node();
         let Some(tenant) = node.get_anywhere::<Tenant>(number, ()).await? else { return Ok(None) };
         let totals = node.get_anywhere::<Totals>(number, ()).await?.unwrap_or_default();
@@ -194,25 +168,24 @@ impl Tenants<'_> {
         let moving_to = residence.and_then(Residence::moving_to);
         let address =
             node.get_anywhere::<TenantDomain>(number, ()).await?.unwrap_or_default().present;
-        Ok(Some(TenantRecords {
+        let (mut merged, key) =
+            (merged.lock().await, (tenant.settings.clone(), address.url.clone()));
+        let settings = match merged.get(&key) {
+            Some(known) => known.clone(),
+            None => Arc::new(node.settings_at(&address, &tenant.own_settings())?),
+        };
+        merged.insert(key, settings.clone());
+        Ok(Some(TenantInfo {
             address,
             tenant,
-            totals,
+            settings,
+            users: totals.users,
             storage,
+            shard: node.shards.shard_of(number),
+            moving_to,
             suspension,
             is_paused,
-            moving_to,
+            managed_by: BTreeMap::new(),
         }))
     }
-}
-
-/// The records of a tenant that the list shows.
-struct TenantRecords {
-    address: PublicAddress,
-    tenant: Tenant,
-    totals: Totals,
-    storage: TenantStorage,
-    suspension: Option<Suspension>,
-    is_paused: bool,
-    moving_to: Option<ShardId>,
 }
