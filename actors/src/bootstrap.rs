@@ -99,7 +99,7 @@ impl Runtime {
     ) -> Result<(), RequestError> {
         let node = self.node();
         let key = Key::new(node.clock.random());
-        let algorithm = node.defaults.tokens.signing_algorithm.into();
+        let algorithm = node.defaults.tokens.signing_algorithm;
         let tenant = Tenant {
             slug: id.as_str().into(),
             id,

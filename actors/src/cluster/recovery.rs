@@ -100,12 +100,15 @@ impl<'a> Recovery<'a> {
         }
     }
 
-    async fn next_signing_key(self, tenant: &Tenant) -> Result<SigningKey, RequestError> {
+    pub(super) async fn next_signing_key(
+        self,
+        tenant: &Tenant,
+    ) -> Result<SigningKey, RequestError> {
         let (node, number, next) = (self.node, tenant.number, tenant.signing_key + 1);
-        let algorithm = node.defaults.with(&tenant.settings)?.tokens.signing_algorithm.into();
+        let algorithm = node.defaults.with(&tenant.settings)?.tokens.signing_algorithm;
         let (key, clock) =
             (Tenant::decrypt_key(&node.cluster_key, &tenant.key)?, node.clock.clone());
-        let generate = move || Ok(tokens::generate(algorithm, number, next, &key, &*clock)?);
+        let generate = move || tokens::generate(algorithm, number, next, &key, &*clock);
         node.signatures.run(Payer::of_backend(number), generate).await
     }
 

@@ -150,20 +150,11 @@ pub struct Tokens {
     /// True if activity extends a session.
     pub sliding_session: bool,
     /// Algorithm of new signing keys.
-    pub signing_algorithm: AlgorithmName,
+    pub signing_algorithm: Algorithm,
     /// `aud` of access tokens; empty for the issuer.
     pub audience: String,
     /// Custom claims of access tokens.
     pub claims: Vec<ClaimDefinition>,
-}
-
-/// Name of a signature algorithm, as in the `alg` header.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum AlgorithmName {
-    ES256,
-    EdDSA,
-    RS256,
-    HS256,
 }
 
 /// Requirements for passwords.
@@ -290,7 +281,7 @@ impl Default for Settings {
                 session_ttl: 7 * 24 * 3600,
                 idle_ttl: None,
                 sliding_session: false,
-                signing_algorithm: AlgorithmName::ES256,
+                signing_algorithm: Algorithm::ES256,
                 audience: String::new(),
                 claims: Vec::new(),
             },
@@ -377,17 +368,6 @@ impl Settings {
         let (window, duration) =
             (configured.window.max(min_window), configured.duration.max(min_window));
         LockoutPolicy { attempts, window, duration }
-    }
-}
-
-impl From<AlgorithmName> for Algorithm {
-    fn from(name: AlgorithmName) -> Self {
-        match name {
-            AlgorithmName::ES256 => Self::ES256,
-            AlgorithmName::EdDSA => Self::EdDSA,
-            AlgorithmName::RS256 => Self::RS256,
-            AlgorithmName::HS256 => Self::HS256,
-        }
     }
 }
 

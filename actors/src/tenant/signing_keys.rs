@@ -1,7 +1,7 @@
 //! Signing keys of a tenant, and their renewal.
 
 use janua_state::frame::command::Rejection;
-use janua_state::identity::tenants::{Algorithm, RotateSigningKey, SigningKey};
+use janua_state::identity::tenants::{RotateSigningKey, SigningKey};
 use serde_json::Value;
 
 use crate::context::Context;
@@ -22,7 +22,7 @@ impl TenantRef {
     pub async fn renew_signing_key(&self, context: &Context) -> Result<(), RequestError> {
         let cached = self.cached().await?;
         let node = &self.0.node;
-        let wanted: Algorithm = cached.settings.tokens.signing_algorithm.into();
+        let wanted = cached.settings.tokens.signing_algorithm;
         let old = node.clock.now().since(cached.signing.created) >= node.signing_key_ttl;
         if (cached.signing.algorithm == wanted && !old) || !self.has_room_for_key(&cached) {
             return Ok(());
@@ -59,7 +59,7 @@ impl TenantRef {
 
     /// Generates the successor of the current signing key.
     pub async fn new_signing_key(&self, cached: &CachedTenant) -> Result<SigningKey, RequestError> {
-        let algorithm = cached.settings.tokens.signing_algorithm.into();
+        let algorithm = cached.settings.tokens.signing_algorithm;
         self.generate_key(algorithm, cached.tenant.signing_key + 1).await
     }
 

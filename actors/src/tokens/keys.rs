@@ -10,7 +10,6 @@ use aws_lc_rs::signature::{
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_base::encryption::Key;
-use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::Clock;
@@ -27,27 +26,8 @@ use zeroize::Zeroizing;
 use super::{KeyId, OrganizationClaims, ReadClaims, TokenClaims, VerifiedToken};
 use crate::error::RequestError;
 
-/// Error while a key was created or used.
-#[derive(Debug, Clone, thiserror::Error)]
-#[error("signing key: {0}")]
-pub struct KeyError(String);
-
-impl KeyError {
-    fn new(error: impl std::fmt::Display) -> Self {
-        Self(error.to_string())
-    }
-}
-
-impl From<KeyError> for RequestError {
-    fn from(error: KeyError) -> Self {
-        Self::unavailable(error.to_string())
-    }
-}
-
-impl From<StorageError> for KeyError {
-    fn from(error: StorageError) -> Self {
-        Self::new(error)
-    }
+fn key_error(error: impl std::fmt::Display) -> RequestError {
+    RequestError::unavailable(format!("signing key: {error}"))
 }
 
 const PRIVATE_KEY: &[u8] = b"signing key";
@@ -59,7 +39,7 @@ pub fn generate(
     number: u32,
     tenant_key: &Key,
     clock: &dyn Clock,
-) -> Result<SigningKey, KeyError> {
+) -> Result<SigningKey, RequestError> {
     let tag: [u8; 4] = clock.random();
     let kid = format!("{tenant}.{number}.{}", URL_SAFE_NO_PAD.encode(tag));
     let (private, public) = material(algorithm, clock)?;
@@ -75,13 +55,13 @@ pub fn generate(
 
 type Material = (Zeroizing<Vec<u8>>, Option<Value>);
 
-fn material(algorithm: Algorithm, clock: &dyn Clock) -> Result<Material, KeyError> {
+fn material(algorithm: Algorithm, clock: &dyn Clock) -> Result<Material, RequestError> {
     let encode = |bytes: &[u8]| URL_SAFE_NO_PAD.encode(bytes);
     match algorithm {
         Algorithm::ES256 => {
             let pair =
-                EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).map_err(KeyError::new)?;
-            let document = pair.to_pkcs8v1().map_err(KeyError::new)?;
+                EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).map_err(key_error)?;
+            let document = pair.to_pkcs8v1().map_err(key_error)?;
             // SEC 1 §2.3.3: an uncompressed point is 4, x, y.
             let (x, y) = pair.public_key().as_ref()[1..].split_at(32);
             let jwk = json!({ "kty": "EC", "crv": "P-256", "x": encode(x), "y": encode(y) });
@@ -89,16 +69,15 @@ fn material(algorithm: Algorithm, clock: &dyn Clock) -> Result<Material, KeyErro
         }
         Algorithm::EdDSA => {
             let document =
-                Ed25519KeyPair::generate_pkcs8(&SystemRandom::new()).map_err(KeyError::new)?;
-            let pair = Ed25519KeyPair::from_pkcs8(document.as_ref()).map_err(KeyError::new)?;
+                Ed25519KeyPair::generate_pkcs8(&SystemRandom::new()).map_err(key_error)?;
+            let pair = Ed25519KeyPair::from_pkcs8(document.as_ref()).map_err(key_error)?;
             let x = encode(pair.public_key().as_ref());
             let jwk = json!({ "kty": "OKP", "crv": "Ed25519", "x": x });
             Ok((Zeroizing::new(document.as_ref().to_vec()), Some(jwk)))
         }
         Algorithm::RS256 => {
-            let pair =
-                RsaKeyPair::generate(aws_lc_rs::rsa::KeySize::Rsa2048).map_err(KeyError::new)?;
-            let document = pair.as_der().map_err(KeyError::new)?;
+            let pair = RsaKeyPair::generate(aws_lc_rs::rsa::KeySize::Rsa2048).map_err(key_error)?;
+            let document = pair.as_der().map_err(key_error)?;
             let public = pair.public_key();
             let n = encode(public.modulus().big_endian_without_leading_zero());
             let e = encode(public.exponent().big_endian_without_leading_zero());
@@ -156,14 +135,14 @@ impl Keys {
         tenant_key: &Key,
         issuer: &str,
         tenant: &str,
-    ) -> Result<Self, KeyError> {
+    ) -> Result<Self, RequestError> {
         let signing = stored
             .iter()
             .find(|key| key.number == current)
-            .ok_or_else(|| KeyError::new("the tenant has no key to sign with"))?;
+            .ok_or_else(|| key_error("the tenant has no key to sign with"))?;
         let mut header = Header::new(jose(signing.algorithm));
         header.kid = Some(signing.kid.clone());
-        let header = serde_json::to_vec(&header).map_err(KeyError::new)?;
+        let header = serde_json::to_vec(&header).map_err(key_error)?;
         let verifying =
             stored.iter().map(|key| verifying(key, tenant_key)).collect::<Result<_, _>>()?;
         Ok(Self {
@@ -185,7 +164,7 @@ impl Keys {
         organization: Option<OrganizationClaims>,
         custom: Map<String, Value>,
         repeatable: bool,
-    ) -> Result<String, KeyError> {
+    ) -> Result<String, RequestError> {
         let payload = self.payload(claims, audience, organization, custom)?;
         let mut token = self.header.clone();
         token.push('.');
@@ -203,11 +182,11 @@ impl Keys {
         audience: &str,
         organization: Option<OrganizationClaims>,
         custom: Map<String, Value>,
-    ) -> Result<Vec<u8>, KeyError> {
+    ) -> Result<Vec<u8>, RequestError> {
         let audience = if audience.is_empty() { &self.issuer } else { audience };
         let parties = [&self.issuer, &self.tenant, audience];
         let claims = TokenClaims::new(parties, claims, organization, custom);
-        serde_json::to_vec(&claims).map_err(KeyError::new)
+        serde_json::to_vec(&claims).map_err(key_error)
     }
 
     /// Verifies the signature of a token and returns its claims. The caller checks the expiry.
@@ -249,17 +228,17 @@ impl Keys {
     }
 }
 
-fn verifying(key: &SigningKey, tenant_key: &Key) -> Result<VerifyingKey, KeyError> {
+fn verifying(key: &SigningKey, tenant_key: &Key) -> Result<VerifyingKey, RequestError> {
     let public: Option<Value> =
-        key.public.as_deref().map(serde_json::from_str).transpose().map_err(KeyError::new)?;
+        key.public.as_deref().map(serde_json::from_str).transpose().map_err(key_error)?;
     let decoding = match &public {
         Some(jwk) => {
-            let jwk = serde_json::from_value(jwk.clone()).map_err(KeyError::new)?;
-            DecodingKey::from_jwk(&jwk).map_err(KeyError::new)?
+            let jwk = serde_json::from_value(jwk.clone()).map_err(key_error)?;
+            DecodingKey::from_jwk(&jwk).map_err(key_error)?
         }
         None => {
             let secret = Zeroizing::new(tenant_key.decrypt(PRIVATE_KEY, &key.private)?);
-            DecodingKey::from_secret(&secret).map_err(KeyError::new)?
+            DecodingKey::from_secret(&secret).map_err(key_error)?
         }
     };
     Ok(VerifyingKey {
@@ -282,37 +261,37 @@ pub(super) enum Signer {
 }
 
 impl Signer {
-    pub fn decrypt(key: &SigningKey, tenant_key: &Key) -> Result<Self, KeyError> {
+    pub fn decrypt(key: &SigningKey, tenant_key: &Key) -> Result<Self, RequestError> {
         let private = &Zeroizing::new(tenant_key.decrypt(PRIVATE_KEY, &key.private)?);
         Ok(match key.algorithm {
             Algorithm::ES256 => Self::Ecdsa(
                 EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, private)
-                    .map_err(KeyError::new)?,
-                Box::new(RepeatableKey::from_pkcs8_der(private).map_err(KeyError::new)?),
+                    .map_err(key_error)?,
+                Box::new(RepeatableKey::from_pkcs8_der(private).map_err(key_error)?),
             ),
             Algorithm::EdDSA => {
-                Self::Eddsa(Ed25519KeyPair::from_pkcs8(private).map_err(KeyError::new)?)
+                Self::Eddsa(Ed25519KeyPair::from_pkcs8(private).map_err(key_error)?)
             }
-            Algorithm::RS256 => Self::Rsa(RsaKeyPair::from_pkcs8(private).map_err(KeyError::new)?),
+            Algorithm::RS256 => Self::Rsa(RsaKeyPair::from_pkcs8(private).map_err(key_error)?),
             Algorithm::HS256 => Self::Hmac(Box::new(hmac::Key::new(hmac::HMAC_SHA256, private))),
         })
     }
 
-    pub fn sign(&self, message: &[u8], repeatable: bool) -> Result<Vec<u8>, KeyError> {
+    pub fn sign(&self, message: &[u8], repeatable: bool) -> Result<Vec<u8>, RequestError> {
         let random = SystemRandom::new();
         match self {
             Self::Ecdsa(_, key) if repeatable => {
-                let signature: Signature = key.try_sign(message).map_err(KeyError::new)?;
+                let signature: Signature = key.try_sign(message).map_err(key_error)?;
                 Ok(signature.to_bytes().to_vec())
             }
             Self::Ecdsa(pair, _) => {
-                Ok(pair.sign(&random, message).map_err(KeyError::new)?.as_ref().to_vec())
+                Ok(pair.sign(&random, message).map_err(key_error)?.as_ref().to_vec())
             }
             Self::Eddsa(pair) => Ok(pair.sign(message).as_ref().to_vec()),
             Self::Rsa(pair) => {
                 let mut signature = vec![0; pair.public_modulus_len()];
                 pair.sign(&RSA_PKCS1_SHA256, &random, message, &mut signature)
-                    .map_err(KeyError::new)?;
+                    .map_err(key_error)?;
                 Ok(signature)
             }
             Self::Hmac(key) => Ok(hmac::sign(key, message).as_ref().to_vec()),

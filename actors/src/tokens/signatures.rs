@@ -96,7 +96,7 @@ fn sign_here(
         let tenant_key = Tenant::decrypt_key(&node.cluster_key, tenant_key)?;
         Ok::<_, RequestError>(Arc::new(Signer::decrypt(key, &tenant_key)?))
     })?;
-    Ok(signer.sign(message.as_bytes(), false)?)
+    signer.sign(message.as_bytes(), false)
 }
 
 impl TenantRef {
@@ -108,7 +108,7 @@ impl TenantRef {
     ) -> Result<SigningKey, RequestError> {
         let (tenant, key) = (self.number(), self.encryption_key().await?);
         let clock = self.node().clock.clone();
-        let work = move || Ok(generate(algorithm, tenant, number, &key, &*clock)?);
+        let work = move || generate(algorithm, tenant, number, &key, &*clock);
         self.node().signatures.run(self.payer(None), work).await
     }
 

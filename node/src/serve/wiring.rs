@@ -8,7 +8,7 @@ use janua_actors::cluster::backup::Schedule;
 use janua_actors::cluster::certificates::AcmeOptions;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
-use janua_actors::settings::{AlgorithmName, Mail, Organizations, Settings, Tokens, Webauthn};
+use janua_actors::settings::{Mail, Organizations, Settings, Tokens, Webauthn};
 use janua_base::ids::TenantId;
 use janua_base::secret::Secret;
 use janua_base::version;
@@ -30,6 +30,7 @@ use janua_state::cluster::FOUNDER;
 use janua_state::frame::level::Bucket;
 use janua_state::frame::limits::ActionLimit;
 use janua_state::identity::organizations::InvitationLimits;
+use janua_state::identity::tenants::Algorithm;
 use janua_storage::membership::node_identity::NodeIdentity;
 use janua_webhooks_actors::DeliveryOptions;
 
@@ -400,12 +401,12 @@ pub fn secret(configured: Option<&config::Secret>) -> Option<Secret> {
     configured.map(|secret| Secret::given(secret.expose()))
 }
 
-const fn algorithm(name: SigningAlgorithm) -> AlgorithmName {
+const fn algorithm(name: SigningAlgorithm) -> Algorithm {
     match name {
-        SigningAlgorithm::Es256 => AlgorithmName::ES256,
-        SigningAlgorithm::EdDsa => AlgorithmName::EdDSA,
-        SigningAlgorithm::Rs256 => AlgorithmName::RS256,
-        SigningAlgorithm::Hs256 => AlgorithmName::HS256,
+        SigningAlgorithm::Es256 => Algorithm::ES256,
+        SigningAlgorithm::EdDsa => Algorithm::EdDSA,
+        SigningAlgorithm::Rs256 => Algorithm::RS256,
+        SigningAlgorithm::Hs256 => Algorithm::HS256,
     }
 }
 

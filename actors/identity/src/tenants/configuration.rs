@@ -22,8 +22,7 @@ use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::claims::SESSION_TOKENS;
 use janua_state::identity::tenants::{
-    Algorithm, Configure, EndSessions, PublicAddress, RevokeSigningKeys, SignOut, Suspension,
-    Tenant,
+    Configure, EndSessions, PublicAddress, RevokeSigningKeys, SignOut, Suspension, Tenant,
 };
 use janua_state::space::TenantStorage;
 use serde_json::{Map, Value};
@@ -290,8 +289,7 @@ impl<'a> TenantConfiguration<'a> {
         for extension in node.extensions() {
             extension.check_settings(view, &new)?;
         }
-        let algorithm = Algorithm::from(new.tokens.signing_algorithm);
-        if algorithm != Algorithm::from(old.tokens.signing_algorithm) {
+        if new.tokens.signing_algorithm != old.tokens.signing_algorithm {
             self.tenant.require_room_for_key(cached, "settings.tokens.signingAlgorithm")?;
         }
 

@@ -177,7 +177,7 @@ impl Tenants<'_> {
         let key = Key::new(node.clock.random());
         let mut changes = Value::Object(Default::default());
         merge(&mut changes, &encrypt_settings(&key, &*node.clock, &new.settings)?);
-        let algorithm = node.defaults.with(&changes.to_string())?.tokens.signing_algorithm.into();
+        let algorithm = node.defaults.with(&changes.to_string())?.tokens.signing_algorithm;
         let tenant = Tenant {
             id: id.clone(),
             number,

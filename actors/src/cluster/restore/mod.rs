@@ -11,7 +11,6 @@ use std::sync::Arc;
 use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::ids::{ShardId, TenantNumber};
-use janua_base::payer::Payer;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::version::required_by;
 use janua_state::cluster::moves::{CopiedRecord, CopyRecords};
@@ -33,13 +32,13 @@ use zeroize::Zeroizing;
 
 pub use self::plan::RestoreRequest;
 use self::plan::{Plan, require_undisputed, reservation};
+use super::recovery::Recovery;
 use crate::bootstrap::api_key_record;
 use crate::cluster::moves::{Moves, STEP_BYTES, STEP_RECORDS, residence};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::hosts::Hosts;
 use crate::runtime::LocalNode;
-use crate::tokens;
 
 /// Maximum number of commands that erase or end records in one request.
 const COMMANDS_IN_REQUEST: usize = 20;
@@ -192,12 +191,8 @@ impl Restore {
     /// Proposes the last step. Returns false if the copy serves only after its handover.
     async fn finish(&mut self, context: &Context) -> Result<bool, RequestError> {
         let (node, copy, shard) = (self.node.clone(), self.plan.copy, self.plan.shard);
-        let Tenant { id, slug, settings, key, signing_key, .. } = self.plan.tenant.clone();
-        let algorithm = node.defaults.with(&settings)?.tokens.signing_algorithm.into();
-        let (key, clock) = (Tenant::decrypt_key(&node.cluster_key, &key)?, node.clock.clone());
-        let generate =
-            move || Ok(tokens::generate(algorithm, copy.tenant, signing_key + 1, &key, &*clock)?);
-        let signing_key = node.signatures.run(Payer::of_backend(copy.tenant), generate).await?;
+        let Tenant { id, slug, .. } = self.plan.tenant.clone();
+        let signing_key = Recovery::of(&node).next_signing_key(&self.plan.tenant).await?;
         let records = self.kept_records().await?;
         let kept = restores::digest(&records);
         if self.plan.kept != Some(kept) {
