@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_actors::error::RequestError;
+use janua_base::dependencies;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
-use janua_base::{caches, dependencies};
 use janua_openid_state::{Client, KeySource, same_identifier};
 use janua_services::trace::{self, TraceContext};
 use janua_services::upstream::jws::ProviderKeys;
@@ -25,7 +25,7 @@ pub(crate) const MAX_KEYS: usize = 20;
 pub(crate) const MAX_JWKS_BYTES: usize = 64 * 1024;
 
 /// Maximum number of URLs whose keys are in memory.
-const MAX_CACHED: usize = 1024;
+pub(crate) const MAX_CACHED: usize = 1024;
 
 /// Time for which fetched keys are accepted. A key that the client has removed is invalid afterwards.
 const MAX_AGE: Duration = Duration::from_secs(600);
@@ -35,7 +35,7 @@ const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The state of one URL.
 #[derive(Default)]
-struct Fetched {
+pub(crate) struct Fetched {
     /// The keys, and the time of their fetch.
     keys: Option<(Arc<ProviderKeys>, Timestamp)>,
     /// The earliest time of the next fetch; `None` before the first one.
@@ -57,13 +57,7 @@ impl Fetched {
 type Key = (TenantNumber, bool, KeySource);
 
 /// The lock lets concurrent requests share one fetch.
-pub(crate) struct ClientKeys(Arc<Cache<Key, Arc<Mutex<Fetched>>>>);
-
-impl Default for ClientKeys {
-    fn default() -> Self {
-        Self(caches::counted("client_keys", Cache::new(MAX_CACHED), Cache::len))
-    }
-}
+pub(crate) type ClientKeys = Arc<Cache<Key, Arc<Mutex<Fetched>>>>;
 
 fn parse(text: &[u8]) -> Option<Arc<ProviderKeys>> {
     let mut set: Value = serde_json::from_slice(text.get(..MAX_JWKS_BYTES).unwrap_or(text)).ok()?;
@@ -100,7 +94,7 @@ impl Provider {
         let is_self_registered = matches!(source, UrlSource::Stranger);
         let id = (self.tenant.number(), is_self_registered, location.clone());
         let create = || Ok::<_, RequestError>(Arc::default());
-        let entry = self.shared.client_keys.0.get_or_insert_with(&id, create)?;
+        let entry = self.shared.client_keys.get_or_insert_with(&id, create)?;
         let mut fetched = entry.lock().await;
         fetched.finish().await;
         let now = self.now();

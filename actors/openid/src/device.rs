@@ -6,7 +6,6 @@ use std::time::Duration;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_base::caches;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
@@ -25,7 +24,7 @@ pub const POLL_INTERVAL: Duration = Duration::from_secs(5);
 const POLL_TOLERANCE: Duration = Duration::from_millis(500);
 
 /// Maximum number of device codes whose last poll is in memory.
-const MAX_POLLS: usize = 10_000;
+pub(crate) const MAX_POLLS: usize = 10_000;
 
 /// The letters of user codes (RFC 8628 §6.1).
 const ALPHABET: &[u8; 20] = b"BCDFGHJKLMNPQRSTVWXZ";
@@ -43,13 +42,7 @@ pub struct DeviceCodes {
 }
 
 /// Time of the last poll of each pending device code. Only the leader has it, so that a poll needs no write.
-pub(crate) struct Polls(Arc<Cache<SecretHash, Timestamp>>);
-
-impl Default for Polls {
-    fn default() -> Self {
-        Self(caches::counted("device_polls", Cache::new(MAX_POLLS), Cache::len))
-    }
-}
+pub(crate) type Polls = Arc<Cache<SecretHash, Timestamp>>;
 
 /// Formats a user code as `XXXX-XXXX`. Case, spaces and dashes are ignored.
 fn normalized(typed: &str) -> String {
@@ -154,7 +147,7 @@ impl Provider {
         client: &Client,
         code: SecretHash,
     ) -> Result<(), OAuthError> {
-        let (Polls(polls), now) = (&self.shared.polls, self.now());
+        let (polls, now) = (&self.shared.polls, self.now());
         match self.check(|view| DeviceAuthorization::approved(view, code, client.id, now)).await? {
             Verdict::Accepted(_) => Ok(()),
             Verdict::Denied(Denial::Pending) => {

@@ -6,7 +6,6 @@ use std::time::Duration;
 use http::header::{ACCEPT, CACHE_CONTROL};
 use http::{HeaderMap, StatusCode};
 use janua_actors::error::RequestError;
-use janua_base::caches;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
@@ -29,23 +28,17 @@ const MIN_TTL: Duration = Duration::from_secs(60);
 const MAX_TTL: Duration = Duration::from_secs(24 * 3600);
 
 /// Maximum number of documents in the cache of a node.
-const MAX_DOCUMENTS: usize = 1024;
+pub(crate) const MAX_DOCUMENTS: usize = 1024;
 
 type Key = (TenantNumber, String);
 
 /// Valid documents by tenant and URL, each with its expiry.
-pub(crate) struct Documents(Arc<Cache<Key, (Timestamp, Arc<ClientSettings>)>>);
-
-impl Default for Documents {
-    fn default() -> Self {
-        Self(caches::counted("client_documents", Cache::new(MAX_DOCUMENTS), Cache::len))
-    }
-}
+pub(crate) type Documents = Arc<Cache<Key, (Timestamp, Arc<ClientSettings>)>>;
 
 impl Provider {
     /// Returns the client that the document at a URL describes.
     pub(crate) async fn document_client(&self, url: &str) -> Result<Client, OAuthError> {
-        let Documents(cache) = &self.shared.documents;
+        let cache = &self.shared.documents;
         let key = (self.tenant.number(), url.to_owned());
         if let Some((expires, settings)) = cache.get(&key)
             && expires > self.now()

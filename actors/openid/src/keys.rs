@@ -7,7 +7,6 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::tokens::algorithm_name;
-use janua_base::caches;
 use janua_base::ids::TenantNumber;
 use janua_openid_state::{AddKeys, Client, IssuerKeys};
 use janua_services::upstream::jws::ProviderKeys;
@@ -35,13 +34,7 @@ pub(crate) struct KeySet {
 }
 
 /// Key sets by tenant and number. They never change; each use checks that the number is still valid.
-pub(crate) struct KeyCache(Arc<Cache<(TenantNumber, u32), Arc<KeySet>>>);
-
-impl Default for KeyCache {
-    fn default() -> Self {
-        Self(caches::counted("openid_keys", Cache::new(MAX_CACHED), Cache::len))
-    }
-}
+pub(crate) type KeyCache = Arc<Cache<(TenantNumber, u32), Arc<KeySet>>>;
 
 fn public_keys(keys: &IssuerKeys) -> impl Iterator<Item = Value> {
     let texts = [&keys.rs256, &keys.es256].into_iter().filter_map(|key| key.public.as_deref());
@@ -100,11 +93,11 @@ impl Provider {
             return Ok(None);
         }
         let id = (self.tenant.number(), number);
-        let keys = match self.shared.keys.0.get(&id) {
+        let keys = match self.shared.keys.get(&id) {
             Some(keys) => keys,
             None => {
                 let Some(keys) = self.read_keys(number).await? else { return Ok(None) };
-                self.shared.keys.0.insert(id, keys.clone());
+                self.shared.keys.insert(id, keys.clone());
                 keys
             }
         };
@@ -116,7 +109,7 @@ impl Provider {
         for _ in 0..MAX_ATTEMPTS {
             let id = (self.tenant.number(), self.tenant.cached().await?.tenant.signing_key);
             let load = async { Box::pin(self.read_or_generate(id.1)).await };
-            match self.shared.keys.0.get_or_insert_async(&id, load).await {
+            match self.shared.keys.get_or_insert_async(&id, load).await {
                 Err(RequestError::Rejected(Rejection::Stale, _)) => {}
                 keys => return keys,
             }

@@ -35,6 +35,7 @@ mod token;
 mod trusted_issuers;
 mod workloads;
 
+use std::hash::Hash;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -44,6 +45,7 @@ use janua_actors::extension::{Extension, ExtensionFactory, WaitingClient};
 use janua_actors::runtime::LocalNode;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
+use janua_base::caches;
 use janua_base::error::StorageError;
 use janua_base::payer::Payer;
 use janua_base::secret::{Purpose, Secret};
@@ -57,6 +59,7 @@ use janua_state::frame::effect::Effect;
 use janua_state::frame::record::Record;
 use janua_state::frame::view::View;
 use parking_lot::RwLock;
+use quick_cache::sync::Cache;
 use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
 use serde::Deserialize;
 
@@ -120,12 +123,12 @@ pub fn extension(options: ProviderOptions) -> ExtensionFactory {
         let pools = DeliverySettings { pool: "logouts", slow_pool: "slow_logouts" };
         Ok(Arc::new(Shared {
             options,
-            keys: keys::KeyCache::default(),
-            saml_signers: saml_certificates::SignerCache::default(),
-            client_keys: client_keys::ClientKeys::default(),
-            documents: documents::Documents::default(),
-            polls: device::Polls::default(),
-            refused_uris: redirect_patterns::RefusedUris::default(),
+            keys: cache("openid_keys", keys::MAX_CACHED),
+            saml_signers: cache("saml_keys", keys::MAX_CACHED),
+            client_keys: cache("client_keys", client_keys::MAX_CACHED),
+            documents: cache("client_documents", documents::MAX_DOCUMENTS),
+            polls: cache("device_polls", device::MAX_POLLS),
+            refused_uris: cache("refused_uris", redirect_patterns::MAX_CLIENTS),
             logout_client: DeliveryClient::new(&node.outbound, pools)
                 .map_err(RequestError::unavailable)?,
             logout_sender: RwLock::default(),
@@ -308,4 +311,13 @@ fn provider_settings(settings: &Settings) -> Result<ProviderSettings, RequestErr
     let section = settings.sections.get(ProviderSettings::NAME).map(ProviderSettings::deserialize);
     let section = section.transpose().map_err(|error| RequestError::unavailable(error.to_string()));
     Ok(section?.unwrap_or_default())
+}
+
+/// Creates a cache whose size appears in the metrics.
+fn cache<K, V>(name: &'static str, capacity: usize) -> Arc<Cache<K, V>>
+where
+    K: Eq + Hash + Send + Sync + 'static,
+    V: Clone + Send + Sync + 'static,
+{
+    caches::counted(name, Cache::new(capacity), Cache::len)
 }

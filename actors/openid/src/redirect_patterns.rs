@@ -4,7 +4,6 @@
 
 use std::sync::Arc;
 
-use janua_base::caches;
 use janua_base::ids::TenantNumber;
 use janua_openid_state::{Client, ClientId, ClientSettings};
 use janua_services::outbound::is_loopback;
@@ -14,19 +13,13 @@ use url::Url;
 use crate::{Provider, check_redirect_uri};
 
 /// Maximum number of clients whose refused URIs are in memory.
-const MAX_CLIENTS: usize = 256;
+pub(crate) const MAX_CLIENTS: usize = 256;
 
 /// Maximum number of refused URIs of one client.
 const MAX_URIS: usize = 10;
 
 /// The refused URIs of each client, the newest first.
-pub(crate) struct RefusedUris(Arc<Cache<(TenantNumber, ClientId), Vec<String>>>);
-
-impl Default for RefusedUris {
-    fn default() -> Self {
-        Self(caches::counted("refused_uris", Cache::new(MAX_CLIENTS), Cache::len))
-    }
-}
+pub(crate) type RefusedUris = Arc<Cache<(TenantNumber, ClientId), Vec<String>>>;
 
 /// True if a URI has the origin of one of the client's patterns. On loopback, the port may differ.
 pub(crate) fn is_at_pattern(settings: &ClientSettings, uri: &str) -> bool {
@@ -65,12 +58,12 @@ impl Provider {
         uris.retain(|other| other != uri);
         uris.insert(0, uri.into());
         uris.truncate(MAX_URIS);
-        self.shared.refused_uris.0.insert((self.tenant.number(), client.id), uris);
+        self.shared.refused_uris.insert((self.tenant.number(), client.id), uris);
     }
 
     /// The URIs that this node has recently refused, and would still refuse. Any visitor can add one.
     pub fn refused_uris(&self, client: &Client) -> Vec<String> {
-        let known = self.shared.refused_uris.0.get(&(self.tenant.number(), client.id));
+        let known = self.shared.refused_uris.get(&(self.tenant.number(), client.id));
         let mut uris = known.unwrap_or_default();
         uris.retain(|uri| {
             matches_pattern(&client.settings, uri) && !self.allows_callback(client, uri)

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_base::caches;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
@@ -23,16 +22,9 @@ use quick_cache::sync::Cache;
 use zeroize::Zeroizing;
 
 use crate::Provider;
-use crate::keys::MAX_CACHED;
 
 /// Parsed keys. They never change; each use reads the id of the active one.
-pub(crate) struct SignerCache(Arc<Cache<(TenantNumber, SamlCertificateId), Arc<Signer>>>);
-
-impl Default for SignerCache {
-    fn default() -> Self {
-        Self(caches::counted("saml_keys", Cache::new(MAX_CACHED), Cache::len))
-    }
-}
+pub(crate) type SignerCache = Arc<Cache<(TenantNumber, SamlCertificateId), Arc<Signer>>>;
 
 /// Converts a pair to the stored form of an active key, with a new id.
 pub fn encrypt_saml_key(
@@ -134,7 +126,7 @@ impl Provider {
             signer.map(Arc::new).map_err(unavailable)
         };
         let id = (self.tenant.number(), certificate.id);
-        self.shared.saml_signers.0.get_or_insert_async(&id, parse).await
+        self.shared.saml_signers.get_or_insert_async(&id, parse).await
     }
 
     /// Runs work on XML or keys in the tenant's share of the pool.
