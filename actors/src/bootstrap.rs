@@ -146,9 +146,8 @@ impl Runtime {
 
 /// Creates the record of a tenant's initial API key.
 pub fn api_key_record(node: &LocalNode, secret: &Secret, kind: ApiKeyKind) -> ApiKey {
-    let (ms, random) = node.clock.id_bits();
     ApiKey {
-        id: ApiKeyId::new(ms, random),
+        id: node.clock.new_id(ApiKeyId::new),
         kind,
         name: "Bootstrap".into(),
         scopes: match kind {

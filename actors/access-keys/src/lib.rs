@@ -46,8 +46,7 @@ impl<'a> AccessKeys<'a> {
         expires: Option<Timestamp>,
     ) -> Result<(AccessKey, Secret), RequestError> {
         let created = self.tenant.propose_with(context, async {
-            let (ms, random) = self.tenant.node().clock.id_bits();
-            let (id, (plain, secret)) = (AccessKeyId::new(ms, random), self.new_secret());
+            let (id, (plain, secret)) = (self.tenant.new_id(AccessKeyId::new), self.new_secret());
             let create = Create { id, name, authority, expires, secret };
             Ok(PreparedCommand::new(&create)?.with_secrets(plain))
         });
@@ -121,11 +120,11 @@ impl<'a> AccessKeys<'a> {
 
     /// Generates a secret. It ends with the CRC-32 of the text before it, for secret scanners and the SDKs.
     fn new_secret(self) -> (Secret, NewSecret) {
-        let node = self.tenant.node();
-        let start = Secret::new(Purpose::AccessKey, self.tenant.number(), &node.clock.random());
+        let start = self.tenant.new_secret(Purpose::AccessKey);
         let checksum = crc32fast::hash(start.expose().as_bytes());
         let text = Zeroizing::new(format!("{}{checksum:08x}", start.expose()));
         let (hash, prefix) = (SecretHash::of(&text), text[..PREFIX_LENGTH].into());
-        (Secret::given(&text), NewSecret { hash, prefix, max_login_age: node.fresh_for })
+        let max_login_age = self.tenant.node().fresh_for;
+        (Secret::given(&text), NewSecret { hash, prefix, max_login_age })
     }
 }

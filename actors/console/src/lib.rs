@@ -160,7 +160,8 @@ impl Console {
             let (node, email) = (self.tenant.node(), email.as_str().to_owned());
             let (link, url) = links::new_link(node, links::LINK_TTL)?;
             let mail = self.invitation(&email, &name, &url).await?;
-            let (id, limit) = (links::new_administrator_id(node), node.mail_limits.invitation);
+            let (id, limit) =
+                (node.clock.new_id(AdministratorId::new), node.mail_limits.invitation);
             let invite = Invite { id, email, name, grants, link, mail, limit };
             Ok(PreparedCommand::new(&invite)?.with_secrets(url))
         });

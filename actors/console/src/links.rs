@@ -92,11 +92,6 @@ pub(super) fn new_link(node: &LocalNode, ttl: Duration) -> Result<(NewLink, Secr
     Ok((NewLink { token: token.hash(), ttl_ms: millis(ttl) }, Secret::given(&url)))
 }
 
-pub(super) fn new_administrator_id(node: &LocalNode) -> AdministratorId {
-    let (ms, random) = node.clock.id_bits();
-    AdministratorId::new(ms, random)
-}
-
 /// Issues a link that creates the first operator, on any node. Returns `None` if there is an operator account.
 pub async fn issue_first_link(runtime: &Runtime) -> Result<Option<SetupLink>, RequestError> {
     let node = runtime.node();
@@ -105,7 +100,7 @@ pub async fn issue_first_link(runtime: &Runtime) -> Result<Option<SetupLink>, Re
         return Ok(None);
     }
     let (link, url) = new_link(node, FIRST_LINK_TTL)?;
-    let issue = IssueFirstLink { id: new_administrator_id(node), link };
+    let issue = IssueFirstLink { id: node.clock.new_id(AdministratorId::new), link };
     Ok(Some(SetupLink { url, expires: runtime.cluster(&Context::system(), &issue).await? }))
 }
 
@@ -263,7 +258,7 @@ impl Console {
     pub async fn start_trial_session(&self, context: &Context) -> Result<LoggedIn, RequestError> {
         let started = self.tenant.propose_with(context, async {
             let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
-            let start = StartTrialSession { id: new_administrator_id(self.tenant.node()), session };
+            let start = StartTrialSession { id: self.tenant.new_id(AdministratorId::new), session };
             Ok(PreparedCommand::new(&start)?.with_secrets(seed))
         });
         let (started, seed) = started.await?.with_secrets()?;

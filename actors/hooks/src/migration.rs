@@ -101,8 +101,7 @@ impl PasswordVerifier for Handlers {
                 }
             };
 
-            let (ms, random) = node.clock.id_bits();
-            let (is_new, id) = (id.is_none(), id.unwrap_or(UserId::new(ms, random)));
+            let (is_new, id) = (id.is_none(), id.unwrap_or(node.clock.new_id(UserId::new)));
             let user = NewUser {
                 password: Some(node.hash_password(tenant.payer(None), password.clone()).await?),
                 profile: Changes::of_names(former.first_name, former.last_name),

@@ -103,10 +103,9 @@ impl<'a> ApiKeys<'a> {
         if new.expires.is_some_and(|expires| expires <= node.clock.now()) {
             return Err(RequestError::field("expiresAt", "must be in the future"));
         }
-        let (ms, random) = node.clock.id_bits();
         let secret = given.unwrap_or_else(|| self.generate(new.kind));
         let key = ApiKey {
-            id: ApiKeyId::new(ms, random),
+            id: node.clock.new_id(ApiKeyId::new),
             kind: new.kind,
             name: new.name,
             scopes: scopes_of(new.kind, &new.scopes)?,
@@ -231,7 +230,7 @@ impl<'a> ApiKeys<'a> {
     }
 
     fn generate(self, kind: ApiKeyKind) -> Secret {
-        Secret::new(purpose(kind), self.tenant.number(), &self.tenant.node().clock.random())
+        self.tenant.new_secret(purpose(kind))
     }
 }
 

@@ -44,15 +44,13 @@ impl<'a> EmailCodes<'a> {
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::EmailCode);
         let requested = protected.propose_with(context, async {
             let node = self.tenant.node();
-            let challenge =
-                Secret::new(Purpose::EmailChallenge, self.tenant.number(), &node.clock.random());
+            let challenge = self.tenant.new_secret(Purpose::EmailChallenge);
             let code = format!("{:08}", u64::from_be_bytes(node.clock.random()) % 100_000_000);
-            let (ms, random) = node.clock.id_bits();
             let send = Send {
                 challenge: challenge.hash(),
                 code: self.mac(&challenge, &code).await?,
                 link: magic_links::Send {
-                    id: MagicLinkId::new(ms, random),
+                    id: node.clock.new_id(MagicLinkId::new),
                     email: email.as_str().into(),
                     redirect_url: link.and_then(|link| link.redirect_uri.clone()),
                     may_sign_up: may_sign_up(&*self.tenant.settings().await?),

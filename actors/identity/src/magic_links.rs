@@ -71,14 +71,13 @@ impl<'a> MagicLinks<'a> {
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::MagicLink);
         let requested = protected.propose_with(context, async {
             let name = self.tenant.first_name(&email).await?;
-            let (ms, random) = self.tenant.node().clock.id_bits();
             let (kind, to) = (MailKind::MagicLink, email.as_str());
             let mail = self
                 .tenant
                 .token_mail(kind, to, name.as_deref(), ttl, &post_login_redirect)
                 .await?;
             PreparedCommand::new(&Send {
-                id: MagicLinkId::new(ms, random),
+                id: self.tenant.new_id(MagicLinkId::new),
                 email: to.into(),
                 may_sign_up: may_sign_up(&settings),
                 mail,
@@ -167,8 +166,7 @@ impl<'a> MagicLinks<'a> {
         url: ReturnUrl,
         challenge: Option<Challenge>,
     ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
-        let code =
-            Secret::new(Purpose::Code, self.tenant.number(), &self.tenant.node().clock.random());
+        let code = self.tenant.new_secret(Purpose::Code);
         let next = NextStep::IssueCode { code: code.hash(), challenge };
         let redeem = self.redeem(context, token, next).await?;
         let url = Secret::given(&url.with_parameters([("code", code.expose())]));
@@ -192,10 +190,9 @@ impl<'a> MagicLinks<'a> {
         token: SecretHash,
         next: NextStep,
     ) -> Result<Redeem, RequestError> {
-        let (ms, random) = self.tenant.node().clock.id_bits();
         Ok(Redeem {
             token,
-            new_user: UserId::new(ms, random),
+            new_user: self.tenant.new_id(UserId::new),
             may_sign_up: may_sign_up(&*self.tenant.settings().await?),
             proof: context.account_proof,
             notice: EmailVerification::of(self.tenant).access_removed(email).await?,

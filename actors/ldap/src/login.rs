@@ -219,14 +219,13 @@ impl Ldap<'_> {
     async fn accept(self, mut candidate: Candidate) -> Result<AcceptedEntry, OpenError> {
         let groups = in_time(self.groups_of(&mut candidate)).await?;
         let Candidate { connection, reader, found } = candidate;
-        let (ms, random) = self.tenant.node().clock.id_bits();
         let accept = AcceptEntry {
             connection: connection.id,
             revision: connection.revision,
             read: reader.now,
             entry: found.entry,
             groups,
-            new_user: UserId::new(ms, random),
+            new_user: self.tenant.new_id(UserId::new),
         };
         Ok(self.tenant.propose(&Context::system(), accept).await?)
     }

@@ -39,8 +39,7 @@ impl Ldap<'_> {
         let password = password.ok_or_else(|| RequestError::missing("bindPassword"))?;
         self.check_urls(&settings.urls)?;
         let bind_password = self.encrypt(&password).await?;
-        let (ms, random) = self.tenant.node().clock.id_bits();
-        Ok(Create { id: LdapConnectionId::new(ms, random), settings, bind_password })
+        Ok(Create { id: self.tenant.new_id(LdapConnectionId::new), settings, bind_password })
     }
 
     /// Changes a connection. `change` receives its present settings.

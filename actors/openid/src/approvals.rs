@@ -67,7 +67,7 @@ impl Provider {
         pushed: Option<&Secret>,
     ) -> Result<Secret, RequestError> {
         let issued = self.tenant.propose_with(context, async {
-            let code = self.new_secret(Purpose::ClientCode);
+            let code = self.tenant.new_secret(Purpose::ClientCode);
             let (approval, pushed) = (self.approval(context, decision), pushed.map(Secret::hash));
             let issue = IssueCode { code: code.hash(), approval, binding, pushed };
             Ok(PreparedCommand::new(&issue)?.with_secrets(code))
@@ -83,7 +83,7 @@ impl Provider {
             organization,
             has_consented,
             address: context.ip,
-            grant: self.new_id(GrantId::new),
+            grant: self.tenant.new_id(GrantId::new),
             max_grants: self.shared.options.grants_per_user,
         }
     }
@@ -96,7 +96,7 @@ impl Provider {
         parameters: String,
     ) -> Result<Secret, RequestError> {
         let pushed = self.tenant.propose_with(context, async {
-            let reference = self.new_secret(Purpose::PushedRequest);
+            let reference = self.tenant.new_secret(Purpose::PushedRequest);
             let push = Push { hash: reference.hash(), client: client.id, parameters };
             Ok(PreparedCommand::new(&push)?.with_secrets(reference))
         });

@@ -252,7 +252,7 @@ impl Provider {
                     self.tenant.propose(&context.for_step(), add).await?;
                 }
             }
-            let (id, chosen_id) = (self.new_id(ClientId::new), chosen.client_id);
+            let (id, chosen_id) = (self.tenant.new_id(ClientId::new), chosen.client_id);
             let secret = chosen.secret.unwrap_or_else(|| self.new_client_secret(&settings));
             let create =
                 CreateClient { id, chosen_id, settings, secret: secret.hash(), registration };
@@ -331,7 +331,7 @@ impl Provider {
     /// Generates the secret of a client. That of an application with an SDK is a secret key.
     fn new_client_secret(&self, settings: &ClientSettings) -> Secret {
         let is_key = settings.sdk.is_some();
-        self.new_secret(if is_key { Purpose::SecretKey } else { Purpose::ClientSecret })
+        self.tenant.new_secret(if is_key { Purpose::SecretKey } else { Purpose::ClientSecret })
     }
 
     /// Deletes a client, which ends its tokens.

@@ -67,7 +67,7 @@ impl Provider {
         for _ in 0..MAX_ATTEMPTS {
             let started = self.tenant.propose_with(context, async {
                 let (code, user_code) =
-                    (self.new_secret(Purpose::DeviceCode), self.new_user_code());
+                    (self.tenant.new_secret(Purpose::DeviceCode), self.new_user_code());
                 let both = Secret::given(&format!("{user_code} {}", code.expose()));
                 let request = DeviceRequest {
                     client: client.id,

@@ -48,7 +48,6 @@ use janua_actors::tenant::TenantRef;
 use janua_base::caches;
 use janua_base::error::StorageError;
 use janua_base::payer::Payer;
-use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
     Client, EntityIdOwner, Failure, Logout, ProviderSettings, ResourceServer, Verdict,
@@ -224,16 +223,6 @@ impl Provider {
     pub(crate) fn payer(&self, is_self_registered: bool) -> Payer {
         let tenant = self.tenant.payer(None);
         if is_self_registered { tenant.in_background() } else { tenant }
-    }
-
-    pub(crate) fn new_secret(&self, purpose: Purpose) -> Secret {
-        Secret::new(purpose, self.tenant.number(), &self.tenant.node().clock.random())
-    }
-
-    /// Creates an id with its constructor.
-    pub fn new_id<T>(&self, new: fn(u64, u128) -> T) -> T {
-        let (ms, random) = self.tenant.node().clock.id_bits();
-        new(ms, random)
     }
 }
 

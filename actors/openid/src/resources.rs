@@ -111,7 +111,7 @@ impl Provider {
         check_scopes(&scopes)?;
         custom_claims::validate(&mut claims, TokenKind::Provider)?;
         Ok(ResourceServer {
-            id: self.new_id(ResourceServerId::new),
+            id: self.tenant.new_id(ResourceServerId::new),
             name,
             identifier,
             scopes,

@@ -32,8 +32,7 @@ pub fn encrypt_saml_key(
     key: &Key,
     clock: &(dyn Clock + 'static),
 ) -> Result<SamlKey, StorageError> {
-    let (ms, random) = clock.id_bits();
-    let id = SamlCertificateId::new(ms, random);
+    let id = clock.new_id(SamlCertificateId::new);
     let parsed = Certificate::from_der(pair.certificate).ok_or_else(unreadable)?;
     let (pem, expires) = (parsed.to_pem(), parsed.expires_at);
     Ok(SamlKey {

@@ -149,9 +149,9 @@ impl Provider {
         command: impl FnOnce(NewFamily) -> C,
     ) -> Result<(Box<Issuance>, RefreshToken), OAuthError> {
         let started = self.tenant.propose_with(context, async {
-            let seed = self.new_secret(Purpose::ClientRefreshToken);
+            let seed = self.tenant.new_secret(Purpose::ClientRefreshToken);
             let family = NewFamily {
-                id: self.new_id(SessionId::new),
+                id: self.tenant.new_id(SessionId::new),
                 token: TokenSecrets::first(&seed).hashes(),
                 resource: request.resource.map(String::from),
                 dpop_key: request.dpop_key.clone(),

@@ -82,7 +82,7 @@ impl Provider {
         if before.is_none_or(|before| before.keys != keys) {
             self.check_key_source(&keys).await?;
         }
-        let (id, created) = (self.new_id(TrustedIssuerId::new), self.now());
+        let (id, created) = (self.tenant.new_id(TrustedIssuerId::new), self.now());
         let max_ttl = fields.max_ttl.unwrap_or(DEFAULT_MAX_TTL);
         let is_enabled = fields.is_enabled.unwrap_or(true);
         Ok(TrustedIssuer { id, issuer, keys, max_ttl, is_enabled, created })

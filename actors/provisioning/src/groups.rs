@@ -81,8 +81,7 @@ impl<'a> Groups<'a> {
         context: &Context,
         fields: &GroupChanges,
     ) -> Result<TenantGroup, RequestError> {
-        let (ms, random) = self.tenant.node().clock.id_bits();
-        self.tenant.propose(context, fields.command(GroupId::new(ms, random), None)?).await
+        self.tenant.propose(context, fields.command(self.tenant.new_id(GroupId::new), None)?).await
     }
 
     /// Changes the fields of a group, whatever its source.

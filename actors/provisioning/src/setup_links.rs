@@ -86,8 +86,7 @@ impl<'a> SetupLinks<'a> {
         email: Option<EmailAddress>,
     ) -> Result<CreatedSetupLink, RequestError> {
         let created = self.tenant.propose_with(context, async {
-            let clock = &self.tenant.node().clock;
-            let token = Secret::new(Purpose::SetupLink, self.tenant.number(), &clock.random());
+            let token = self.tenant.new_secret(Purpose::SetupLink);
             let mut query = vec![("token", token.expose())];
             query.extend(self.tenant.tenant_parameter());
             let link = self.tenant.link(SETUP_PAGE, &query);
@@ -100,8 +99,7 @@ impl<'a> SetupLinks<'a> {
                 }
                 None => None,
             };
-            let (ms, random) = clock.id_bits();
-            let connection = ConnectionId::new(ms, random);
+            let connection = self.tenant.new_id(ConnectionId::new);
             let ttl_ms = TTL.as_secs() * 1000;
             let (token, limit) = (token.hash(), self.tenant.node().mail_limits.invitation);
             let create = CreateSetupLink { token, connection, ttl_ms, mail, limit };

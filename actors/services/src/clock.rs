@@ -31,6 +31,12 @@ impl dyn Clock {
     pub fn id_bits(&self) -> (u64, u128) {
         (self.now().unix_ms(), u128::from_be_bytes(self.random()))
     }
+
+    /// Returns a new id, as in `clock.new_id(UserId::new)`.
+    pub fn new_id<T>(&self, new: fn(u64, u128) -> T) -> T {
+        let (ms, random) = self.id_bits();
+        new(ms, random)
+    }
 }
 
 /// The clock of the node, and a random generator that the operating system seeds (AWS-LC's

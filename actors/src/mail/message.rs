@@ -217,7 +217,7 @@ impl TenantRef {
             MailKind::Invitation => (Purpose::Invitation, "/ui/invitation"),
             _ => (Purpose::EmailToken, "/ui/verify"),
         };
-        let token = Secret::new(purpose, self.number(), &self.0.node.clock.random());
+        let token = self.new_secret(purpose);
         let post_login_redirect: Vec<_> = post_login_redirect.query().collect();
         let mut query = vec![("token", token.expose())];
         query.extend(self.tenant_parameter());

@@ -48,8 +48,8 @@ impl<'a> TenantMailer<'a> {
         let link = self.tenant.link("/ui/sign-in", self.tenant.tenant_parameter().as_slice());
         let content = MailContent::new(MailKind::Test, to.as_str(), link);
         let mail = render(content, settings)?.with_branded_sender(settings, &node.defaults);
-        let (ms, random) = node.clock.id_bits();
-        let sending = self.send(&cached, &mail, MessageId::new(ms, random), node.clock.now());
+        let sending =
+            self.send(&cached, &mail, node.clock.new_id(MessageId::new), node.clock.now());
         Ok(match timeout(within, sending).await {
             Ok(sent) => sent.map_err(|error| error.to_string()),
             Err(_) => Err(format!("no reply within {} s", within.as_secs())),

@@ -23,8 +23,7 @@ impl TenantRef {
     ) -> Result<OutgoingMessage, RequestError> {
         let cached = self.cached().await?;
         let clock = &self.0.node.clock;
-        let (ms, random) = clock.id_bits();
-        let id = MessageId::new(ms, random);
+        let id = clock.new_id(MessageId::new);
         self.0.node.recent_traces.record(id.time(), DeliveryCause::Message(id));
         let text = serde_json::to_vec(content).map(Zeroizing::new);
         let text = text.map_err(|error| RequestError::unavailable(error.to_string()))?;

@@ -94,8 +94,7 @@ impl TenantRef {
         &self,
         caller: &SessionCaller,
     ) -> Result<(NewCookie, Option<SessionCookie>), RequestError> {
-        let (ms, random) = self.0.node.clock.id_bits();
-        self.new_cookie_for(caller, SessionId::new(ms, random)).await
+        self.new_cookie_for(caller, self.new_id(SessionId::new)).await
     }
 
     /// As [`Self::new_cookie`], for a session with this id.
@@ -104,8 +103,7 @@ impl TenantRef {
         caller: &SessionCaller,
         session: SessionId,
     ) -> Result<(NewCookie, Option<SessionCookie>), RequestError> {
-        let clock = &self.0.node.clock;
-        let seed = Secret::new(Purpose::RefreshToken, self.number(), &clock.random());
+        let seed = self.new_secret(Purpose::RefreshToken);
         let cookie = self.session_cookie(caller.user(), session, &seed).await?;
         let (hash, presented) = (cookie.hash, caller.cookie());
         Ok((NewCookie { session, hash, presented }, presented.and(Some(cookie))))

@@ -62,7 +62,7 @@ impl TenantRef {
     ) -> Result<(NewSession, Secret), RequestError> {
         let node = &self.0.node;
         let settings = self.settings().await?;
-        let seed = Secret::new(Purpose::RefreshToken, self.number(), &node.clock.random());
+        let seed = self.new_secret(Purpose::RefreshToken);
         let (ms, random) = node.clock.id_bits();
         let (_, device_random) = node.clock.id_bits();
         let origin = context.on_device(device).origin();

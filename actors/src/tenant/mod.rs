@@ -19,7 +19,7 @@ pub use cached::CachedTenant;
 pub use concurrency::{LimitKey, Permit};
 use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
-use janua_base::secret::SecretHash;
+use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_engine::View as ShardView;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::one_time_token::{OneTimeToken, TokenPayload};
@@ -110,6 +110,16 @@ impl TenantRef {
     /// A key for values that last minutes. Neither a backup of the tenant nor a copy has it.
     pub fn transient_key(&self, purpose: &str) -> Key {
         self.node().cluster_key.derive(&format!("{purpose} of tenant {}", self.number()))
+    }
+
+    /// Returns a new id, as in `tenant.new_id(UserId::new)`.
+    pub fn new_id<T>(&self, new: fn(u64, u128) -> T) -> T {
+        self.node().clock.new_id(new)
+    }
+
+    /// Returns a new random secret that names this tenant.
+    pub fn new_secret(&self, purpose: Purpose) -> Secret {
+        Secret::new(purpose, self.number(), &self.node().clock.random())
     }
 
     /// Public id of the tenant.

@@ -245,8 +245,8 @@ impl State {
             return Ok(wait);
         }
         let attempt = self.send(webhook, &event).await?;
-        let (ms, random) = tenant.node().clock.id_bits();
-        let delivery = progress.advance(DeliveryId::new(ms, random), &event, is_replayed, attempt);
+        let delivery =
+            progress.advance(tenant.new_id(DeliveryId::new), &event, is_replayed, attempt);
         self.record(progress, delivery);
         Ok(Next::Now)
     }

@@ -63,8 +63,7 @@ impl Webhooks {
         self.check_url(context, &new.url).await?;
         check_events(&new.events)?;
         let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
-        let (ms, random) = clock.id_bits();
-        let id = WebhookId::new(ms, random);
+        let id = clock.new_id(WebhookId::new);
         let secret = new.secret.unwrap_or_else(|| signature::generate(&clock.random()));
         let create = Create {
             id,

@@ -397,13 +397,12 @@ impl<'a> Invitations<'a> {
             None => None,
         };
         let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
-        let (ms, random) = self.tenant.node().clock.id_bits();
         let user = NewUser {
             username,
             profile: Changes::of_names(first_name, last_name),
             password,
             accepted_terms,
-            ..NewUser::with_email(UserId::new(ms, random), email)
+            ..NewUser::with_email(self.tenant.new_id(UserId::new), email)
         };
         let register = RegisterByInvitation { token, user, session };
         Ok(PreparedCommand::new(&register)?.with_secrets(seed).with_permit(Some(permit)))

@@ -149,11 +149,10 @@ impl Passkeys<'_> {
                 return Err(self.fail(context, challenge, None, reason).await);
             }
         };
-        let (ms, random) = self.tenant.node().clock.id_bits();
         let passkey = Passkey {
             needs_first_factor: false,
             user_handle: None,
-            id: CredentialId::new(ms, random),
+            id: self.tenant.new_id(CredentialId::new),
             user,
             credential: attested.credential,
             name: attested.name,

@@ -40,13 +40,10 @@ impl<'a> Impersonations<'a> {
         redirect_url: Option<String>,
     ) -> Result<Secret, RequestError> {
         let created = self.tenant.propose_with(context, async {
-            let clock = &self.tenant.node().clock;
-            let (ms, random) = clock.id_bits();
-            let session = SessionId::new(ms, random);
+            let session = self.tenant.new_id(SessionId::new);
             let link = ImpersonationLink { user, session, reason, ttl, redirect_url };
             self.target(&link).await?;
-            let token =
-                Secret::new(Purpose::ImpersonationLink, self.tenant.number(), &clock.random());
+            let token = self.tenant.new_secret(Purpose::ImpersonationLink);
             let mut query = vec![("token", token.expose())];
             query.extend(self.tenant.tenant_parameter());
             let url = Secret::given(&self.tenant.link(PAGE, &query));

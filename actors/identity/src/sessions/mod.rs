@@ -183,9 +183,7 @@ impl<'a> Sessions<'a> {
         application: Option<ApplicationId>,
         code: Option<Secret>,
     ) -> Result<Secret, RequestError> {
-        let code = code.unwrap_or_else(|| {
-            Secret::new(Purpose::Code, self.tenant.number(), &self.tenant.node().clock.random())
-        });
+        let code = code.unwrap_or_else(|| self.tenant.new_secret(Purpose::Code));
         let context = context.for_step().in_session(user, session).with_cookie(cookie);
         self.tenant
             .propose(&context, Transfer { code: code.hash(), challenge, organization, application })

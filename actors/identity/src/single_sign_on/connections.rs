@@ -69,8 +69,7 @@ impl<'a> Connections<'a> {
         context: &Context,
         update: ConnectionUpdate,
     ) -> Result<Connection, RequestError> {
-        let (ms, random) = self.tenant.node().clock.id_bits();
-        self.create_with_id(context, ConnectionId::new(ms, random), update).await
+        self.create_with_id(context, self.tenant.new_id(ConnectionId::new), update).await
     }
 
     /// Creates a connection whose callback URL is known already.

@@ -66,9 +66,8 @@ struct GeneratedSecrets {
 
 impl GeneratedSecrets {
     fn of(node: &LocalNode, id: Option<TenantId>) -> Self {
-        let (ms, random) = node.clock.id_bits();
         Self {
-            id: id.unwrap_or_else(|| TenantId::new(ms, random)),
+            id: id.unwrap_or_else(|| node.clock.new_id(TenantId::new)),
             publishable: Zeroizing::new(node.clock.random()),
             secret: Zeroizing::new(node.clock.random()),
         }

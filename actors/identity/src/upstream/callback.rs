@@ -221,8 +221,7 @@ impl UpstreamLogins<'_> {
         }
         let done = self.tenant.propose_with(context, async {
             let (mut account, tokens) = self.fetch_account(context, claimed, response).await?;
-            let random = self.tenant.node().clock.random();
-            let code = Secret::new(secret::Purpose::Code, self.tenant.number(), &random);
+            let code = self.tenant.new_secret(secret::Purpose::Code);
             let prepared = match claimed.flow.purpose {
                 Purpose::LogIn => {
                     account.first_name = account.first_name.or_else(|| name.first.clone());

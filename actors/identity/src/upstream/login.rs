@@ -96,7 +96,6 @@ impl UpstreamLogins<'_> {
         next: NextStep,
     ) -> Result<CompleteProviderLogin, RequestError> {
         let settings = self.tenant.settings().await?;
-        let (ms, random) = self.tenant.node().clock.id_bits();
         // Without an address, no existing account matches, and the mail is not sent.
         let notice = EmailVerification::of(self.tenant)
             .access_removed(account.email.as_deref().unwrap_or_default())
@@ -104,7 +103,7 @@ impl UpstreamLogins<'_> {
         let provider = settings.oauth.get(&account.provider);
         let registration = provider.and_then(|own| own.registration);
         Ok(CompleteProviderLogin {
-            new_user: UserId::new(ms, random),
+            new_user: self.tenant.new_id(UserId::new),
             may_register: match registration.unwrap_or(settings.registration) {
                 Registration::Open | Registration::Approval => true,
                 // The organization has invited its people by connecting its identity provider.

@@ -256,8 +256,7 @@ impl RunningImport {
         let created = user.created.unwrap_or_else(|| self.tenant.node().clock.now());
         let (id, clock) = (UserId::new(created.unix_ms(), random), &self.tenant.node().clock);
         let to_record = |passkey: ForeignPasskey| {
-            let (ms, random) = clock.id_bits();
-            passkey.into_record(CredentialId::new(ms, random), id, clock.now())
+            passkey.into_record(clock.new_id(CredentialId::new), id, clock.now())
         };
         Ok(storage::ImportedUser {
             id,

@@ -109,7 +109,6 @@ impl Users<'_> {
                 ),
                 None => None,
             };
-            let (ms, random) = self.tenant.node().clock.id_bits();
             let user = storage::NewUser {
                 email_verified: new.email_verified,
                 profile: new.profile,
@@ -120,7 +119,7 @@ impl Users<'_> {
                 password,
                 email: email.map(String::from),
                 username: username.map(String::from),
-                ..storage::NewUser::new(UserId::new(ms, random))
+                ..storage::NewUser::new(self.tenant.new_id(UserId::new))
             };
             let welcome = if new.sends_welcome {
                 let name = user.profile.first_name.as_ref().and_then(Option::as_deref);

@@ -117,7 +117,7 @@ impl<'a> Users<'a> {
                 .hash_new(self.tenant.payer(None), registration.password, rules)
                 .await?;
             let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
-            let (ms, random) = self.tenant.node().clock.id_bits();
+            let id = self.tenant.new_id(UserId::new);
             let (name, post_login_redirect) =
                 (registration.first_name.as_deref(), &registration.post_login_redirect);
             let register = Register {
@@ -136,7 +136,7 @@ impl<'a> Users<'a> {
                         },
                         accepted_terms: registration.accepted_terms,
                         password: Some(password),
-                        ..storage::NewUser::with_email(UserId::new(ms, random), email.into())
+                        ..storage::NewUser::with_email(id, email.into())
                     },
                     session: (!hidden && !settings.require_verified_email).then_some(session),
                     hides_accounts: hidden,

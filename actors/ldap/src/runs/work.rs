@@ -126,10 +126,7 @@ impl Work {
     async fn scan(&self, connection: &LdapConnection) -> Result<RawScan, String> {
         let reader =
             Ldap::of(&self.tenant).open(connection).await.map_err(|error| error.to_string())?;
-        let new_user = || {
-            let (ms, random) = self.tenant.node().clock.id_bits();
-            UserId::new(ms, random)
-        };
+        let new_user = || self.tenant.new_id(UserId::new);
         RawScan::read(reader, new_user).await.map_err(|error| error.to_string())
     }
 

@@ -119,8 +119,7 @@ impl<'a> ScimTokens<'a> {
         grace: Duration,
     ) -> Result<(IssuedToken, Secret), RequestError> {
         let issued = self.tenant.propose_with(context, async {
-            let random = self.tenant.node().clock.random();
-            let secret = Secret::new(Purpose::ScimToken, self.tenant.number(), &random);
+            let secret = self.tenant.new_secret(Purpose::ScimToken);
             let grace_ms = u64::try_from(grace.as_millis()).unwrap_or(u64::MAX);
             let issue = IssueToken { token: secret.hash(), grace_ms };
             Ok(PreparedCommand::new(&issue)?.with_secrets(secret))

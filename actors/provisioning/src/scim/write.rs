@@ -313,12 +313,9 @@ impl ScimService {
         let cost = operations.iter().map(|one| DRY_RUN_WEIGHT + one.action.weight()).sum();
         budget.count(cost).map_err(request_error)?;
         let clock = &self.tenant.node().clock;
-        let new_ids = operations.iter().map(|operation| {
-            let (ms, random) = clock.id_bits();
-            match operation.resource_type {
-                ResourceType::User => ResourceId::User(UserId::new(ms, random)),
-                ResourceType::Group => ResourceId::Group(GroupId::new(ms, random)),
-            }
+        let new_ids = operations.iter().map(|operation| match operation.resource_type {
+            ResourceType::User => ResourceId::User(clock.new_id(UserId::new)),
+            ResourceType::Group => ResourceId::Group(clock.new_id(GroupId::new)),
         });
         let new_ids: Vec<_> = new_ids.collect();
         let (tenant, now) = (self.tenant.number(), clock.now());

@@ -279,7 +279,7 @@ impl Section for ClientSection {
             plan.run(UpdateClient { id, revision, settings, secret })
         } else {
             // Also a key with `cli_` is only the `client_id`, so the tokens of a deleted client do not return.
-            let (id, chosen_id) = (provider.new_id(ClientId::new), Some(key.to_owned()));
+            let (id, chosen_id) = (provider.tenant().new_id(ClientId::new), Some(key.to_owned()));
             plan.run(CreateClient { id, chosen_id, settings, secret, registration: None })
         };
         let client = saved.map_err(explain_taken_key).map_err(explain_organization)?;

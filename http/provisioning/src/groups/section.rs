@@ -84,8 +84,7 @@ impl Section for GroupSection {
         if let Some(connection) = ldap_connection.as_ref().filter(|_| id.is_none()) {
             id = Some(find_or_reserve(plan, &group.name, connection.parse().ok())?);
         }
-        let (ms, random) = plan.tenant.node().clock.id_bits();
-        let id = id.unwrap_or(GroupId::new(ms, random));
+        let id = id.unwrap_or(plan.tenant.new_id(GroupId::new));
         let stored = plan.view().get::<Group>((Scope::Tenant, id))?;
         let in_ldap = stored.as_ref().filter(|stored| stored.source.is_managed());
         if in_ldap.map(|stored| stored.source.name()) != ldap_connection {

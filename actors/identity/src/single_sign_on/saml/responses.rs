@@ -193,8 +193,7 @@ impl Saml<'_> {
                 is_idp_initiated: false,
             });
         }
-        let code =
-            Secret::new(Purpose::Code, self.tenant.number(), &self.tenant.node().clock.random());
+        let code = self.tenant.new_secret(Purpose::Code);
         let login = match (verdict, page) {
             (Verdict::Valid(assertion), Some(page)) if assertion.is_unsolicited => {
                 let url = Secret::given(&page.with_parameters([("code", code.expose())]));
