@@ -9,7 +9,7 @@ use crate::secret::SecretHash;
 use crate::timestamp::Timestamp;
 
 /// An account at a provider, as the provider describes it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Account {
     /// The name of the provider in the settings.
     pub provider: String,

@@ -239,7 +239,9 @@ impl RunningImport {
         let mut identities = Vec::new();
         for (provider, subject) in user.identities {
             match self.issuer(&provider).await? {
-                Some(issuer) => identities.push(account(provider, issuer, subject)),
+                Some(issuer) => {
+                    identities.push(Account { provider, issuer, subject, ..Account::default() })
+                }
                 None => unknown.push(provider),
             }
         }
@@ -291,21 +293,5 @@ impl RunningImport {
             self.issuers.insert(provider.into(), issuer);
         }
         Ok(self.issuers.get(provider).cloned())
-    }
-}
-
-fn account(provider: String, issuer: String, subject: String) -> Account {
-    Account {
-        provider,
-        issuer,
-        subject,
-        email: None,
-        email_verified: false,
-        first_name: None,
-        last_name: None,
-        avatar: None,
-        groups: Vec::new(),
-        has_more_groups: false,
-        auth_time: None,
     }
 }

@@ -11,11 +11,11 @@ use quick_cache::sync::Cache;
 use serde_json::Value;
 use tokio::sync::Mutex;
 
-use super::UpstreamError;
 use super::groups::GROUPS;
 use super::jws::ProviderKeys;
 use super::oidc::usual_name;
 use super::provider::{Kind, Provider, ProviderQuirks};
+use super::{UpstreamError, get_request};
 use crate::clock::SharedClock;
 use crate::outbound::{Outbound, is_web_url};
 
@@ -231,10 +231,7 @@ pub(super) fn is_same_host(named: &str, requested: &str) -> bool {
 }
 
 async fn get(provider: &Provider, url: &str, client: &Outbound) -> Result<Value, UpstreamError> {
-    let request = oauth2::http::Request::get(url)
-        .header("accept", "application/json")
-        .body(Vec::new())
-        .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
+    let request = get_request(url, "application/json", None)?;
     let (host, trust) = (provider.host.as_deref(), provider.trust.as_ref());
     let answer = client.send_as(request, provider.source_of(url), host, trust).await?;
     if answer.status() != oauth2::http::StatusCode::OK {

@@ -13,7 +13,9 @@ use super::code_flow::build_authorization_url;
 use super::exchange::{ClientAuthentication, Tokens, exchange};
 use super::oidc::split;
 use super::provider::{Kind, Provider};
-use super::{AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, name, picture};
+use super::{
+    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, get_request, name, picture,
+};
 
 const SCOPES: &str = "read:user user:email";
 
@@ -93,9 +95,7 @@ pub async fn account(
         first_name: name(given.as_deref()),
         last_name: name(family.as_deref()),
         avatar: picture(user.avatar_url.as_deref()),
-        groups: Vec::new(),
-        has_more_groups: false,
-        auth_time: None,
+        ..Account::default()
     };
     Ok((account, tokens))
 }
@@ -128,11 +128,7 @@ async fn get<T: DeserializeOwned>(
     url: &str,
     token: &Secret,
 ) -> Result<Option<(T, bool)>, UpstreamError> {
-    let request = oauth2::http::Request::get(url)
-        .header("accept", "application/vnd.github+json")
-        .header("authorization", format!("Bearer {}", token.expose()))
-        .body(Vec::new())
-        .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
+    let request = get_request(url, "application/vnd.github+json", Some(token))?;
     let answer = upstream.call(provider, request).await?;
     let mut links = answer.headers().get_all(LINK).iter().filter_map(|link| link.to_str().ok());
     let has_next = links.any(|link| link.contains(r#"rel="next""#));

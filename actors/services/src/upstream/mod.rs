@@ -247,6 +247,14 @@ impl UpstreamClient {
     }
 }
 
+fn get_request(url: &str, accept: &str, token: Option<&Secret>) -> Result<Request, UpstreamError> {
+    let mut request = oauth2::http::Request::get(url).header("accept", accept);
+    if let Some(token) = token {
+        request = request.header("authorization", format!("Bearer {}", token.expose()));
+    }
+    request.body(Vec::new()).map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))
+}
+
 /// Rejects responses of an overloaded or failed server, regardless of their body. The request can
 /// be retried.
 fn check_status(answer: Response, target_host: String) -> Result<Response, OutboundError> {

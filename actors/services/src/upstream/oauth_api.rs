@@ -11,8 +11,8 @@ use super::exchange::{ClientAuthentication, Tokens, exchange};
 use super::oidc::split;
 use super::provider::Provider;
 use super::{
-    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, invalid_response, name,
-    picture, subject,
+    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, get_request,
+    invalid_response, name, picture, subject,
 };
 
 /// Endpoints of a provider, and the places of the user's data in the response of its API.
@@ -68,11 +68,7 @@ pub async fn account(
     let tokens = exchange(upstream, provider, &url, &callback, api.authentication).await?;
     let access = tokens.access.clone().ok_or(UpstreamError::LoginRejected(None))?;
     let url = at(base, api.user);
-    let request = oauth2::http::Request::get(&url)
-        .header("accept", "application/json")
-        .header("authorization", format!("Bearer {}", access.expose()))
-        .body(Vec::new())
-        .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
+    let request = get_request(&url, "application/json", Some(&access))?;
     let answer = upstream.call(provider, request).await?;
     if answer.status() != StatusCode::OK {
         return Err(invalid_response(provider, format!("{url} answered {}", answer.status())));
@@ -108,9 +104,7 @@ fn person(provider: &Provider, api: &OAuthApi, user: &Value) -> Result<Account, 
         first_name: name(given.as_deref()),
         last_name: name(family.as_deref()),
         avatar: picture(text(fields.picture).as_deref()),
-        groups: Vec::new(),
-        has_more_groups: false,
-        auth_time: None,
+        ..Account::default()
     })
 }
 

@@ -23,8 +23,8 @@ use super::exchange::{ClientAuthentication, Tokens, exchange};
 use super::jws::{JwsError, VerifiedToken};
 use super::provider::{Kind, Provider, ProviderQuirks};
 use super::{
-    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, invalid_response, name,
-    picture, subject,
+    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, get_request,
+    invalid_response, name, picture, subject,
 };
 
 /// Maximum difference between an issuer's clock and the local clock.
@@ -265,11 +265,7 @@ async fn userinfo(
     else {
         return Ok(Some(Claims::default()));
     };
-    let request = oauth2::http::Request::get(url)
-        .header("accept", "application/json, application/jwt")
-        .header("authorization", format!("Bearer {}", access.expose()))
-        .body(Vec::new())
-        .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
+    let request = get_request(url, "application/json, application/jwt", Some(access))?;
     let response = upstream.call(provider, request).await;
     let is_temporary = response.as_ref().ok().is_none_or(|answer| {
         answer.status().is_server_error() || answer.status() == StatusCode::TOO_MANY_REQUESTS
