@@ -87,8 +87,8 @@ impl LocalNode {
         self.shards.get(shard)?.known_leader().max(reported)
     }
 
-    /// See [`Runtime::wait_for_new_leader`].
-    pub(crate) async fn wait_for_new_leader(&self, shard: ShardId, peer: u64, term: u64) {
+    /// Returns when a node other than this peer leads the shard in a later term than this.
+    pub async fn wait_for_new_leader(&self, shard: ShardId, peer: u64, term: u64) {
         let (Some(handle), Some(gateway)) = (self.shards.get(shard), self.gateway.get()) else {
             return std::future::pending().await;
         };
@@ -107,7 +107,11 @@ impl LocalNode {
         }
     }
 
-    /// See [`Runtime::find_leader`].
+    /// Returns the location of a shard's leader. Waits until the leader is known and can be reached,
+    /// or until the quorum is lost.
+    ///
+    /// Nodes in `contacted` have replied that they do not lead. They are contacted again only if there is
+    /// no other candidate, and no `hint` from one of them.
     pub async fn find_leader(
         &self,
         shard: ShardId,
@@ -179,28 +183,9 @@ impl Runtime {
         self.node().shards.shard_of(number)
     }
 
-    /// Returns the location of a shard's leader. Waits until the leader is known and can be reached,
-    /// or until the quorum is lost.
-    ///
-    /// Nodes in `contacted` have replied that they do not lead. They are contacted again only if there is
-    /// no other candidate, and no `hint` from one of them.
-    pub async fn find_leader(
-        &self,
-        shard: ShardId,
-        contacted: &BTreeSet<u64>,
-        hint: Option<u64>,
-    ) -> Result<Leader, RequestError> {
-        self.node().find_leader(shard, contacted, hint).await
-    }
-
     /// The leader of a shard, as far as this node has seen.
     pub fn leader_of(&self, shard: ShardId) -> Option<u64> {
         self.node().leader_of(shard).map(|(_, leader)| leader)
-    }
-
-    /// Returns when a node other than this peer leads the shard in a later term than this.
-    pub async fn wait_for_new_leader(&self, shard: ShardId, peer: u64, term: u64) {
-        self.node().wait_for_new_leader(shard, peer, term).await;
     }
 
     /// The settings of a tenant, which is identified by its API key or else by its id or slug.

@@ -15,7 +15,7 @@ use janua_openid_state::{
 use janua_state::frame::command::Rejection;
 use quick_cache::sync::Cache;
 
-use crate::{Decision, ErrorCode, OAuthError, Provider};
+use crate::{ErrorCode, OAuthError, Provider};
 
 /// Time that a device waits between two polls.
 pub const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -112,26 +112,8 @@ impl Provider {
         Ok(pending.await?.map(|(_, device)| device.request))
     }
 
-    /// Approves a device in the session of the context, and records the grant.
-    pub async fn approve_device(
-        &self,
-        context: &Context,
-        user_code: &str,
-        decision: Decision<'_>,
-    ) -> Result<(), RequestError> {
-        self.decide(context, user_code, Some(self.approval(context, decision))).await
-    }
-
-    /// Denies the request of a device.
-    pub async fn deny_device(
-        &self,
-        context: &Context,
-        user_code: &str,
-    ) -> Result<(), RequestError> {
-        self.decide(context, user_code, None).await
-    }
-
-    async fn decide(
+    /// Approves a device in the session of the context and records the grant. Without an approval, it denies the request.
+    pub async fn decide_device(
         &self,
         context: &Context,
         user_code: &str,

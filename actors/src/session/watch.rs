@@ -163,7 +163,7 @@ impl SessionWatch {
                 Leader::Local => runtime.watch_locally(*key).await,
                 Leader::Remote { node, term } => tokio::select! {
                     reason = runtime.watch_remotely(*key, node) => reason,
-                    () = runtime.wait_for_new_leader(shard.id(), node, term) => None,
+                    () = runtime.node().wait_for_new_leader(shard.id(), node, term) => None,
                 },
             };
             match reason {

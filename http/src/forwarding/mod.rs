@@ -214,7 +214,7 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         }
         let runtime = self.app.runtime()?;
         self.search.set_shard(shard);
-        let leader = runtime.find_leader(shard, &self.search.contacted, retry.hint);
+        let leader = runtime.node().find_leader(shard, &self.search.contacted, retry.hint);
         let leader = timeout_at(self.deadline, leader).await.map_err(|_| leaderless())?;
         match leader.map_err(Error::from)? {
             Leader::Local => {
@@ -265,7 +265,7 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             // A streamed body cannot be sent again, and the code that reads it writes to the new
             // leader.
             () = async {
-                runtime.wait_for_new_leader(shard, peer, term).await;
+                runtime.node().wait_for_new_leader(shard, peer, term).await;
                 sleep(GRACE + gateway.round_trip(peer) * GRACE_ROUND_TRIPS).await;
             }, if !lines => Err(CallError::Unknown),
             () = gateway.wait_for_silence(peer) => Err(CallError::Unknown),

@@ -15,7 +15,7 @@ use janua_state::identity::users::User;
 use super::codes::{generate_backup_codes, hash_of_backup_code};
 use super::enrolment::{hashes, join_codes};
 use super::{Mfa, OpenLogin, StepResult};
-use crate::passkeys::{Passkeys, VerifiedAssertion};
+use crate::passkeys::Passkeys;
 
 /// Second factor that a client presents.
 #[derive(Debug, Clone)]
@@ -113,7 +113,7 @@ impl Mfa<'_> {
             Factor::Passkey(signed) => {
                 let accepts_purpose =
                     |purpose: &CeremonyPurpose| *purpose == CeremonyPurpose::SecondFactor(*token);
-                let VerifiedAssertion(assertion) =
+                let assertion =
                     Passkeys::of(self.tenant).verify(context, &signed, accepts_purpose).await?;
                 Ok(Proof::Passkey(Box::new(assertion)))
             }

@@ -27,9 +27,6 @@ pub enum PasskeyOwner {
     SecondFactor(Secret),
 }
 
-/// Assertion that is verified as far as one node can verify it.
-pub(crate) struct VerifiedAssertion(pub Assertion);
-
 impl Passkeys<'_> {
     /// Creates a challenge for a passkey. The response does not reveal if an address has a passkey
     /// or an account.
@@ -101,7 +98,7 @@ impl Passkeys<'_> {
         let context = &context.on_device(device);
         let logged_in = self.tenant.propose_with(context, async {
             let accepts = |purpose: &CeremonyPurpose| matches!(purpose, CeremonyPurpose::LogIn(_));
-            let VerifiedAssertion(assertion) = self.verify(context, signed, accepts).await?;
+            let assertion = self.verify(context, signed, accepts).await?;
             self.refresh_entry(context, &assertion).await?;
             let (new, secrets) = self.tenant.new_session(context, device).await?;
             Ok(PreparedCommand::new(&LogIn { assertion, new })?.with_secrets(secrets))
@@ -141,7 +138,7 @@ impl Passkeys<'_> {
         context: &Context,
         signed: &AssertionResponse,
         accepts: impl Fn(&CeremonyPurpose) -> bool,
-    ) -> Result<VerifiedAssertion, RequestError> {
+    ) -> Result<Assertion, RequestError> {
         let client = ClientData::read(&signed.client_data).ok_or_else(|| {
             RequestError::field(
                 "response.clientDataJSON",
@@ -158,7 +155,7 @@ impl Passkeys<'_> {
             return Err(self.fail(context, ceremony.challenge, None, "unknown_passkey").await);
         };
         match self.check_assertion(&client, signed, &ceremony, &passkey).await {
-            Ok(assertion) => Ok(VerifiedAssertion(assertion)),
+            Ok(assertion) => Ok(assertion),
             Err(VerificationError::Internal(error)) => Err(error),
             Err(VerificationError::Rejected(reason)) => {
                 if reason == POSSIBLE_CLONE {

@@ -6,7 +6,6 @@ mod registration;
 mod relying_party;
 
 pub use authentication::PasskeyOwner;
-pub(crate) use authentication::VerifiedAssertion;
 pub use foreign::ForeignPasskey;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;

@@ -8,8 +8,6 @@ use janua_state::identity::users::User;
 use unicode_normalization::UnicodeNormalization;
 use zxcvbn::Score;
 
-use crate::users::Registration;
-
 /// Maximum length of a password, in characters (NIST SP 800-63B-4 §3.1.1.2 recommends at least 64).
 pub const MAX_PASSWORD_LENGTH: usize = 256;
 
@@ -39,11 +37,6 @@ pub struct Rules {
 }
 
 impl Rules {
-    pub(crate) fn new(settings: &settings::Passwords, registration: &Registration) -> Self {
-        let names = [&registration.first_name, &registration.last_name];
-        Self::of(settings, registration.email.as_str(), names)
-    }
-
     /// Returns the rules for an existing user.
     pub fn of_user(settings: &settings::Passwords, user: &User) -> Self {
         let profile = &user.profile;

@@ -3,8 +3,6 @@
 //! Both change two shards, in steps that can be repeated. The sweeper removes tenants that were
 //! left incomplete.
 
-use std::sync::Arc;
-
 use janua_actors::bootstrap::api_key_record;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
@@ -200,7 +198,7 @@ impl Tenants<'_> {
             Ok(()) => Ok(tenant),
             // An earlier request with the same idempotency key has already created the tenant.
             Err(RequestError::Rejected(Rejection::AlreadyExists, _)) => {
-                recorded(node, number).await?.ok_or_else(lost)
+                node.get_anywhere::<Tenant>(number, ()).await?.ok_or_else(lost)
             }
             Err(error) => Err(error),
         }
@@ -218,7 +216,8 @@ impl Tenants<'_> {
             registry.tenant_number_by_name(&name)?
         };
         let Some(number) = number else { return Ok(name) };
-        Ok(recorded(self.runtime.node(), number).await?.map_or(name, |tenant| tenant.id))
+        let tenant = self.runtime.node().get_anywhere::<Tenant>(number, ()).await?;
+        Ok(tenant.map_or(name, |tenant| tenant.id))
     }
 
     /// Erases a tenant with all its data. When this returns, no user can log in. The erasure of a large tenant
@@ -255,14 +254,6 @@ impl Tenants<'_> {
         ractor::concurrency::spawn(async move { remove(&node, number).await.ok() });
         Ok(())
     }
-}
-
-/// Reads a tenant's record, even if another node leads its shard.
-async fn recorded(
-    node: &Arc<LocalNode>,
-    number: TenantNumber,
-) -> Result<Option<Tenant>, RequestError> {
-    node.get_anywhere(number, ()).await
 }
 
 fn lost() -> RequestError {

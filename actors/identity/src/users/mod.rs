@@ -112,7 +112,8 @@ impl<'a> Users<'a> {
             if !hidden && context.idempotency.is_none() && self.has_account(email).await? {
                 return Err(Rejection::EmailAlreadyExists.into());
             }
-            let rules = passwords::Rules::new(&settings.passwords, &registration);
+            let names = [&registration.first_name, &registration.last_name];
+            let rules = passwords::Rules::of(&settings.passwords, email, names);
             let password = Passwords::of(self.tenant)
                 .hash_new(self.tenant.payer(None), registration.password, rules)
                 .await?;

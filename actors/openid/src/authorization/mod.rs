@@ -165,7 +165,8 @@ impl Provider {
                 Box::pin(issued).await.map(|response| response.as_deref().map(Secret::given))
             }
             Target::Device { user_code } => {
-                self.approve_device(context, user_code, decision).await.map(|()| None)
+                let approval = self.approval(context, decision);
+                self.decide_device(context, user_code, Some(approval)).await.map(|()| None)
             }
         };
         result.map_err(|error| match error {

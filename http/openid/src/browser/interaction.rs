@@ -299,7 +299,7 @@ impl Interaction<'_> {
         };
         let context = self.call.context().for_step().by(caller);
         let t = &self.page.frame.t.openid;
-        match self.provider.deny_device(&context, user_code).await {
+        match self.provider.decide_device(&context, user_code, None).await {
             Ok(()) => {
                 views::result(&self.page, "shield", &t.device_denied_title, &t.device_denied_lead)
             }
