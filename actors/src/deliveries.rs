@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
-use janua_state::cluster::{Cluster, DeliveryPause, ResumeDeliveries};
+use janua_state::cluster::{Cluster, DeliveryPause};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::{Pause, Suspension};
 
-use crate::context::Context;
 use crate::error::RequestError;
 use crate::runtime::{LocalNode, Runtime};
 
@@ -59,11 +58,6 @@ impl Runtime {
         let records = self.node().shards.of(TenantNumber::CLUSTER).follow().ok()?;
         let pause = View::new(&records, TenantNumber::CLUSTER).get::<DeliveryPause>(()).ok()??;
         Some(pause.since)
-    }
-
-    /// Ends the pause. The senders of all nodes continue within a second.
-    pub async fn resume_deliveries(&self, context: &Context) -> Result<(), RequestError> {
-        self.cluster(context, &ResumeDeliveries).await
     }
 
     pub(crate) fn pause_warning(&self) -> Option<&'static str> {

@@ -18,7 +18,7 @@ use janua_base::payer::Party;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_state::cluster::hosts::TenantHost;
 use janua_state::frame::authorization::{Authorization, Principal};
-use janua_state::frame::command::Rejection;
+use janua_state::frame::command::{Command, Rejection};
 use janua_state::identity::email_verification::AccountProof;
 use parking_lot::Mutex;
 
@@ -109,6 +109,11 @@ impl Call {
             account_proof: AccountProof::default(),
             exceeds_rate_limit: self.limited_for.is_some(),
         }
+    }
+
+    /// Proposes a command that needs no preparation to the tenant of the request.
+    pub async fn propose<C: Command>(&self, command: C) -> Result<C::Reply, Error> {
+        Ok(self.tenant()?.propose(&self.context(), command).await?)
     }
 
     /// Returns the context of a login with the `deviceToken` of its request.

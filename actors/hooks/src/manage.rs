@@ -8,7 +8,7 @@ use janua_actors::proposal::{PreparedCommand, text};
 use janua_base::encryption::Key;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::url_source::UrlSource;
-use janua_hooks_state::{Delete, Hook, HookSettings, Point, RotateSecret, Set};
+use janua_hooks_state::{Hook, HookSettings, Point, RotateSecret, Set};
 use janua_state::frame::command::ApplyError;
 use janua_state::frame::ended_secret::EncryptedSecret;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -72,11 +72,6 @@ impl Hooks<'_> {
             Ok(PreparedCommand::new(&RotateSecret { point, secret })?.with_secrets(plain))
         });
         rotated.await?.with_secrets()
-    }
-
-    /// Deletes a hook.
-    pub async fn delete(self, context: &Context, point: Point) -> Result<(), RequestError> {
-        self.tenant.propose(context, Delete { point }).await
     }
 
     /// Lists the hooks, by the names of their points.

@@ -15,7 +15,7 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::identity::api_keys::{
-    AddRoutes, ApiKey, ApiKeyKind, Create, Revoke, Rotate, Update, Usage,
+    AddRoutes, ApiKey, ApiKeyKind, Create, Rotate, Update, Usage,
 };
 
 /// Number of characters of a key that are stored, so that people can recognise it. The other
@@ -203,11 +203,6 @@ impl<'a> ApiKeys<'a> {
             Ok(PreparedCommand::new(&rotate)?.with_secrets(secret))
         });
         Ok(new_key(rotated.await?.with_secrets()?))
-    }
-
-    /// Revokes an API key with all its secrets.
-    pub async fn revoke(self, context: &Context, id: ApiKeyId) -> Result<(), RequestError> {
-        self.tenant.propose(context, Revoke { id }).await
     }
 
     /// Finds an API key by its id.

@@ -6,7 +6,7 @@ use janua_actors::proposal::{PreparedCommand, text};
 use janua_actors::tenant::LimitKey;
 use janua_base::encryption::Encrypted;
 use janua_base::secret::SecretHash;
-use janua_ldap_state::{Create, Delete, LdapConnection, LdapConnectionId, Settings, Update};
+use janua_ldap_state::{Create, LdapConnection, LdapConnectionId, Settings, Update};
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
@@ -97,11 +97,6 @@ impl Ldap<'_> {
         let stored =
             text(key.decrypt(LdapConnection::PASSWORD_CONTEXT, &connection.bind_password)?)?;
         Ok(may_change && stored.hash() == SecretHash::of(password.expose_sent()))
-    }
-
-    /// Deletes a connection.
-    pub async fn delete(self, context: &Context, id: LdapConnectionId) -> Result<(), RequestError> {
-        self.tenant.propose(context, Delete { id }).await
     }
 
     /// Reads a connection.

@@ -11,8 +11,8 @@ use janua_base::network::Network;
 use janua_base::search::searchable;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_openid_state::{
-    AuthMethod, Client, ClientId, ClientSettings, CreateClient, DeleteClient, ExchangeRule,
-    Registration, RotateSecret, Source, UpdateClient, Workload,
+    AuthMethod, Client, ClientId, ClientSettings, CreateClient, ExchangeRule, Registration,
+    RotateSecret, Source, UpdateClient, Workload,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -332,10 +332,5 @@ impl Provider {
     fn new_client_secret(&self, settings: &ClientSettings) -> Secret {
         let is_key = settings.sdk.is_some();
         self.tenant.new_secret(if is_key { Purpose::SecretKey } else { Purpose::ClientSecret })
-    }
-
-    /// Deletes a client, which ends its tokens.
-    pub async fn delete_client(&self, context: &Context, id: ClientId) -> Result<(), RequestError> {
-        self.tenant.propose(context, DeleteClient { id }).await
     }
 }

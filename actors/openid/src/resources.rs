@@ -9,8 +9,8 @@ use janua_actors::error::RequestError;
 use janua_actors::settings::Settings;
 use janua_base::error::StorageError;
 use janua_openid_state::{
-    CreateResourceServer, DeleteResourceServer, ResourceServer, ResourceServerId, RightsHistory,
-    Scope, UpdateResourceServer, same_identifier, scopes,
+    CreateResourceServer, ResourceServer, ResourceServerId, RightsHistory, Scope,
+    UpdateResourceServer, same_identifier, scopes,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -138,15 +138,6 @@ impl Provider {
         self.check_scope_groups(update.scopes.as_deref_mut().unwrap_or_default()).await?;
         let server = self.tenant.propose(context, update).await?;
         self.read(|view| shown(view, server)).await
-    }
-
-    /// Deletes a resource server, which ends its tokens.
-    pub async fn delete_resource_server(
-        &self,
-        context: &Context,
-        id: ResourceServerId,
-    ) -> Result<(), RequestError> {
-        self.tenant.propose(context, DeleteResourceServer { id }).await
     }
 
     /// Finds a resource server by its id.

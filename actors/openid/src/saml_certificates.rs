@@ -11,8 +11,8 @@ use janua_base::ids::TenantNumber;
 use janua_base::secret::Secret;
 use janua_identity::single_sign_on::SamlRuntime;
 use janua_openid_state::{
-    ActivateSamlCertificate, AddSamlCertificate, Client, ClientSettings, DeleteSamlCertificate,
-    SamlCertificate, SamlCertificateId, SamlKey, SamlKeys,
+    AddSamlCertificate, Client, ClientSettings, SamlCertificate, SamlCertificateId, SamlKey,
+    SamlKeys,
 };
 use janua_saml::{Certificate, InvalidKeyPair, KeyPair, Signer};
 use janua_services::clock::Clock;
@@ -81,24 +81,6 @@ impl Provider {
             PreparedCommand::new(&AddSamlCertificate { key, is_fallback: false })
         });
         Ok(added.await?.reply)
-    }
-
-    /// Signs with a certificate from now on.
-    pub async fn activate_saml_certificate(
-        &self,
-        context: &Context,
-        id: SamlCertificateId,
-    ) -> Result<SamlCertificate, RequestError> {
-        self.tenant.propose(context, ActivateSamlCertificate(id)).await
-    }
-
-    /// Deletes a certificate. `InvalidInput` means that it is active.
-    pub async fn delete_saml_certificate(
-        &self,
-        context: &Context,
-        id: SamlCertificateId,
-    ) -> Result<(), RequestError> {
-        self.tenant.propose(context, DeleteSamlCertificate(id)).await
     }
 
     /// Returns the command that must precede a SAML client of a tenant without a certificate.

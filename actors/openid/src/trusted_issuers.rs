@@ -6,8 +6,8 @@ use janua_actors::context::Context;
 use janua_actors::error::{REQUIRED, RequestError};
 use janua_base::url_source::UrlSource;
 use janua_openid_state::{
-    CreateTrustedIssuer, DeleteTrustedIssuer, KeySource, TrustedIssuer, TrustedIssuerId,
-    UpdateTrustedIssuer, same_identifier,
+    CreateTrustedIssuer, KeySource, TrustedIssuer, TrustedIssuerId, UpdateTrustedIssuer,
+    same_identifier,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -105,15 +105,6 @@ impl Provider {
         }
         let (max_ttl, is_enabled) = (fields.max_ttl, fields.is_enabled);
         self.tenant.propose(context, UpdateTrustedIssuer { id, keys, max_ttl, is_enabled }).await
-    }
-
-    /// Deletes a trusted issuer, which ends the tokens of its clients.
-    pub async fn delete_trusted_issuer(
-        &self,
-        context: &Context,
-        id: TrustedIssuerId,
-    ) -> Result<(), RequestError> {
-        self.tenant.propose(context, DeleteTrustedIssuer { id }).await
     }
 
     /// Finds a trusted issuer by its id.

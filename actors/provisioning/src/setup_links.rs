@@ -15,7 +15,7 @@ use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, Connectio
 use janua_identity::upstream::{FlowParams, SETUP_PAGE, StartedFlow, UpstreamLogins};
 use janua_provisioning_state::scim::{ScimClientRequest, ScimClientRequests};
 use janua_provisioning_state::setup_links::{
-    CompleteSetup, CreateSetupLink, RevokeSetupLinks, SetupLink, SetupToken,
+    CompleteSetup, CreateSetupLink, SetupLink, SetupToken,
 };
 use janua_state::features::upstream::Purpose as FlowPurpose;
 use janua_state::frame::authorization::Authorization;
@@ -107,11 +107,6 @@ impl<'a> SetupLinks<'a> {
         });
         let (link, url) = created.await?.with_secrets()?;
         Ok(CreatedSetupLink { url, expires: link.expires })
-    }
-
-    /// Revokes all setup links of the organization of the request.
-    pub async fn revoke_all(self, context: &Context) -> Result<(), RequestError> {
-        self.tenant.propose(context, RevokeSetupLinks).await
     }
 
     /// Returns the state of the setup that a link permits.

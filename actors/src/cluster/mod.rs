@@ -12,9 +12,7 @@ pub mod restore;
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::Secret;
-use janua_state::cluster::{
-    CancelDrain, Cluster, Drain, Maintenance, RecordMaintenance, SetPlacement,
-};
+use janua_state::cluster::Cluster;
 use janua_state::frame::command::Command;
 
 use crate::context::Context;
@@ -45,33 +43,5 @@ impl Runtime {
     /// The key for the idempotency records of the cluster.
     pub fn cluster_idempotency_key(&self) -> Key {
         self.node().cluster_key.derive("idempotency")
-    }
-
-    /// Starts to move all replicas away from a node, which is then removed.
-    pub async fn drain_node(&self, context: &Context, drain: &Drain) -> Result<(), RequestError> {
-        self.cluster(context, drain).await
-    }
-
-    /// Ends the removal of a node.
-    pub async fn cancel_drain(&self, context: &Context, node: u64) -> Result<(), RequestError> {
-        self.cluster(context, &CancelDrain { node }).await
-    }
-
-    /// Changes the settings for the placement of shards.
-    pub async fn set_placement(
-        &self,
-        context: &Context,
-        change: &SetPlacement,
-    ) -> Result<(), RequestError> {
-        self.cluster(context, change).await
-    }
-
-    /// Writes the event of an action that changes no record.
-    pub async fn record_maintenance(
-        &self,
-        context: &Context,
-        action: Maintenance,
-    ) -> Result<(), RequestError> {
-        self.cluster(context, &RecordMaintenance(action)).await
     }
 }

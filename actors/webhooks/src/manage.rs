@@ -15,7 +15,7 @@ use janua_state::frame::limits::Exhausted;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::audit;
 use janua_webhooks_state::{
-    AttemptResult, Delete, Delivery, DeliveryId, DeliveryState, Health, Redeliver, ReplayEvents,
+    AttemptResult, Delivery, DeliveryId, DeliveryState, Health, Redeliver, ReplayEvents,
     RotateSecret, Webhook, WebhookId, may_read_history,
 };
 use serde_json::{Value, json};
@@ -99,11 +99,6 @@ impl Webhooks {
             Ok(PreparedCommand::new(&rotate)?.with_secrets(secret))
         });
         rotated.await?.with_secrets()
-    }
-
-    /// Deletes a webhook.
-    pub async fn delete(&self, context: &Context, id: WebhookId) -> Result<(), RequestError> {
-        self.tenant.propose(context, Delete { id }).await
     }
 
     /// Lists the webhooks, oldest first.

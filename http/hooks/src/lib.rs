@@ -84,7 +84,7 @@ async fn set(
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    Hooks::of(call.tenant()?).delete(&call.context(), call.parameter("point")?).await?;
+    call.propose(records::Delete { point: call.parameter("point")? }).await?;
     Ok(Done("Hook deleted successfully"))
 }
 

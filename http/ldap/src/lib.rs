@@ -103,7 +103,7 @@ async fn update(
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    Ldap::of(call.tenant()?).delete(&call.context(), call.parameter("ldapId")?).await?;
+    call.propose(records::Delete { id: call.parameter("ldapId")? }).await?;
     Ok(Done("LDAP connection deleted successfully"))
 }
 

@@ -17,6 +17,7 @@ use janua_http::response::serialize;
 use janua_http::types::fields::{Email, FieldValue};
 use janua_identity::organizations::Invitations;
 use janua_provisioning_actors::setup_links::SetupLinks;
+use janua_provisioning_state::setup_links::RevokeSetupLinks;
 use janua_state::frame::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -81,6 +82,6 @@ fn create_for_page(tenant: &TenantRef, context: Context) -> BoxFuture<'_, Result
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
-    SetupLinks::of(call.tenant()?).revoke_all(&call.context()).await?;
+    call.propose(RevokeSetupLinks).await?;
     Ok(Done("Setup links revoked successfully"))
 }

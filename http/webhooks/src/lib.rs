@@ -19,6 +19,7 @@ use janua_http::response::pagination::{ListId, PageQuery};
 use janua_http::types::fields::FieldValue;
 use janua_state::frame::permission::Permission;
 use janua_webhooks_actors::{NewWebhook, SignedPayload, TestError, WebhookChanges};
+use janua_webhooks_state::Delete;
 
 use self::types::{
     CreateWebhookRequest, CreatedWebhook, Deliveries, Delivery, ReplayRequest,
@@ -176,7 +177,7 @@ async fn update(
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameter("webhookId")?;
-    webhooks_of(&call)?.delete(&call.context(), id).await?;
+    call.propose(Delete { id }).await?;
     Ok(Done("Webhook deleted successfully"))
 }
 

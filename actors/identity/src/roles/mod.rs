@@ -14,11 +14,9 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::{self, Permission, Permissions};
 use janua_state::frame::view::View;
 use janua_state::identity::roles::{
-    AssignRole, CreateRole, CreateTenantRole, CustomRoleId, DefinePermission, DeletePermission,
-    DeleteRole, DeleteTenantRole, Grants, PermissionDefinition, Role, RoleId, RoleKey, SystemRole,
-    TenantRole, UnassignRole, UpdatePermission, UpdateRole, UpdateTenantRole,
+    AssignRole, CreateRole, CustomRoleId, DeleteRole, Grants, PermissionDefinition, Role, RoleId,
+    SystemRole, TenantRole, UnassignRole, UpdateRole,
 };
-pub use resources::ResourceGrants;
 
 use crate::organizations::{MemberInfo, Members};
 
@@ -239,33 +237,6 @@ impl<'a> Roles<'a> {
         Ok(self.tenant.view(&records).tenant_roles()?)
     }
 
-    /// Creates a role for all organizations.
-    pub async fn create_tenant_role(
-        self,
-        context: &Context,
-        create: CreateTenantRole,
-    ) -> Result<TenantRole, RequestError> {
-        self.tenant.propose(context, create).await
-    }
-
-    /// Changes a tenant role. The change applies in every organization at once.
-    pub async fn update_tenant_role(
-        self,
-        context: &Context,
-        update: UpdateTenantRole,
-    ) -> Result<TenantRole, RequestError> {
-        self.tenant.propose(context, update).await
-    }
-
-    /// Deletes a tenant role, and ends all its grants.
-    pub async fn delete_tenant_role(
-        self,
-        context: &Context,
-        key: RoleKey,
-    ) -> Result<(), RequestError> {
-        self.tenant.propose(context, DeleteTenantRole { key }).await
-    }
-
     /// Lists the permissions that roles can grant.
     pub async fn permissions(self) -> Result<KnownPermissions, RequestError> {
         let records = self.tenant.read().await?;
@@ -280,32 +251,5 @@ impl<'a> Roles<'a> {
         });
         let predefined = known.filter(|one| definitions.is_predefined(&one.permission)).collect();
         Ok(KnownPermissions { predefined, defined: view.list::<PermissionDefinition>(())? })
-    }
-
-    /// Defines a permission of the tenant's application.
-    pub async fn define_permission(
-        self,
-        context: &Context,
-        definition: PermissionDefinition,
-    ) -> Result<PermissionDefinition, RequestError> {
-        self.tenant.propose(context, DefinePermission { definition }).await
-    }
-
-    /// Changes a permission of the tenant's application. Its roles apply in every organization at once.
-    pub async fn update_permission(
-        self,
-        context: &Context,
-        update: UpdatePermission,
-    ) -> Result<PermissionDefinition, RequestError> {
-        self.tenant.propose(context, update).await
-    }
-
-    /// Deletes a permission of the tenant's application, and ends all its grants.
-    pub async fn delete_permission(
-        self,
-        context: &Context,
-        permission: Permission,
-    ) -> Result<(), RequestError> {
-        self.tenant.propose(context, DeletePermission { permission }).await
     }
 }

@@ -7,33 +7,14 @@ use janua_actors::runtime::LocalNode;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::ShardId;
 use janua_state::cluster::moves::StartMove;
-use janua_state::identity::tenants::{Reactivate, Resume, Suspend};
+use janua_state::identity::tenants::Suspend;
 
 use super::Tenants;
 
 impl Tenants<'_> {
-    /// Suspends a tenant. When this returns, every node rejects its requests.
-    pub async fn suspend(self, context: &Context, tenant: &TenantRef) -> Result<(), RequestError> {
-        tenant.propose(context, Suspend { purge_after: None }).await
-    }
-
     /// Suspends a tenant, and erases it after `tenancy.keep_deleted`.
     pub async fn delete(self, context: &Context, tenant: &TenantRef) -> Result<(), RequestError> {
         tenant.propose(context, Suspend { purge_after: Some(tenant.node().keep_deleted) }).await
-    }
-
-    /// Ends the suspension of a tenant, and cancels its deletion.
-    pub async fn reactivate(
-        self,
-        context: &Context,
-        tenant: &TenantRef,
-    ) -> Result<(), RequestError> {
-        tenant.propose(context, Reactivate).await
-    }
-
-    /// Lets a restored copy call its receivers and directories.
-    pub async fn resume(self, context: &Context, tenant: &TenantRef) -> Result<(), RequestError> {
-        tenant.propose(context, Resume).await
     }
 
     /// Starts the move of a tenant, which continues in the background. Its present shard cancels a move.

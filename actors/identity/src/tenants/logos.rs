@@ -4,7 +4,7 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::tenants::{Logo, RemoveLogo, SetLogo};
+use janua_state::identity::tenants::{Logo, SetLogo};
 
 /// Maximum size of a logo in bytes.
 const MAX_BYTES: usize = 128 * 1024;
@@ -45,11 +45,6 @@ impl<'a> TenantLogos<'a> {
             return Err(RequestError::field("image", "must be a PNG, JPEG or WebP file"));
         }
         self.tenant.propose(context, SetLogo { scheme: scheme.into(), logo: Logo(image) }).await
-    }
-
-    /// Removes a logo, if there is one.
-    pub async fn remove(self, context: &Context, scheme: &str) -> Result<(), RequestError> {
-        self.tenant.propose(context, RemoveLogo { scheme: scheme.into() }).await
     }
 }
 

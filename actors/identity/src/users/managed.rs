@@ -10,9 +10,7 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::username::Username;
 use janua_services::hashing::Plaintext;
-use janua_state::features::accounts::{
-    Action, Create, Delete, EndSessions, Manage, Reactivate, Unlock, UpdateAccount,
-};
+use janua_state::features::accounts::{Create, UpdateAccount};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::users as storage;
 use janua_state::identity::users::{Changes, ManagedUser, RequiredAction, User};
@@ -223,43 +221,5 @@ impl Users<'_> {
             )),
             amended => Ok(amended?.reply),
         }
-    }
-
-    /// Applies an action of an administrator to a user.
-    pub async fn manage(
-        self,
-        context: &Context,
-        user: UserId,
-        action: Action,
-    ) -> Result<ManagedUser, RequestError> {
-        self.tenant.propose(context, Manage { user, action }).await
-    }
-
-    /// Approves an account, or ends its suspensions.
-    pub async fn reactivate(
-        self,
-        context: &Context,
-        user: UserId,
-    ) -> Result<ManagedUser, RequestError> {
-        self.tenant.propose(context, Reactivate { user }).await
-    }
-
-    /// Removes the failed attempts of a user.
-    pub async fn unlock(
-        self,
-        context: &Context,
-        user: UserId,
-    ) -> Result<ManagedUser, RequestError> {
-        self.tenant.propose(context, Unlock { user }).await
-    }
-
-    /// Ends every session of a user, and returns their number.
-    pub async fn end_sessions(self, context: &Context, user: UserId) -> Result<u32, RequestError> {
-        self.tenant.propose(context, EndSessions { user }).await
-    }
-
-    /// Deletes the account of a user.
-    pub async fn delete(self, context: &Context, user: UserId) -> Result<(), RequestError> {
-        self.tenant.propose(context, Delete { user }).await
     }
 }

@@ -7,7 +7,6 @@ use janua_actors::personal_data::SecondFactors;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::accounts::{Credential, RemoveCredential};
 use janua_state::features::audit::EventFilter;
 use janua_state::features::login_check::Blocker;
 use janua_state::frame::command::Rejection;
@@ -92,16 +91,6 @@ impl Users<'_> {
             })?,
             codes_locked_until: view.codes_locked_until(user, self.tenant.node().clock.now())?,
         })
-    }
-
-    /// Removes a login method of another person, or ends one of their sessions.
-    pub async fn remove_credential(
-        self,
-        context: &Context,
-        user: UserId,
-        credential: Credential,
-    ) -> Result<(), RequestError> {
-        self.tenant.propose(context, RemoveCredential { user, credential }).await
     }
 
     /// Sends a mail to a user, within the limits of the address. Unlike the public endpoints, it reports a mail that

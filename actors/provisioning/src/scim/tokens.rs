@@ -11,8 +11,7 @@ use janua_base::ids::OrganizationId;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_provisioning_state::scim::{
-    CurrentScimToken, DirectoryState, IssueToken, IssuedToken, RecordRequest, RevokeToken,
-    ScimToken,
+    CurrentScimToken, DirectoryState, IssueToken, IssuedToken, RecordRequest, ScimToken,
 };
 use janua_provisioning_state::setup_links::SetupLink;
 use janua_state::frame::view::View;
@@ -125,10 +124,5 @@ impl<'a> ScimTokens<'a> {
             Ok(PreparedCommand::new(&issue)?.with_secrets(secret))
         });
         issued.await?.with_secrets()
-    }
-
-    /// Revokes all tokens of the organization of the request.
-    pub async fn revoke_all(self, context: &Context) -> Result<(), RequestError> {
-        self.tenant.propose(context, RevokeToken).await
     }
 }

@@ -20,7 +20,7 @@ use janua_http::response::serialize;
 use janua_http::types::fields::{FieldValue, RequiredName};
 use janua_identity::api_keys::{ApiKeyChanges, ApiKeyInfo, ApiKeys, CreatedApiKey, NewApiKey};
 use janua_state::frame::permission::Permission;
-use janua_state::identity::api_keys::ApiKeyKind;
+use janua_state::identity::api_keys::{ApiKeyKind, Revoke};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -117,7 +117,7 @@ async fn update(call: Call, Json(body): Json<UpdateApiKeyRequest>) -> Result<Dat
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameter("keyId")?;
-    ApiKeys::of(call.tenant()?).revoke(&call.context(), id).await?;
+    call.propose(Revoke { id }).await?;
     Ok(Done("API key revoked successfully"))
 }
 

@@ -18,7 +18,9 @@ use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Done};
-use janua_state::cluster::{Drain, Maintenance, SetPlacement};
+use janua_state::cluster::{
+    CancelDrain, Drain, Maintenance, RecordMaintenance, ResumeDeliveries, SetPlacement,
+};
 use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -80,7 +82,7 @@ async fn change(
     Json(body): Json<ChangeClusterRequest>,
 ) -> Result<Data<Cluster>, Error> {
     let change = SetPlacement::from(body);
-    match call.app.runtime()?.set_placement(&call.context(), &change).await {
+    match call.app.runtime()?.cluster(&call.context(), &change).await {
         Err(RequestError::Rejected(Rejection::NotFound, _)) => {
             let problem = "must contain only zones that a node has as its node.zone";
             return Err(Error::invalid(vec![Detail::new("leaderZones", problem)]));
@@ -108,7 +110,7 @@ async fn remove(call: Call, Query(query): Query<RemovalQuery>) -> Result<Done, E
     if !query.force {
         drain.working = call.app.membership()?.status().await.map_err(unavailable)?.working;
     }
-    match call.app.runtime()?.drain_node(&call.context(), &drain).await {
+    match call.app.runtime()?.cluster(&call.context(), &drain).await {
         Err(RequestError::Rejected(Rejection::PreconditionFailed, _)) => {
             let problem = "is required, because fewer than two working copies of the data would remain: first start or \
                 add another node, or run `janua cluster remove NODE --force`";
@@ -123,12 +125,14 @@ async fn remove(call: Call, Query(query): Query<RemovalQuery>) -> Result<Done, E
 }
 
 async fn cancel_removal(call: Call, _: Empty) -> Result<Done, Error> {
-    call.app.runtime()?.cancel_drain(&call.context(), call.parameter("id")?).await?;
+    let cancel = CancelDrain { node: call.parameter("id")? };
+    call.app.runtime()?.cluster(&call.context(), &cancel).await?;
     Ok(Done("The node stays in the cluster"))
 }
 
 async fn rebalance(call: Call, _: Empty) -> Result<Done, Error> {
-    call.app.runtime()?.record_maintenance(&call.context(), Maintenance::Rebalance).await?;
+    let record = RecordMaintenance(Maintenance::Rebalance);
+    call.app.runtime()?.cluster(&call.context(), &record).await?;
     call.app.membership()?.rebalance().await.map_err(unavailable)?;
     Ok(Done("The leadership of each shard moves to its preferred node"))
 }
@@ -136,12 +140,12 @@ async fn rebalance(call: Call, _: Empty) -> Result<Done, Error> {
 async fn set_time(call: Call, _: Empty) -> Result<Done, Error> {
     let set = call.app.membership()?.set_time().await;
     set.map_err(|problem| Error::unavailable(problem.to_string(), ONE_MINUTE))?;
-    call.app.runtime()?.record_maintenance(&call.context(), Maintenance::SetTime).await?;
+    call.app.runtime()?.cluster(&call.context(), &RecordMaintenance(Maintenance::SetTime)).await?;
     Ok(Done("The time of all shards has been set"))
 }
 
 async fn resume(call: Call, _: Empty) -> Result<Done, Error> {
-    call.app.runtime()?.resume_deliveries(&call.context()).await?;
+    call.app.runtime()?.cluster(&call.context(), &ResumeDeliveries).await?;
     Ok(Done("Webhooks, mail and other deliveries are being sent"))
 }
 

@@ -74,9 +74,7 @@ async fn define(
     Json(body): Json<DefinePermissionRequest>,
 ) -> Result<Created<DefinedPermission>, Error> {
     let definition = body.into_definition()?;
-    Ok(Created(
-        Roles::of(call.tenant()?).define_permission(&call.context(), definition).await?.into(),
-    ))
+    Ok(Created(call.propose(DefinePermission { definition }).await?.into()))
 }
 
 async fn update(
@@ -92,12 +90,12 @@ async fn update(
     };
     let managed_by =
         call.managed_by(PermissionDefinition::SECTION, update.permission.as_str()).await?;
-    let updated = Roles::of(call.tenant()?).update_permission(&call.context(), update).await?;
+    let updated = call.propose(update).await?;
     Ok(Data(DefinedPermission { managed_by, ..updated.into() }))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    Roles::of(call.tenant()?).delete_permission(&call.context(), addressed(&call)?).await?;
+    call.propose(DeletePermission { permission: addressed(&call)? }).await?;
     Ok(Done("Permission deleted successfully"))
 }
 

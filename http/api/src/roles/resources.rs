@@ -10,9 +10,9 @@ use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Done};
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::types::fields::{FieldValue, NonEmptyPermissions};
-use janua_identity::roles::ResourceGrants;
+use janua_identity::roles::Roles;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::roles::ResourceGrant;
+use janua_state::identity::roles::{GrantResource, ResourceGrant, RevokeResource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -38,7 +38,7 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Resource
     let (organization, user): (_, UserId) = (call.organization()?, call.parameter("userId")?);
     let list = ListId::new(&call, "resources", &user);
     let found =
-        ResourceGrants::of(call.tenant()?).list(organization, user, list.request(page)?).await?;
+        Roles::of(call.tenant()?).resource_grants(organization, user, list.request(page)?).await?;
     let (resources, page) = list.split(found);
     Ok(Data(Resources { resources, page }))
 }
@@ -53,12 +53,12 @@ async fn grant(
         return Err(Error::invalid(vec![Detail::new("resourceId", rule)]));
     }
     let grant = ResourceGrant { resource, permissions: body.permissions.value()? };
-    Ok(Data(ResourceGrants::of(call.tenant()?).grant(&call.context(), user, grant).await?.into()))
+    Ok(Data(call.propose(GrantResource { user, grant }).await?.into()))
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
     let (user, resource) = (call.parameter("userId")?, call.parameter("resourceId")?);
-    ResourceGrants::of(call.tenant()?).revoke(&call.context(), user, resource).await?;
+    call.propose(RevokeResource { user, resource }).await?;
     Ok(Done("Permissions for the resource removed successfully"))
 }
 

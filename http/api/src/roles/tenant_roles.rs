@@ -51,7 +51,7 @@ async fn create(
     Json(body): Json<CreateTenantRoleRequest>,
 ) -> Result<Created<Role>, Error> {
     let create = body.into_command()?;
-    Ok(Created(Roles::of(call.tenant()?).create_tenant_role(&call.context(), create).await?.into()))
+    Ok(Created(call.propose(create).await?.into()))
 }
 
 async fn update(
@@ -69,13 +69,13 @@ async fn update(
         permissions: body.permissions.value()?,
     };
     let managed_by = call.managed_by(TenantRole::SECTION, key.as_str()).await?;
-    let role = Roles::of(call.tenant()?).update_tenant_role(&call.context(), update).await?;
+    let role = call.propose(update).await?;
     Ok(Data(Role { managed_by, ..Role::from(role) }))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let key = call.parameter("key")?;
-    Roles::of(call.tenant()?).delete_tenant_role(&call.context(), key).await?;
+    call.propose(DeleteTenantRole { key }).await?;
     Ok(Done("Role deleted successfully"))
 }
 

@@ -9,6 +9,7 @@ use janua_http::request::input::{Json, OptionalJson};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Done, Started};
 use janua_identity::tenants::{TenantConfiguration, Tenants};
+use janua_state::identity::tenants::{Reactivate, Resume, Suspend};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -51,7 +52,7 @@ async fn remove(call: Call, Query(query): Query<DeletionQuery>) -> Result<Done, 
 
 async fn suspend(call: Call, _: OptionalJson<TenantStatusRequest>) -> Result<Data<Tenant>, Error> {
     let tenant = addressed(&call).await?;
-    Tenants::of(call.app.runtime()?).suspend(&call.context(), &tenant).await?;
+    tenant.propose(&call.context(), Suspend { purge_after: None }).await?;
     described(&tenant).await.map(Data)
 }
 
@@ -60,13 +61,13 @@ async fn reactivate(
     _: OptionalJson<TenantStatusRequest>,
 ) -> Result<Data<Tenant>, Error> {
     let tenant = addressed(&call).await?;
-    Tenants::of(call.app.runtime()?).reactivate(&call.context(), &tenant).await?;
+    tenant.propose(&call.context(), Reactivate).await?;
     described(&tenant).await.map(Data)
 }
 
 async fn resume(call: Call, _: OptionalJson<TenantStatusRequest>) -> Result<Data<Tenant>, Error> {
     let tenant = addressed(&call).await?;
-    Tenants::of(call.app.runtime()?).resume(&call.context(), &tenant).await?;
+    tenant.propose(&call.context(), Resume).await?;
     described(&tenant).await.map(Data)
 }
 

@@ -11,6 +11,7 @@ use janua_http::error::{Code, Detail, Error};
 use janua_http::request::input::{Empty, Json, Schemas};
 use janua_http::response::output::{Data, Done, Raw, Response};
 use janua_identity::tenants::TenantLogos;
+use janua_state::identity::tenants::RemoveLogo;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
@@ -72,7 +73,7 @@ async fn upload(
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    TenantLogos::of(call.tenant()?).remove(&call.context(), scheme(&call)?).await?;
+    call.propose(RemoveLogo { scheme: scheme(&call)?.into() }).await?;
     Ok(Done("Logo removed"))
 }
 

@@ -18,7 +18,7 @@ use janua_http::types::fields::{
 use janua_http::types::resources::{ManagedUser, UserStatus};
 use janua_identity::sessions::Sessions;
 use janua_identity::users::{NewUser, Search, UserUpdate, Users};
-use janua_state::features::accounts::Action;
+use janua_state::features::accounts::{Action, Delete, EndSessions, Manage, Reactivate, Unlock};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::users::{Changes, Order, RequiredAction, Status};
 use serde::{Deserialize, Serialize};
@@ -135,7 +135,7 @@ async fn update(
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let user = call.parameter("userId")?;
-    Users::of(call.tenant()?).delete(&call.context(), user).await?;
+    call.propose(Delete { user }).await?;
     Ok(Done("User deleted successfully"))
 }
 
@@ -145,12 +145,12 @@ async fn suspend(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
 
 async fn reactivate(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
     let user = call.parameter("userId")?;
-    Ok(Data(ManagedUser(Users::of(call.tenant()?).reactivate(&call.context(), user).await?)))
+    Ok(Data(ManagedUser(call.propose(Reactivate { user }).await?)))
 }
 
 async fn unlock(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
     let user = call.parameter("userId")?;
-    Ok(Data(ManagedUser(Users::of(call.tenant()?).unlock(&call.context(), user).await?)))
+    Ok(Data(ManagedUser(call.propose(Unlock { user }).await?)))
 }
 
 async fn reset(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
@@ -163,7 +163,7 @@ async fn reset_mfa(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
 
 async fn manage(call: &Call, action: Action) -> Result<Data<ManagedUser>, Error> {
     let user = call.parameter("userId")?;
-    let managed = Users::of(call.tenant()?).manage(&call.context(), user, action).await?;
+    let managed = call.propose(Manage { user, action }).await?;
     Ok(Data(ManagedUser(managed)))
 }
 
@@ -178,7 +178,7 @@ async fn sessions(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Sess
 
 async fn end_sessions(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {
     let user = call.parameter("userId")?;
-    let ended = Users::of(call.tenant()?).end_sessions(&call.context(), user).await?;
+    let ended = call.propose(EndSessions { user }).await?;
     Ok(Data(Revoked { revoked_count: ended }))
 }
 

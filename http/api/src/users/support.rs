@@ -19,7 +19,7 @@ use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organi
 use janua_identity::password_reset::PasswordReset;
 use janua_identity::sessions::Sessions;
 use janua_identity::users::{SupportMail, Users};
-use janua_state::features::accounts::Credential;
+use janua_state::features::accounts::{Credential, RemoveCredential};
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
 use serde::{Deserialize, Serialize};
@@ -169,7 +169,7 @@ async fn revoke_session(call: Call, _: Empty) -> Result<Done, Error> {
 
 async fn remove(call: &Call, credential: Credential) -> Result<(), Error> {
     let user = call.parameter("userId")?;
-    Ok(Users::of(call.tenant()?).remove_credential(&call.context(), user, credential).await?)
+    call.propose(RemoveCredential { user, credential }).await
 }
 
 async fn send_mail(

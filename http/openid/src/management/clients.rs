@@ -189,7 +189,7 @@ async fn update(
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    provider(&call)?.delete_client(&call.context(), client_of_path(&call).await?).await?;
+    call.propose(DeleteClient { id: client_of_path(&call).await? }).await?;
     Ok(Done("Client deleted successfully"))
 }
 

@@ -294,7 +294,7 @@ async fn update(
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameter("resourceServerId")?;
-    provider(&call)?.delete_resource_server(&call.context(), id).await?;
+    call.propose(DeleteResourceServer { id }).await?;
     Ok(Done("Resource server deleted successfully"))
 }
 

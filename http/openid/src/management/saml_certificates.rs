@@ -102,12 +102,12 @@ async fn add(
 
 async fn activate(call: Call, _: Empty) -> Result<Data<TenantSamlCertificate>, Error> {
     let id = call.parameter("certificateId")?;
-    Ok(Data(provider(&call)?.activate_saml_certificate(&call.context(), id).await?.into()))
+    Ok(Data(call.propose(records::ActivateSamlCertificate(id)).await?.into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameter("certificateId")?;
-    match provider(&call)?.delete_saml_certificate(&call.context(), id).await {
+    match call.tenant()?.propose(&call.context(), records::DeleteSamlCertificate(id)).await {
         Err(RequestError::Rejected(Rejection::InvalidInput, _)) => {
             Err(Error::new(Code::DeletionNotAllowed, "Activate another certificate first"))
         }

@@ -172,7 +172,7 @@ async fn update(
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    provider(&call)?.delete_trusted_issuer(&call.context(), call.parameter("issuerId")?).await?;
+    call.propose(DeleteTrustedIssuer { id: call.parameter("issuerId")? }).await?;
     Ok(Done("Trusted issuer deleted successfully"))
 }
 

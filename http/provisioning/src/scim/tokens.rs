@@ -12,6 +12,7 @@ use janua_http::request::input::{Empty, OptionalJson};
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::serialize;
 use janua_provisioning_actors::scim::{GRACE, ScimTokens};
+use janua_provisioning_state::scim::RevokeToken;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -60,7 +61,7 @@ async fn issue(
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
-    ScimTokens::of(call.tenant()?).revoke_all(&call.context()).await?;
+    call.propose(RevokeToken).await?;
     Ok(Done("SCIM token revoked successfully"))
 }
 
