@@ -32,7 +32,7 @@ use crate::commands::users::UsersCommand;
 use crate::commands::webhook::WebhookCommand;
 use crate::failure::Failure;
 use crate::location::Location;
-use crate::remote::Remote;
+use crate::remote::{Options, Remote, Target};
 
 /// An identity server in one program: registration, login and sessions for many tenants.
 #[derive(Debug, Parser)]
@@ -68,51 +68,38 @@ pub enum Command {
     #[command(subcommand)]
     Admin(AdminCommand),
     /// Create, list and configure tenants
-    #[command(subcommand)]
-    Tenant(TenantCommand),
+    Tenant(CommandGroup<TenantCommand, Options>),
     /// Make a tenant match a configuration file, in one step
     Apply(Apply),
     /// Print the configuration of a tenant as a file for `janua apply`, without secrets
     Export(Export),
     /// Create and list API keys, and set their rate limits
-    #[command(subcommand)]
-    Key(KeyCommand),
+    Key(CommandGroup<KeyCommand, Target>),
     /// Manage the applications (OAuth clients) of a tenant
-    #[command(subcommand, visible_alias = "application")]
-    Client(ClientCommand),
+    #[command(visible_alias = "application")]
+    Client(CommandGroup<ClientCommand, Target>),
     /// Manage the issuers whose workloads authenticate as clients
-    #[command(subcommand)]
-    TrustedIssuer(TrustedIssuerCommand),
+    TrustedIssuer(CommandGroup<TrustedIssuerCommand, Target>),
     /// Manage and import the users of a tenant
-    #[command(subcommand)]
-    Users(UsersCommand),
+    Users(CommandGroup<UsersCommand, Target>),
     /// Manage the groups of a tenant, and their members
-    #[command(subcommand)]
-    Group(GroupCommand),
+    Group(CommandGroup<GroupCommand, Target>),
     /// Manage the organizations of a tenant
-    #[command(subcommand)]
-    Organization(OrganizationCommand),
+    Organization(CommandGroup<OrganizationCommand, Target>),
     /// Manage the members of an organization
-    #[command(subcommand)]
-    Member(MemberCommand),
+    Member(CommandGroup<MemberCommand, Target>),
     /// Manage the tenant roles, which every organization has
-    #[command(subcommand)]
-    Role(RoleCommand),
+    Role(CommandGroup<RoleCommand, Target>),
     /// Manage the access keys of users and organizations
-    #[command(subcommand)]
-    AccessKey(AccessKeyCommand),
+    AccessKey(CommandGroup<AccessKeyCommand, Target>),
     /// Connect LDAP directories, such as Active Directory
-    #[command(subcommand)]
-    Ldap(LdapCommand),
+    Ldap(CommandGroup<LdapCommand, Target>),
     /// Manage the hooks that decide about registrations and logins
-    #[command(subcommand)]
-    Hook(HookCommand),
+    Hook(CommandGroup<HookCommand, Target>),
     /// Create and list the webhooks of a tenant
-    #[command(subcommand)]
-    Webhook(WebhookCommand),
+    Webhook(CommandGroup<WebhookCommand, Target>),
     /// List and renew automatic certificates
-    #[command(subcommand)]
-    Certificate(CertificateCommand),
+    Certificate(CommandGroup<CertificateCommand, Options>),
     /// Manage the operator token
     #[command(subcommand)]
     OperatorToken(OperatorTokenCommand),
@@ -141,6 +128,15 @@ pub enum Command {
         /// The shell to print it for
         shell: Shell,
     },
+}
+
+/// A subcommand, and the flags that all subcommands of its group accept. Each flag must be `global`.
+#[derive(Debug, Args)]
+pub struct CommandGroup<C: Subcommand, F: Args> {
+    #[command(subcommand)]
+    pub command: C,
+    #[command(flatten)]
+    pub flags: F,
 }
 
 /// `janua serve`
@@ -283,6 +279,15 @@ pub fn key_and_value(text: &str) -> Result<(String, String), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_flags_of_a_group_may_follow_its_subcommand() {
+        let line = "janua role list --tenant acme --data-dir other --json";
+        let cli = Cli::try_parse_from(line.split(' ')).expect("a command");
+        let Command::Role(role) = cli.command else { panic!("another command") };
+        assert!(role.flags.json);
+        assert_eq!(role.flags.flags(), " --tenant acme --data-dir other");
+    }
 
     #[test]
     fn an_invalid_command_line_is_reported_on_one_line() {

@@ -22,10 +22,10 @@ pub const TRIAL_DIRECTORY: &str = "data-dev";
 #[derive(Debug, Clone, Args)]
 pub struct Location {
     /// The node's configuration file [default: ./janua.toml, else /etc/janua/janua.toml]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, global = true, value_name = "FILE")]
     pub config: Option<PathBuf>,
     /// The node's data directory [node.data_dir; default: data]
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, global = true, value_name = "DIR")]
     pub data_dir: Option<String>,
 }
 

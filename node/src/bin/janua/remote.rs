@@ -50,21 +50,44 @@ pub struct Remote {
 pub struct Address {
     /// URL of a node's API or admin listener, with the token in JANUA_OPERATOR_TOKEN [default: the node or trial on
     /// this machine, which needs no token if you may open its data directory]
-    #[arg(long, value_name = "URL", env = "JANUA_URL")]
+    #[arg(long, global = true, value_name = "URL", env = "JANUA_URL")]
     url: Option<String>,
     /// PEM file of an additional trusted certificate authority
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, global = true, value_name = "FILE")]
     ca_certificate: Option<PathBuf>,
+}
+
+/// Node and output of a command.
+#[derive(Debug, Args)]
+pub struct Options {
+    /// Print one JSON object instead of text
+    #[arg(long, global = true, display_order = 101)]
+    pub json: bool,
+    /// The node to contact.
+    #[command(flatten)]
+    pub remote: Remote,
+}
+
+impl Options {
+    /// Runs the requests of a command, and prints its result: a JSON object, or the text.
+    pub fn run(
+        &self,
+        work: impl AsyncFnOnce(&OperatorClient) -> Result<(Value, String), Failure>,
+    ) -> Result<(), Failure> {
+        let node = self.remote.node()?;
+        let (object, text) = block_on(work(&node))?;
+        print_result(self.json, &object, &text)
+    }
 }
 
 /// Tenant, node and output of a command.
 #[derive(Debug, Args)]
 pub struct Target {
     /// The tenant's slug or id
-    #[arg(long, default_value = "default", value_parser = tenant_name)]
+    #[arg(long, global = true, display_order = 100, default_value = "default", value_parser = tenant_name)]
     pub tenant: TenantId,
     /// Print one JSON object instead of text
-    #[arg(long)]
+    #[arg(long, global = true, display_order = 101)]
     pub json: bool,
     /// The node to contact.
     #[command(flatten)]
@@ -74,7 +97,7 @@ pub struct Target {
 impl Target {
     /// Creates a client whose requests name the tenant.
     pub fn node(&self) -> Result<OperatorClient, Failure> {
-        Ok(self.remote.node()?.for_tenant(&self.tenant))
+        Ok(OperatorClient { tenant: Some(self.tenant.clone()), ..self.remote.node()? })
     }
 
     /// The flags with which another command reaches the same tenant, each after a space.
@@ -212,11 +235,6 @@ impl Remote {
 }
 
 impl OperatorClient {
-    /// Makes all further requests name a tenant.
-    pub fn for_tenant(self, tenant: &TenantId) -> Self {
-        Self { tenant: Some(tenant.clone()), ..self }
-    }
-
     /// True if the client has a secret key in place of the operator token.
     pub fn has_secret_key(&self) -> bool {
         self.token.starts_with("jsk_")

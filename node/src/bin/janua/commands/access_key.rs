@@ -25,8 +25,6 @@ pub enum AccessKeyCommand {
     List {
         #[command(flatten)]
         owner: Owner,
-        #[command(flatten)]
-        target: Target,
     },
     /// Create an access key of an organization and print it; it is shown only once
     #[command(
@@ -44,8 +42,6 @@ pub enum AccessKeyCommand {
         /// Such as 2030-01-01T00:00:00Z; by default after the tenant's accessKeys.maxTtl
         #[arg(long, value_name = "TIME")]
         expires_at: Option<String>,
-        #[command(flatten)]
-        target: Target,
     },
     /// Replace the secret of an access key; the former one ends at once
     Rotate {
@@ -53,8 +49,6 @@ pub enum AccessKeyCommand {
         id: AccessKeyId,
         #[command(flatten)]
         owner: Owner,
-        #[command(flatten)]
-        target: Target,
     },
     /// Revoke an access key
     Revoke {
@@ -62,8 +56,6 @@ pub enum AccessKeyCommand {
         id: AccessKeyId,
         #[command(flatten)]
         owner: Owner,
-        #[command(flatten)]
-        target: Target,
     },
 }
 
@@ -92,30 +84,26 @@ impl Owner {
 }
 
 /// `janua access-key …`
-pub fn run(command: &AccessKeyCommand) -> Result<(), Failure> {
-    match command {
-        AccessKeyCommand::List { owner, target } => target.run(async |node| {
+pub fn run(command: &AccessKeyCommand, target: &Target) -> Result<(), Failure> {
+    target.run(async |node| match command {
+        AccessKeyCommand::List { owner } => {
             let keys = node.list(&owner.path(node).await?, &[], None).await?;
             Ok(table::of_list("accessKeys", &keys, COLUMNS, "There are no access keys."))
-        }),
-        AccessKeyCommand::Create { name, organization, role, expires_at, target } => {
-            target.run(async |node| {
-                let owner = Owner { user: None, organization: Some(organization.clone()) };
-                let body = json!({ "name": name, "role": role, "expiresAt": expires_at });
-                Ok(with_secret(
-                    node.call(Method::POST, &owner.path(node).await?, Some(body)).await?,
-                ))
-            })
         }
-        AccessKeyCommand::Rotate { id, owner, target } => target.run(async |node| {
+        AccessKeyCommand::Create { name, organization, role, expires_at } => {
+            let owner = Owner { user: None, organization: Some(organization.clone()) };
+            let body = json!({ "name": name, "role": role, "expiresAt": expires_at });
+            Ok(with_secret(node.call(Method::POST, &owner.path(node).await?, Some(body)).await?))
+        }
+        AccessKeyCommand::Rotate { id, owner } => {
             let path = format!("{}/{id}/rotate", owner.path(node).await?);
             Ok(with_secret(node.call(Method::POST, &path, None).await?))
-        }),
-        AccessKeyCommand::Revoke { id, owner, target } => target.run(async |node| {
+        }
+        AccessKeyCommand::Revoke { id, owner } => {
             node.call(Method::DELETE, &format!("{}/{id}", owner.path(node).await?), None).await?;
             Ok((json!({ "id": id.to_string(), "revoked": true }), format!("Revoked {id}.\n")))
-        }),
-    }
+        }
+    })
 }
 
 fn with_secret(key: Value) -> (Value, String) {

@@ -49,24 +49,14 @@ const COLUMNS: &[Column] = &[
 pub enum ClientCommand {
     /// Create a client and print its secret, which is shown only once
     #[command(after_help = CREATE_EXAMPLES)]
-    Create {
-        #[command(flatten)]
-        client: Box<NewClient>,
-        #[command(flatten)]
-        target: Target,
-    },
+    Create(Box<NewClient>),
     /// List the clients
-    List {
-        #[command(flatten)]
-        target: Target,
-    },
+    List,
     /// Show a client
     Get {
         /// The client's id or clientId
         #[arg(value_parser = client_id)]
         id: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Change the access rule, the options or the claims of a client
     #[command(after_help = UPDATE_EXAMPLES)]
@@ -76,8 +66,6 @@ pub enum ClientCommand {
         id: String,
         #[command(flatten)]
         changes: ClientChanges,
-        #[command(flatten)]
-        target: Target,
     },
     /// Show whether a client admits a user, and why
     #[command(after_help = "Example:\n  janua client check grafana ada@example.com")]
@@ -87,8 +75,6 @@ pub enum ClientCommand {
         id: String,
         /// The user's email address, username or id
         user: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Compute the custom claims of a client for a user, without issuing a token
     #[command(
@@ -106,24 +92,18 @@ pub enum ClientCommand {
         /// A JSON file with a list of claims, in place of the stored ones
         #[arg(long, value_name = "FILE", value_parser = json_file)]
         claims: Option<Value>,
-        #[command(flatten)]
-        target: Target,
     },
     /// Replace the secret of a client; the previous one works for 24 more hours
     RotateSecret {
         /// The client's id or clientId
         #[arg(value_parser = client_id)]
         id: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Delete a client, and end all its tokens
     Delete {
         /// The client's id or clientId
         #[arg(value_parser = client_id)]
         id: String,
-        #[command(flatten)]
-        target: Target,
     },
 }
 
@@ -258,61 +238,62 @@ impl ClientChanges {
 }
 
 /// `janua client …`
-pub fn run(command: &ClientCommand) -> Result<(), Failure> {
-    match command {
-        ClientCommand::Create { client, target } => target.run(async |node| {
+pub fn run(command: &ClientCommand, target: &Target) -> Result<(), Failure> {
+    target.run(async |node| match command {
+        ClientCommand::Create(client) => {
             let mut created = node.call(Method::POST, "/clients", Some(client.to_body())).await?;
             if client.sdk.is_some() {
                 let sdk = &created["sdk"];
-                created["callback"] = (text(&sdk["origin"]) + text(&sdk["callbackPath"]).as_str()).into();
+                created["callback"] =
+                    (text(&sdk["origin"]) + text(&sdk["callbackPath"]).as_str()).into();
             } else {
                 add_issuer(node, &target.tenant, &mut created).await;
             }
             let text = describe(&created);
             Ok((created, text))
-        }),
-        ClientCommand::List { target } => target.run(async |node| {
+        }
+        ClientCommand::List => {
             let clients = node.list("/clients", &[], None).await?;
             let empty = "The tenant has no clients. Create one with `janua client create`.";
             Ok(table::of_list("clients", &clients, COLUMNS, empty))
-        }),
-        ClientCommand::Get { id, target } => target.run(async |node| {
+        }
+        ClientCommand::Get { id } => {
             let client = node.call(Method::GET, &format!("/clients/{id}"), None).await?;
             let advice = describe_refused(&client, target);
             let (client, text) = table::of_resource(client);
             Ok((client, text + advice.as_str()))
-        }),
-        ClientCommand::Update { id, changes, target } => target.run(async |node| {
+        }
+        ClientCommand::Update { id, changes } => {
             let path = format!("/clients/{id}");
             let patch = changes.to_patch(node, &path).await?;
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
-        }),
-        ClientCommand::Check { id, user, target } => target.run(async |node| {
+        }
+        ClientCommand::Check { id, user } => {
             let body = json!({ "userId": lookup::user_id(node, user).await? });
             let path = format!("/clients/{id}/access/check");
             node.call(Method::POST, &path, Some(body)).await.map(table::of_resource)
-        }),
-        ClientCommand::Preview { id, user, organization, claims, target } => {
-            target.run(async |node| {
-                let user = lookup::user_id(node, user).await?;
-                let mut body = json!({ "userId": user, "clientId": id, "claims": claims });
-                if let Some(slug) = organization {
-                    body["organizationId"] = lookup::organization_id(node, slug).await?.into();
-                }
-                node.call(Method::POST, "/claims/preview", Some(body)).await.map(table::of_resource)
-            })
         }
-        ClientCommand::RotateSecret { id, target } => target.run(async |node| {
-            let rotated = node.call(Method::POST, &format!("/clients/{id}/rotate-secret"), None).await?;
-            let note = "The previous one works for 24 more hours. Store the new one; it is shown only once:";
+        ClientCommand::Preview { id, user, organization, claims } => {
+            let user = lookup::user_id(node, user).await?;
+            let mut body = json!({ "userId": user, "clientId": id, "claims": claims });
+            if let Some(slug) = organization {
+                body["organizationId"] = lookup::organization_id(node, slug).await?.into();
+            }
+            node.call(Method::POST, "/claims/preview", Some(body)).await.map(table::of_resource)
+        }
+        ClientCommand::RotateSecret { id } => {
+            let rotated =
+                node.call(Method::POST, &format!("/clients/{id}/rotate-secret"), None).await?;
+            let note = "The previous one works for 24 more hours. \
+                Store the new one; it is shown only once:";
             let text = format!("Replaced the secret. {note}\n\n{}\n", rows(&rotated));
             Ok((rotated, text))
-        }),
-        ClientCommand::Delete { id, target } => target.run(async |node| {
+        }
+        ClientCommand::Delete { id } => {
             node.call(Method::DELETE, &format!("/clients/{id}"), None).await?;
             Ok(table::of_deletion("client", id))
-        }),
-    }
+        }
+    })
 }
 
 /// Adds the URLs of the OpenID provider to a new client. Its secret must be printed, also if they are not available.

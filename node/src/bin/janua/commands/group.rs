@@ -52,8 +52,6 @@ pub enum GroupCommand {
         /// Give its members the group with this name or id; can be repeated
         #[arg(long, value_name = "GROUP")]
         member_of: Vec<String>,
-        #[command(flatten)]
-        target: Target,
     },
     /// List the groups
     List {
@@ -63,15 +61,11 @@ pub enum GroupCommand {
         /// List the groups of the user with this email address, username or id
         #[arg(long, conflicts_with = "search")]
         user: Option<String>,
-        #[command(flatten)]
-        target: Target,
     },
     /// Show a group
     Get {
         /// The group's name or id
         group: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Change the name, description, externalId or memberOf of a group
     #[command(
@@ -86,22 +80,16 @@ pub enum GroupCommand {
         /// Replace the groups that its members inherit; can be repeated. `memberOf=[]` removes all
         #[arg(long, value_name = "GROUP")]
         member_of: Vec<String>,
-        #[command(flatten)]
-        target: Target,
     },
     /// Delete a group, and end the access that it grants
     Delete {
         /// The group's name or id
         group: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// List the members of a group
     Members {
         /// The group's name or id
         group: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Add a user to a group
     #[command(after_help = "Example:\n  janua group add engineering ada@example.com")]
@@ -110,8 +98,6 @@ pub enum GroupCommand {
         group: String,
         /// The user's email address, username or id
         user: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Remove a user from a group
     Remove {
@@ -119,23 +105,19 @@ pub enum GroupCommand {
         group: String,
         /// The user's email address, username or id
         user: String,
-        #[command(flatten)]
-        target: Target,
     },
 }
 
 /// `janua group …`
-pub fn run(command: &GroupCommand) -> Result<(), Failure> {
-    match command {
-        GroupCommand::Create { name, description, external_id, member_of, target } => {
-            target.run(async |node| {
-                let mut body =
-                    json!({ "name": name, "description": description, "externalId": external_id });
-                set_member_of(node, &mut body, member_of).await?;
-                node.call(Method::POST, "/groups", Some(body)).await.map(table::of_resource)
-            })
+pub fn run(command: &GroupCommand, target: &Target) -> Result<(), Failure> {
+    target.run(async |node| match command {
+        GroupCommand::Create { name, description, external_id, member_of } => {
+            let mut body =
+                json!({ "name": name, "description": description, "externalId": external_id });
+            set_member_of(node, &mut body, member_of).await?;
+            node.call(Method::POST, "/groups", Some(body)).await.map(table::of_resource)
         }
-        GroupCommand::List { search, user, target } => target.run(async |node| {
+        GroupCommand::List { search, user } => {
             let path = match user {
                 Some(user) => format!("/users/{}/groups", lookup::user_id(node, user).await?),
                 None => "/groups".into(),
@@ -143,25 +125,25 @@ pub fn run(command: &GroupCommand) -> Result<(), Failure> {
             let groups = node.list(&path, &[("search", search.as_deref())], None).await?;
             let columns = if user.is_some() { OF_USER } else { COLUMNS };
             Ok(table::of_list("groups", &groups, columns, "No group was found."))
-        }),
-        GroupCommand::Get { group, target } => target.run(async |node| {
+        }
+        GroupCommand::Get { group } => {
             node.call(Method::GET, &path(node, group).await?, None).await.map(table::of_resource)
-        }),
-        GroupCommand::Update { group, changes, member_of, target } => target.run(async |node| {
+        }
+        GroupCommand::Update { group, changes, member_of } => {
             let (mut patch, path) = (merge_patch(changes)?, path(node, group).await?);
             set_member_of(node, &mut patch, member_of).await?;
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
-        }),
-        GroupCommand::Delete { group, target } => target.run(async |node| {
+        }
+        GroupCommand::Delete { group } => {
             let id = lookup::group_id(node, group).await?;
             node.call(Method::DELETE, &format!("/groups/{id}"), None).await?;
             Ok(table::of_deletion("group", &id))
-        }),
-        GroupCommand::Members { group, target } => target.run(async |node| {
+        }
+        GroupCommand::Members { group } => {
             let members = node.list(&(path(node, group).await? + "/members"), &[], None).await?;
             Ok(table::of_list("members", &members, MEMBERS, "The group has no members."))
-        }),
-        GroupCommand::Add { group, user, target } => target.run(async |node| {
+        }
+        GroupCommand::Add { group, user } => {
             let mut result = set_member(node, Method::PUT, group, user).await?;
             let path = format!("/users/{}/groups?limit=1", text(&result["userId"]));
             result["effective"] = node.call(Method::GET, &path, None).await?["effective"].take();
@@ -171,8 +153,8 @@ pub fn run(command: &GroupCommand) -> Result<(), Failure> {
                 " The membership counts once the user has verified the email address."
             };
             Ok((result, format!("Added {user} to {group}.{note}\n")))
-        }),
-        GroupCommand::Remove { group, user, target } => target.run(async |node| {
+        }
+        GroupCommand::Remove { group, user } => {
             let mut result = set_member(node, Method::DELETE, group, user).await?;
             let path = format!("/users/{}/groups", text(&result["userId"]));
             let remaining = node.list(&path, &[], None).await?;
@@ -181,11 +163,14 @@ pub fn run(command: &GroupCommand) -> Result<(), Failure> {
             let message = if givers.is_empty() {
                 format!("Removed {user} from {group}.\n")
             } else {
-                format!("{user} has no direct membership now, but still inherits {group} from {givers}.\n")
+                format!(
+                    "{user} has no direct membership now, \
+                     but still inherits {group} from {givers}.\n"
+                )
             };
             Ok((result, message))
-        }),
-    }
+        }
+    })
 }
 
 /// Returns the names of the groups that have `id` in their `memberOf`.

@@ -22,10 +22,7 @@ const COLUMNS: &[Column] = &[
 #[derive(Debug, Subcommand)]
 pub enum HookCommand {
     /// List the hooks
-    List {
-        #[command(flatten)]
-        target: Target,
-    },
+    List,
     /// Create a hook and print its secret, or replace all settings of one
     #[command(
         after_help = "Example:\n  janua hook set login https://api.example.com/hook --disabled"
@@ -45,68 +42,59 @@ pub enum HookCommand {
         /// Call the hook only for tests
         #[arg(long)]
         disabled: bool,
-        #[command(flatten)]
-        target: Target,
     },
     /// Call a hook about test@example.com; fails without a valid response
     Test {
         /// The moment at which the hook runs
         #[arg(value_parser = POINTS)]
         point: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Replace the secret of a hook, and print the new one
     RotateSecret {
         /// The moment at which the hook runs
         #[arg(value_parser = POINTS)]
         point: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Delete a hook
     Delete {
         /// The moment at which the hook runs
         #[arg(value_parser = POINTS)]
         point: String,
-        #[command(flatten)]
-        target: Target,
     },
 }
 
 /// `janua hook …`
-pub fn run(command: &HookCommand) -> Result<(), Failure> {
-    match command {
-        HookCommand::List { target } => target.run(async |node| {
+pub fn run(command: &HookCommand, target: &Target) -> Result<(), Failure> {
+    target.run(async |node| match command {
+        HookCommand::List => {
             let hooks = node.list("/hooks", &[], None).await?;
             Ok(table::of_list("hooks", &hooks, COLUMNS, "The tenant has no hooks."))
-        }),
-        HookCommand::Set { point, endpoint, timeout_ms, on_failure, disabled, target } => target
-            .run(async |node| {
-                let body = json!({
-                    "url": endpoint,
-                    "timeoutMs": timeout_ms,
-                    "onFailure": on_failure,
-                    "enabled": !disabled,
-                });
-                node.call(Method::PUT, &format!("/hooks/{point}"), Some(body)).await.map(describe)
-            }),
-        HookCommand::Test { point, target } => target.run(async |node| {
+        }
+        HookCommand::Set { point, endpoint, timeout_ms, on_failure, disabled } => {
+            let body = json!({
+                "url": endpoint,
+                "timeoutMs": timeout_ms,
+                "onFailure": on_failure,
+                "enabled": !disabled,
+            });
+            node.call(Method::PUT, &format!("/hooks/{point}"), Some(body)).await.map(describe)
+        }
+        HookCommand::Test { point } => {
             let result = node.call(Method::POST, &format!("/hooks/{point}/test"), None).await?;
             if result["ok"] != true {
                 return Err(failed(format!("the hook has failed: {}", text(&result["message"]))));
             }
             Ok(table::of_resource(result))
-        }),
-        HookCommand::RotateSecret { point, target } => target.run(async |node| {
+        }
+        HookCommand::RotateSecret { point } => {
             let path = format!("/hooks/{point}/rotate-secret");
             node.call(Method::POST, &path, None).await.map(describe)
-        }),
-        HookCommand::Delete { point, target } => target.run(async |node| {
+        }
+        HookCommand::Delete { point } => {
             node.call(Method::DELETE, &format!("/hooks/{point}"), None).await?;
             Ok(table::of_deletion("hook", point))
-        }),
-    }
+        }
+    })
 }
 
 fn describe(hook: Value) -> (Value, String) {

@@ -4,11 +4,10 @@ use clap::{Subcommand, ValueEnum};
 use janua_base::ids::ApiKeyId;
 use janua_state::frame::permission::Permission;
 use reqwest::Method;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::failure::Failure;
-use crate::offline::block_on;
-use crate::output::print_result;
 use crate::remote::Target;
 use crate::table::{self, Column, text};
 
@@ -44,15 +43,10 @@ pub enum KeyCommand {
         /// Maximum number of requests, such as 600/min; `default` follows limits.api
         #[arg(long, value_name = "RATE", default_value = DEFAULT)]
         rate_limit: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// List the API keys of a tenant
     #[command(after_help = "Example:\n  janua key list --tenant acme")]
-    List {
-        #[command(flatten)]
-        target: Target,
-    },
+    List,
     /// Change the rate limit of an API key
     #[command(after_help = "Example:\n  janua key update key_… --tenant acme --rate-limit 600/min")]
     Update {
@@ -61,50 +55,40 @@ pub enum KeyCommand {
         /// Maximum number of requests, such as 600/min; `default` follows limits.api
         #[arg(long, value_name = "RATE")]
         rate_limit: String,
-        #[command(flatten)]
-        target: Target,
     },
 }
 
 /// Type of an API key.
-#[derive(Debug, Clone, Copy, ValueEnum)]
+#[derive(Debug, Clone, Copy, ValueEnum, Serialize)]
+#[serde(rename_all = "lowercase")]
 pub enum KeyType {
     Publishable,
     Secret,
 }
 
 /// `janua key …`
-pub fn run(command: &KeyCommand) -> Result<(), Failure> {
-    let (KeyCommand::Create { target, .. }
-    | KeyCommand::List { target }
-    | KeyCommand::Update { target, .. }) = command;
-    let node = target.node()?;
+pub fn run(command: &KeyCommand, target: &Target) -> Result<(), Failure> {
     let own = |rate: &str| json!((rate != DEFAULT).then_some(rate));
-    let (object, text) = block_on(async {
-        Ok(match command {
-            KeyCommand::Create { kind, scopes, name, rate_limit, .. } => {
-                let kind = match kind {
-                    KeyType::Publishable => "publishable",
-                    KeyType::Secret => "secret",
-                };
-                let body = json!({ "name": name, "type": kind, "scopes": scopes, "rateLimit": own(rate_limit) });
-                let created = node.data(node.request(Method::POST, PATH).json(&body)).await?;
-                let text = describe_created(&created, target);
-                (created, text)
-            }
-            KeyCommand::List { .. } => {
-                let keys = node.list(PATH, &[], None).await?;
-                table::of_list("apiKeys", &keys, COLUMNS, "The tenant has no keys.")
-            }
-            KeyCommand::Update { id, rate_limit, .. } => {
-                let request = node.request(Method::PATCH, &format!("{PATH}/{id}"));
-                let key = node.data(request.json(&json!({ "rateLimit": own(rate_limit) }))).await?;
-                let text = format!("Set the rate limit of {id}: {}\n", rate_limit_of(&key));
-                (key, text)
-            }
-        })
-    })?;
-    print_result(target.json, &object, &text)
+    target.run(async |node| match command {
+        KeyCommand::Create { kind, scopes, name, rate_limit } => {
+            let body = json!({
+                "name": name, "type": kind, "scopes": scopes, "rateLimit": own(rate_limit),
+            });
+            let created = node.call(Method::POST, PATH, Some(body)).await?;
+            let text = describe_created(&created, target);
+            Ok((created, text))
+        }
+        KeyCommand::List => {
+            let keys = node.list(PATH, &[], None).await?;
+            Ok(table::of_list("apiKeys", &keys, COLUMNS, "The tenant has no keys."))
+        }
+        KeyCommand::Update { id, rate_limit } => {
+            let body = json!({ "rateLimit": own(rate_limit) });
+            let key = node.call(Method::PATCH, &format!("{PATH}/{id}"), Some(body)).await?;
+            let text = format!("Set the rate limit of {id}: {}\n", rate_limit_of(&key));
+            Ok((key, text))
+        }
+    })
 }
 
 fn rate_limit_of(key: &Value) -> &str {

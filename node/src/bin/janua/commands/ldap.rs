@@ -45,7 +45,7 @@ pub enum LdapCommand {
     )]
     Create(Box<NewConnection>),
     /// List the connections
-    List(Target),
+    List,
     /// Show a connection
     Get(Selected),
     /// Change a connection
@@ -66,7 +66,7 @@ pub enum LdapCommand {
         /// A user of the directory
         username: String,
         /// The file with the user's password, such as /dev/stdin
-        #[arg(long, value_name = "FILE", help_heading = None)]
+        #[arg(long, value_name = "FILE")]
         password_file: String,
     },
     /// Copy users and groups now, and wait for the result
@@ -74,10 +74,10 @@ pub enum LdapCommand {
         #[command(flatten)]
         selected: Selected,
         /// Count the changes, and make none
-        #[arg(long, help_heading = None)]
+        #[arg(long)]
         dry_run: bool,
         /// Apply the removals of this held run
-        #[arg(long, value_name = "RUN", conflicts_with = "dry_run", help_heading = None)]
+        #[arg(long, value_name = "RUN", conflicts_with = "dry_run")]
         confirm: Option<String>,
     },
     /// List the last runs
@@ -91,8 +91,6 @@ pub enum LdapCommand {
 pub struct Selected {
     /// The connection's name or id
     connection: String,
-    #[command(flatten)]
-    target: Target,
 }
 
 /// The arguments of `janua ldap create`.
@@ -121,44 +119,42 @@ pub struct NewConnection {
     /// Further fields, such as caCertificate=@ca.pem or enabled=false
     #[arg(value_name = "KEY=VALUE", value_parser = Change::parse)]
     fields: Vec<Change>,
-    #[command(flatten)]
-    target: Target,
 }
 
 /// `janua ldap …`
-pub fn run(command: &LdapCommand) -> Result<(), Failure> {
-    match command {
-        LdapCommand::Create(new) => new.target.run(async |node| {
+pub fn run(command: &LdapCommand, target: &Target) -> Result<(), Failure> {
+    target.run(async |node| match command {
+        LdapCommand::Create(new) => {
             node.call(Method::POST, PATH, Some(new.body()?)).await.map(table::of_resource)
-        }),
-        LdapCommand::List(target) => target.run(async |node| {
+        }
+        LdapCommand::List => {
             let list = node.list(PATH, &[], None).await?;
             Ok(table::of_list("connections", &list, COLUMNS, "No directory is connected."))
-        }),
-        LdapCommand::Get(selected) => selected.target.run(async |node| {
+        }
+        LdapCommand::Get(selected) => {
             node.call(Method::GET, &selected.path(node).await?, None).await.map(table::of_resource)
-        }),
-        LdapCommand::Update { selected, changes } => selected.target.run(async |node| {
+        }
+        LdapCommand::Update { selected, changes } => {
             let (patch, path) = (merge_patch(changes)?, selected.path(node).await?);
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
-        }),
+        }
         LdapCommand::Test { selected, username, password_file } => {
             let user = json!({ "username": username, "password": read_password(password_file)? });
-            selected.target.run(async |node| selected.test(node, user).await)
+            selected.test(node, user, target.json).await
         }
-        LdapCommand::Sync { selected, dry_run, confirm } => selected
-            .target
-            .run(async |node| selected.sync(node, *dry_run, confirm.as_deref()).await),
-        LdapCommand::Runs(selected) => selected.target.run(async |node| {
+        LdapCommand::Sync { selected, dry_run, confirm } => {
+            selected.sync(node, *dry_run, confirm.as_deref(), target.json).await
+        }
+        LdapCommand::Runs(selected) => {
             let runs = node.list(&(selected.path(node).await? + "/runs"), &[], None).await?;
             Ok(table::of_list("runs", &runs, RUNS, "The connection has no runs."))
-        }),
-        LdapCommand::Delete(selected) => selected.target.run(async |node| {
+        }
+        LdapCommand::Delete(selected) => {
             let id = lookup::ldap_id(node, &selected.connection).await?;
             node.call(Method::DELETE, &format!("{PATH}/{id}"), None).await?;
             Ok(table::of_deletion("LDAP connection", &id))
-        }),
-    }
+        }
+    })
 }
 
 impl NewConnection {
@@ -185,7 +181,12 @@ impl Selected {
         Ok(format!("{PATH}/{}", lookup::ldap_id(node, &self.connection).await?))
     }
 
-    async fn test(&self, node: &OperatorClient, user: Value) -> Result<(Value, String), Failure> {
+    async fn test(
+        &self,
+        node: &OperatorClient,
+        user: Value,
+        as_json: bool,
+    ) -> Result<(Value, String), Failure> {
         let result =
             node.call(Method::POST, &(self.path(node).await? + "/test"), Some(user)).await?;
         let steps = || result["steps"].as_array().into_iter().flatten();
@@ -195,7 +196,7 @@ impl Selected {
         };
         let lines = table::aligned(&Vec::from_iter(steps().map(row)));
         if let Some(step) = steps().find(|step| step["ok"] != true) {
-            print_result(self.target.json, &result, &lines)?;
+            print_result(as_json, &result, &lines)?;
             return Err(failed(format!("the step {} has failed", text(&step["name"]))));
         }
         Ok((result, lines))
@@ -206,6 +207,7 @@ impl Selected {
         node: &OperatorClient,
         is_dry: bool,
         confirm: Option<&str>,
+        as_json: bool,
     ) -> Result<(Value, String), Failure> {
         let (path, body) = (self.path(node).await?, json!({ "confirm": confirm }));
         let mut run =
@@ -238,7 +240,7 @@ impl Selected {
             "held" => format!("too much is missing; check the filters, or add --confirm {id}"),
             _ => format!("the run has failed: {}", text(&run["error"])),
         };
-        print_result(self.target.json, &run, &lines)?;
+        print_result(as_json, &run, &lines)?;
         Err(failed(reason))
     }
 }

@@ -26,8 +26,6 @@ pub enum MemberCommand {
     List {
         /// The organization's slug or id
         organization: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Send an invitation to an organization by email
     #[command(after_help = "Example:\n  janua member invite acme ada@example.com --role admin")]
@@ -42,8 +40,6 @@ pub enum MemberCommand {
         /// The page of your application at which the new member arrives
         #[arg(long, value_name = "URL")]
         redirect_url: Option<String>,
-        #[command(flatten)]
-        target: Target,
     },
     /// Add a user to an organization, without an invitation
     #[command(after_help = "Example:\n  janua member add acme ada@example.com --role admin")]
@@ -55,8 +51,6 @@ pub enum MemberCommand {
         /// owner, admin, member, viewer, the key of a tenant role or the id of a custom role
         #[arg(long, default_value = "member")]
         role: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Change the role of a member
     SetRole {
@@ -66,8 +60,6 @@ pub enum MemberCommand {
         user: String,
         /// owner, admin, member, viewer, the key of a tenant role or the id of a custom role
         role: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Remove a member; the account remains
     Remove {
@@ -75,39 +67,35 @@ pub enum MemberCommand {
         organization: String,
         /// The user's email address, username or id
         user: String,
-        #[command(flatten)]
-        target: Target,
     },
 }
 
 /// `janua member …`
-pub fn run(command: &MemberCommand) -> Result<(), Failure> {
-    match command {
-        MemberCommand::List { organization, target } => target.run(async |node| {
+pub fn run(command: &MemberCommand, target: &Target) -> Result<(), Failure> {
+    target.run(async |node| match command {
+        MemberCommand::List { organization } => {
             let members = node.list(&path(node, organization).await?, &[], None).await?;
             Ok(table::of_list("members", &members, COLUMNS, "The organization has no members."))
-        }),
-        MemberCommand::Invite { organization, email, role, redirect_url, target } => {
-            target.run(async |node| {
-                let path = organization::path(node, organization).await? + "/invites";
-                let body = json!({ "email": email, "role": role, "redirectUrl": redirect_url });
-                let invitation = node.call(Method::POST, &path, Some(body)).await?;
-                Ok((invitation, format!("Invited {email} to {organization} as {role}.\n")))
-            })
         }
-        MemberCommand::Add { organization, user, role, target } => target.run(async |node| {
+        MemberCommand::Invite { organization, email, role, redirect_url } => {
+            let path = organization::path(node, organization).await? + "/invites";
+            let body = json!({ "email": email, "role": role, "redirectUrl": redirect_url });
+            let invitation = node.call(Method::POST, &path, Some(body)).await?;
+            Ok((invitation, format!("Invited {email} to {organization} as {role}.\n")))
+        }
+        MemberCommand::Add { organization, user, role } => {
             let body = json!({ "userId": lookup::grantee_id(node, user).await?, "role": role });
             let member =
                 node.call(Method::POST, &path(node, organization).await?, Some(body)).await?;
             Ok((member, format!("Added {user} to {organization} as {role}.\n")))
-        }),
-        MemberCommand::SetRole { organization, user, role, target } => target.run(async |node| {
+        }
+        MemberCommand::SetRole { organization, user, role } => {
             let id = lookup::grantee_id(node, user).await?;
             let path = format!("{}/{id}/role", path(node, organization).await?);
             let member = node.call(Method::POST, &path, Some(json!({ "role": role }))).await?;
             Ok((member, format!("{user} now has the role {role} in {organization}.\n")))
-        }),
-        MemberCommand::Remove { organization, user, target } => target.run(async |node| {
+        }
+        MemberCommand::Remove { organization, user } => {
             let id = lookup::user_id(node, user).await?;
             let path = format!("{}/{id}", path(node, organization).await?);
             node.call(Method::DELETE, &path, None).await?;
@@ -115,8 +103,8 @@ pub fn run(command: &MemberCommand) -> Result<(), Failure> {
                 json!({ "id": id, "removed": true }),
                 format!("Removed {user} from {organization}.\n"),
             ))
-        }),
-    }
+        }
+    })
 }
 
 async fn path(node: &OperatorClient, organization: &str) -> Result<String, Failure> {

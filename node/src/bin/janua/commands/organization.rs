@@ -37,23 +37,17 @@ pub enum OrganizationCommand {
         /// Email address, username or id of its owner
         #[arg(long, value_name = "USER")]
         owner: Option<String>,
-        #[command(flatten)]
-        target: Target,
     },
     /// List the organizations
     List {
         /// Part of the name or slug
         #[arg(long, value_name = "TEXT")]
         search: Option<String>,
-        #[command(flatten)]
-        target: Target,
     },
     /// Show an organization and its rules
     Get {
         /// The organization's slug or id
         organization: String,
-        #[command(flatten)]
-        target: Target,
     },
     /// Change an organization or its rules
     #[command(after_help = "Example:\n  janua organization update acme settings.ssoRequired=false")]
@@ -63,47 +57,43 @@ pub enum OrganizationCommand {
         /// A field of `get` and its new value: JSON, or else text
         #[arg(value_name = "KEY=VALUE", value_parser = Change::parse, required = true)]
         changes: Vec<Change>,
-        #[command(flatten)]
-        target: Target,
     },
     /// Delete an organization with its roles and connections; its members keep their accounts
     Delete {
         /// The organization's slug or id
         organization: String,
-        #[command(flatten)]
-        target: Target,
     },
 }
 
 /// `janua organization …`
-pub fn run(command: &OrganizationCommand) -> Result<(), Failure> {
-    match command {
-        OrganizationCommand::Create { name, slug, owner, target } => target.run(async |node| {
+pub fn run(command: &OrganizationCommand, target: &Target) -> Result<(), Failure> {
+    target.run(async |node| match command {
+        OrganizationCommand::Create { name, slug, owner } => {
             let mut body = json!({ "name": name, "slug": slug });
             if let Some(owner) = owner {
                 body["ownerId"] = lookup::grantee_id(node, owner).await?.into();
             }
             node.call(Method::POST, "/organizations", Some(body)).await.map(table::of_resource)
-        }),
-        OrganizationCommand::List { search, target } => target.run(async |node| {
+        }
+        OrganizationCommand::List { search } => {
             let found = node.list("/organizations", &[("search", search.as_deref())], None).await?;
             Ok(table::of_list("organizations", &found, COLUMNS, "No organization was found."))
-        }),
-        OrganizationCommand::Get { organization, target } => target.run(async |node| {
+        }
+        OrganizationCommand::Get { organization } => {
             let path = path(node, organization).await?;
             node.call(Method::GET, &path, None).await.map(table::of_resource)
-        }),
-        OrganizationCommand::Update { organization, changes, target } => target.run(async |node| {
+        }
+        OrganizationCommand::Update { organization, changes } => {
             require_known(changes, KEYS)?;
             let (patch, path) = (merge_patch(changes)?, path(node, organization).await?);
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
-        }),
-        OrganizationCommand::Delete { organization, target } => target.run(async |node| {
+        }
+        OrganizationCommand::Delete { organization } => {
             let id = lookup::organization_id(node, organization).await?;
             node.call(Method::DELETE, &format!("/organizations/{id}"), None).await?;
             Ok(table::of_deletion("organization", &id))
-        }),
-    }
+        }
+    })
 }
 
 /// Returns the path of an organization in the API.

@@ -21,7 +21,7 @@ const COLUMNS: &[Column] = &[
 #[derive(Debug, Subcommand)]
 pub enum RoleCommand {
     /// List the tenant roles
-    List(Target),
+    List,
     /// Create a role for all organizations
     #[command(after_help = "Example:\n  \
         janua role create accountant --name Accountant --permission billing:read")]
@@ -37,8 +37,6 @@ pub enum RoleCommand {
         /// A permission that it grants; can be repeated
         #[arg(long = "permission", value_name = "PERMISSION", value_delimiter = ',')]
         permissions: Vec<String>,
-        #[command(flatten)]
-        target: Target,
     },
     /// Change the name, description or permissions of a role, in all organizations
     #[command(
@@ -51,47 +49,41 @@ pub enum RoleCommand {
         /// A field and its new value: JSON, or else text
         #[arg(value_name = "KEY=VALUE", value_parser = Change::parse, required = true)]
         changes: Vec<Change>,
-        #[command(flatten)]
-        target: Target,
     },
     /// Delete a role; its members lose its permissions in all organizations
     Delete {
         /// The role's key
         #[arg(value_parser = parse_key)]
         role: String,
-        #[command(flatten)]
-        target: Target,
     },
 }
 
 /// `janua role …`
-pub fn run(command: &RoleCommand) -> Result<(), Failure> {
-    match command {
-        RoleCommand::List(target) => target.run(async |node| {
+pub fn run(command: &RoleCommand, target: &Target) -> Result<(), Failure> {
+    target.run(async |node| match command {
+        RoleCommand::List => {
             let roles = node.list(PATH, &[], None).await?;
             Ok(table::of_list("roles", &roles, COLUMNS, "There are no tenant roles."))
-        }),
-        RoleCommand::Create { key, name, description, permissions, target } => {
+        }
+        RoleCommand::Create { key, name, description, permissions } => {
             let body = json!({
                 "key": key,
                 "name": name.as_ref().unwrap_or(key),
                 "description": description,
                 "permissions": permissions,
             });
-            target.run(async |node| {
-                node.call(Method::POST, PATH, Some(body)).await.map(table::of_resource)
-            })
+            node.call(Method::POST, PATH, Some(body)).await.map(table::of_resource)
         }
-        RoleCommand::Update { role, changes, target } => target.run(async |node| {
+        RoleCommand::Update { role, changes } => {
             require_known(changes, "name description permissions")?;
             let (patch, path) = (merge_patch(changes)?, format!("{PATH}/{role}"));
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
-        }),
-        RoleCommand::Delete { role, target } => target.run(async |node| {
+        }
+        RoleCommand::Delete { role } => {
             node.call(Method::DELETE, &format!("{PATH}/{role}"), None).await?;
             Ok(table::of_deletion("role", role))
-        }),
-    }
+        }
+    })
 }
 
 /// Rejects a text that would lead to another path.

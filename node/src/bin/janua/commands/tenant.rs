@@ -12,9 +12,8 @@ use tokio::time::{Instant, sleep};
 use crate::change::{Change, merge_patch};
 use crate::commands::restore::tenant::RestoreTenant;
 use crate::failure::{Failure, failed};
-use crate::offline::block_on;
-use crate::output::{print_error, print_result};
-use crate::remote::{OperatorClient, Remote, tenant_name};
+use crate::output::print_error;
+use crate::remote::{OperatorClient, Options, tenant_name};
 use crate::table::{self, Column, text};
 
 const PATH: &str = "/admin/tenants";
@@ -86,8 +85,6 @@ pub enum TenantCommand {
         /// Shard for the tenant's data [default: the one with the fewest tenants]
         #[arg(long, value_name = "NUMBER")]
         shard: Option<u16>,
-        #[command(flatten)]
-        options: Options,
     },
     /// List the tenants
     #[command(after_help = "Example:\n  janua tenant list --json | jq -r '.tenants[].slug'")]
@@ -101,18 +98,10 @@ pub enum TenantCommand {
         /// Maximum number of tenants [default: all]
         #[arg(long, value_name = "NUMBER")]
         limit: Option<NonZeroUsize>,
-        #[command(flatten)]
-        options: Options,
     },
     /// Show a tenant and all its settings
     #[command(after_help = "Example:\n  janua tenant get acme --json | jq .settings.tokens")]
-    Get {
-        /// The tenant's slug or id
-        #[arg(value_parser = tenant_name)]
-        tenant: TenantId,
-        #[command(flatten)]
-        options: Options,
-    },
+    Get(Named),
     /// Change the name, domain, storage quota or settings of a tenant
     #[command(after_help = SET_EXAMPLES)]
     #[command(override_usage = "janua tenant set [OPTIONS] <TENANT> [KEY=VALUE]...")]
@@ -130,8 +119,6 @@ pub enum TenantCommand {
         /// Change publicUrl or issuerPath even if passkeys, connections or SAML clients stop working
         #[arg(long)]
         force: bool,
-        #[command(flatten)]
-        options: Options,
     },
     /// Reject all requests of a tenant, and pause its webhooks and mail; `reactivate` reverses it
     #[command(after_help = "Example:\n  janua tenant suspend acme")]
@@ -162,12 +149,7 @@ pub enum TenantCommand {
     },
     /// Restore one tenant from a backup, while the others serve
     #[command(after_help = RESTORE_EXAMPLES)]
-    Restore {
-        #[command(flatten)]
-        restore: RestoreTenant,
-        #[command(flatten)]
-        options: Options,
-    },
+    Restore(RestoreTenant),
     /// Let a restored copy call its webhooks, hooks, mail server and directories
     #[command(after_help = "Example:\n  janua tenant resume staging")]
     Resume(Named),
@@ -182,105 +164,69 @@ pub struct Named {
     /// The tenant's slug or id
     #[arg(value_parser = tenant_name)]
     tenant: TenantId,
-    #[command(flatten)]
-    options: Options,
-}
-
-/// Node and output of a command.
-#[derive(Debug, Args)]
-pub struct Options {
-    /// Print one JSON object instead of text
-    #[arg(long)]
-    json: bool,
-    /// The node to contact.
-    #[command(flatten)]
-    remote: Remote,
 }
 
 /// `janua tenant …`
-pub fn run(command: &TenantCommand) -> Result<(), Failure> {
-    let (TenantCommand::Create { options, .. }
-    | TenantCommand::List { options, .. }
-    | TenantCommand::Get { options, .. }
-    | TenantCommand::Set { options, .. }
-    | TenantCommand::Restore { options, .. }
-    | TenantCommand::Resume(Named { options, .. })
-    | TenantCommand::SignOut(Named { options, .. })
-    | TenantCommand::Suspend(Named { options, .. })
-    | TenantCommand::Reactivate(Named { options, .. })
-    | TenantCommand::Delete { named: Named { options, .. }, .. }
-    | TenantCommand::Move { named: Named { options, .. }, .. }) = command;
-    let node = options.remote.node()?;
-    let (object, text) = block_on(async {
-        Ok(match command {
-            TenantCommand::Create { slug, name, storage_quota, shard, .. } => {
-                let body = json!({ "slug": slug, "name": name, "storageQuota": storage_quota, "shard": shard });
-                let created = node.data(node.request(Method::POST, PATH).json(&body)).await?;
-                let text = describe_created(&created);
-                (created, text)
+pub fn run(command: &TenantCommand, options: &Options) -> Result<(), Failure> {
+    options.run(async |node| match command {
+        TenantCommand::Create { slug, name, storage_quota, shard } => {
+            let body = json!({
+                "slug": slug, "name": name, "storageQuota": storage_quota, "shard": shard,
+            });
+            let created = node.call(Method::POST, PATH, Some(body)).await?;
+            let text = describe_created(&created);
+            Ok((created, text))
+        }
+        TenantCommand::List { search, order, limit } => {
+            let filters = [("search", search.as_deref()), ("order", Some(order.as_str()))];
+            let tenants = node.list(PATH, &filters, *limit).await?;
+            Ok(table::of_list("tenants", &tenants, COLUMNS, "No tenant matches."))
+        }
+        TenantCommand::Get(Named { tenant }) => {
+            let found = node.call(Method::GET, &format!("{PATH}/{tenant}"), None).await?;
+            let text = table::of_fields(&found, &["id", "slug", "name"]);
+            Ok((found, text))
+        }
+        TenantCommand::Set { tenant, changes, name, force } => {
+            let name = name.iter().map(|name| Change { key: "name".into(), value: json!(name) });
+            let changes: Vec<_> = name.chain(changes.iter().cloned()).collect();
+            let request = node.request(Method::PATCH, &format!("{PATH}/{tenant}"));
+            let mut body = merge_patch(&changes)?;
+            if *force {
+                body["force"] = true.into();
             }
-            TenantCommand::List { search, order, limit, .. } => {
-                let tenants = node
-                    .list(PATH, &[("search", search.as_deref()), ("order", Some(order))], *limit)
-                    .await?;
-                table::of_list("tenants", &tenants, COLUMNS, "No tenant matches.")
+            let updated = node.data(request.json(&body)).await?;
+            let mut text = describe_updated(&updated, &changes);
+            if body.get("publicUrl").is_some() {
+                text += &describe_callbacks(node, tenant).await?;
             }
-            TenantCommand::Get { tenant, .. } => {
-                let found =
-                    node.data(node.request(Method::GET, &format!("{PATH}/{tenant}"))).await?;
-                let text = table::of_fields(&found, &["id", "slug", "name"]);
-                (found, text)
-            }
-            TenantCommand::Set { tenant, changes, name, force, .. } => {
-                let name =
-                    name.iter().map(|name| Change { key: "name".into(), value: json!(name) });
-                let changes: Vec<_> = name.chain(changes.iter().cloned()).collect();
-                let request = node.request(Method::PATCH, &format!("{PATH}/{tenant}"));
-                let mut body = merge_patch(&changes)?;
-                if *force {
-                    body["force"] = true.into();
-                }
-                let updated = node.data(request.json(&body)).await?;
-                let mut text = describe_updated(&updated, &changes);
-                if body.get("publicUrl").is_some() {
-                    text += &describe_callbacks(&node, tenant).await?;
-                }
-                (updated, text)
-            }
-            TenantCommand::Suspend(Named { tenant, .. }) => {
-                let suspended =
-                    node.call(Method::POST, &format!("{PATH}/{tenant}/suspend"), None).await?;
-                (
-                    suspended,
-                    format!(
-                        "Suspended {tenant}. `janua tenant reactivate {tenant}` reverses it.\n"
-                    ),
-                )
-            }
-            TenantCommand::Reactivate(Named { tenant, .. }) => {
-                let active =
-                    node.call(Method::POST, &format!("{PATH}/{tenant}/reactivate"), None).await?;
-                (active, format!("Reactivated {tenant}.\n"))
-            }
-            TenantCommand::Restore { restore, .. } => restore.run(&node, &options.remote).await?,
-            TenantCommand::Resume(Named { tenant, .. }) => {
-                let resumed =
-                    node.call(Method::POST, &format!("{PATH}/{tenant}/resume"), None).await?;
-                (resumed, format!("{tenant} calls its receivers and directories.\n"))
-            }
-            TenantCommand::SignOut(Named { tenant, .. }) => {
-                let path = format!("{PATH}/{tenant}/sign-out");
-                let found = node.data_with_retries(|| node.request(Method::POST, &path)).await?;
-                let kept = "Its API keys, access keys and SCIM tokens still work.";
-                (found, format!("Signed out all users of {tenant}. {kept}\n"))
-            }
-            TenantCommand::Delete { purge, named } => delete(&node, &named.tenant, *purge).await?,
-            TenantCommand::Move { shard, no_wait, named } => {
-                start_move(&node, &named.tenant, *shard, !no_wait).await?
-            }
-        })
-    })?;
-    print_result(options.json, &object, &text)
+            Ok((updated, text))
+        }
+        TenantCommand::Suspend(Named { tenant }) => {
+            let found = node.call(Method::POST, &format!("{PATH}/{tenant}/suspend"), None).await?;
+            let undo = format!("`janua tenant reactivate {tenant}` reverses it.");
+            Ok((found, format!("Suspended {tenant}. {undo}\n")))
+        }
+        TenantCommand::Reactivate(Named { tenant }) => {
+            let path = format!("{PATH}/{tenant}/reactivate");
+            Ok((node.call(Method::POST, &path, None).await?, format!("Reactivated {tenant}.\n")))
+        }
+        TenantCommand::Restore(restore) => restore.run(node, &options.remote).await,
+        TenantCommand::Resume(Named { tenant }) => {
+            let resumed = node.call(Method::POST, &format!("{PATH}/{tenant}/resume"), None).await?;
+            Ok((resumed, format!("{tenant} calls its receivers and directories.\n")))
+        }
+        TenantCommand::SignOut(Named { tenant }) => {
+            let path = format!("{PATH}/{tenant}/sign-out");
+            let found = node.data_with_retries(|| node.request(Method::POST, &path)).await?;
+            let kept = "Its API keys, access keys and SCIM tokens still work.";
+            Ok((found, format!("Signed out all users of {tenant}. {kept}\n")))
+        }
+        TenantCommand::Delete { purge, named } => delete(node, &named.tenant, *purge).await,
+        TenantCommand::Move { shard, no_wait, named } => {
+            start_move(node, &named.tenant, *shard, !no_wait).await
+        }
+    })
 }
 
 async fn delete(

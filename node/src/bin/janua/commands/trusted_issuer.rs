@@ -28,29 +28,20 @@ pub enum TrustedIssuerCommand {
         issuer: String,
         #[command(flatten)]
         options: IssuerOptions,
-        #[command(flatten)]
-        target: Target,
     },
     /// List the trusted issuers
-    List {
-        #[command(flatten)]
-        target: Target,
-    },
+    List,
     /// Change the keys of an issuer or the maximum lifetime of its tokens, or disable it
     Update {
         /// The issuer's id
         id: TrustedIssuerId,
         #[command(flatten)]
         options: IssuerOptions,
-        #[command(flatten)]
-        target: Target,
     },
     /// Delete an issuer, and end the tokens of its clients
     Delete {
         /// The issuer's id
         id: TrustedIssuerId,
-        #[command(flatten)]
-        target: Target,
     },
 }
 
@@ -86,23 +77,23 @@ impl IssuerOptions {
 }
 
 /// `janua trusted-issuer …`
-pub fn run(command: &TrustedIssuerCommand) -> Result<(), Failure> {
-    match command {
-        TrustedIssuerCommand::Create { issuer, options, target } => target.run(async |node| {
+pub fn run(command: &TrustedIssuerCommand, target: &Target) -> Result<(), Failure> {
+    target.run(async |node| match command {
+        TrustedIssuerCommand::Create { issuer, options } => {
             let body = options.to_body(Some(issuer));
             node.call(Method::POST, PATH, Some(body)).await.map(table::of_resource)
-        }),
-        TrustedIssuerCommand::List { target } => target.run(async |node| {
+        }
+        TrustedIssuerCommand::List => {
             let issuers = node.list(PATH, &[], None).await?;
             Ok(table::of_list("trustedIssuers", &issuers, COLUMNS, "The tenant trusts no issuer."))
-        }),
-        TrustedIssuerCommand::Update { id, options, target } => target.run(async |node| {
+        }
+        TrustedIssuerCommand::Update { id, options } => {
             let (path, body) = (format!("{PATH}/{id}"), options.to_body(None));
             node.call(Method::PATCH, &path, Some(body)).await.map(table::of_resource)
-        }),
-        TrustedIssuerCommand::Delete { id, target } => target.run(async |node| {
+        }
+        TrustedIssuerCommand::Delete { id } => {
             node.call(Method::DELETE, &format!("{PATH}/{id}"), None).await?;
             Ok(table::of_deletion("trusted issuer", &id.to_string()))
-        }),
-    }
+        }
+    })
 }

@@ -32,31 +32,27 @@ pub enum WebhookCommand {
         /// A note for administrators
         #[arg(long, value_name = "TEXT")]
         description: Option<String>,
-        #[command(flatten)]
-        target: Target,
     },
     /// List the webhooks with their status and the number of events before their first attempt
     #[command(after_help = "Example:\n  janua webhook list --tenant acme")]
-    List(Target),
+    List,
 }
 
 /// `janua webhook …`
-pub fn run(command: &WebhookCommand) -> Result<(), Failure> {
-    match command {
-        WebhookCommand::Create { endpoint, events, description, target } => {
-            target.run(async |node| {
-                let body = json!({ "url": endpoint, "events": events, "description": description });
-                let webhook = node.call(Method::POST, "/webhooks", Some(body)).await?;
-                let fields = table::of_fields(&webhook, &["id", "url", "secret"]);
-                Ok((webhook, fields + "\nStore the secret; it is shown only once.\n"))
-            })
+pub fn run(command: &WebhookCommand, target: &Target) -> Result<(), Failure> {
+    target.run(async |node| match command {
+        WebhookCommand::Create { endpoint, events, description } => {
+            let body = json!({ "url": endpoint, "events": events, "description": description });
+            let webhook = node.call(Method::POST, "/webhooks", Some(body)).await?;
+            let fields = table::of_fields(&webhook, &["id", "url", "secret"]);
+            Ok((webhook, fields + "\nStore the secret; it is shown only once.\n"))
         }
-        WebhookCommand::List(target) => target.run(async |node| {
+        WebhookCommand::List => {
             let webhooks = node.list("/webhooks", &[], None).await?;
             let empty = "The tenant has no webhooks. `janua webhook create` adds one.";
             Ok(table::of_list("webhooks", &webhooks, COLUMNS, empty))
-        }),
-    }
+        }
+    })
 }
 
 fn status(webhook: &Value) -> String {

@@ -27,79 +27,49 @@ use crate::cli::Settings;
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::print_result;
-use crate::remote::Remote;
+use crate::remote::{Options, Remote};
 use crate::table::{aligned, text};
 
 /// `janua cluster …`
 #[derive(Debug, Subcommand)]
 pub enum ClusterCommand {
     /// Show the health, the nodes and the shards; the exit code is 3 unless the cluster is healthy
-    Status {
-        /// The node to contact.
-        #[command(flatten)]
-        remote: Remote,
-        /// Print the response as JSON
-        #[arg(long)]
-        json: bool,
-    },
+    Status(Options),
     /// Move all replicas away from a node, and wait until it has left the cluster
     Remove(Removal),
     /// Move the leader of each shard to its preferred node now
-    Rebalance {
-        /// The node to contact.
-        #[command(flatten)]
-        remote: Remote,
-        /// Print the response as JSON
-        #[arg(long)]
-        json: bool,
-    },
+    Rebalance(Options),
     /// Set the number of replicas per shard: 1, 3 or 5; smaller clusters use all their nodes
     Replicas {
         /// Number of replicas
         #[arg(value_parser = ["1", "3", "5"])]
         replicas: String,
-        /// The node to contact.
         #[command(flatten)]
-        remote: Remote,
-        /// Print the response as JSON
-        #[arg(long)]
-        json: bool,
+        options: Options,
     },
     /// Set the number of further replicas per shard, which answer session checks and do not vote
     ReadReplicas {
         /// A number, or `all` for one on every node
         #[arg(value_parser = parse_read_replicas)]
         count: Value,
-        /// The node to contact.
         #[command(flatten)]
-        remote: Remote,
-        /// Print the response as JSON
-        #[arg(long)]
-        json: bool,
+        options: Options,
     },
     /// Set the time after which other nodes receive the replicas of an unreachable node
     RepairAfter {
         /// A number of seconds, or `never`
         #[arg(value_parser = parse_repair_after)]
         seconds: Value,
-        /// The node to contact.
         #[command(flatten)]
-        remote: Remote,
-        /// Print the response as JSON
-        #[arg(long)]
-        json: bool,
+        options: Options,
     },
     /// Keep the leaders in these zones, near the clients
     LeaderZones {
         /// Names of zones; without any, every zone may lead
         #[arg(value_delimiter = ',')]
         zones: Vec<String>,
-        /// The node to contact.
         #[command(flatten)]
-        remote: Remote,
-        /// Print the response as JSON
-        #[arg(long)]
-        json: bool,
+        options: Options,
     },
     /// Allow this node to create a new cluster, once; needed unless cluster.listen is on loopback
     Init {
@@ -129,23 +99,9 @@ pub enum ClusterCommand {
         json: bool,
     },
     /// Reset the time of all shards to the clocks of the nodes, after these were wrong
-    SetTime {
-        /// The node to contact.
-        #[command(flatten)]
-        remote: Remote,
-        /// Print the response as JSON
-        #[arg(long)]
-        json: bool,
-    },
+    SetTime(Options),
     /// Resume webhooks, mail and other deliveries, which are paused after a restore
-    Resume {
-        /// The node to contact.
-        #[command(flatten)]
-        remote: Remote,
-        /// Print the response as JSON
-        #[arg(long)]
-        json: bool,
-    },
+    Resume(Options),
     /// Continue without nodes that are lost for good, after shards have lost their quorum; run it on a remaining node
     Recover(Recover),
     /// Show how the replicas of a disputed shard differ, or keep one of them
@@ -155,45 +111,34 @@ pub enum ClusterCommand {
 /// Runs a `janua cluster` command.
 pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
     match command {
-        ClusterCommand::Status { remote, json } => print_status(remote, *json),
-        ClusterCommand::Resume { remote, json } => {
-            print_message(&call(remote, Method::POST, "/admin/cluster/resume")?, *json)
-        }
+        ClusterCommand::Status(Options { remote, json }) => print_status(remote, *json),
+        ClusterCommand::Resume(options) => post(options, "/admin/cluster/resume"),
         ClusterCommand::Remove(command) => removal::run(command),
-        ClusterCommand::Rebalance { remote, json } => {
-            print_message(&call(remote, Method::POST, "/admin/cluster/rebalance")?, *json)
-        }
-        ClusterCommand::Replicas { replicas, remote, json } => {
+        ClusterCommand::Rebalance(options) => post(options, "/admin/cluster/rebalance"),
+        ClusterCommand::Replicas { replicas, options } => {
             let change = json!({ "replicas": replicas.parse::<u8>().unwrap_or_default() });
-            change_placement(remote, &change, *json)
+            change_placement(options, change)
         }
-        ClusterCommand::ReadReplicas { count, remote, json } => {
-            change_placement(remote, &json!({ "readReplicas": count }), *json)
+        ClusterCommand::ReadReplicas { count, options } => {
+            change_placement(options, json!({ "readReplicas": count }))
         }
-        ClusterCommand::RepairAfter { seconds, remote, json } => {
-            let status = send(
-                remote,
-                Method::PATCH,
-                "/admin/cluster",
-                Some(&json!({ "repairAfter": seconds })),
-            )?;
+        ClusterCommand::RepairAfter { seconds, options } => {
+            let status = patch(options, json!({ "repairAfter": seconds }))?;
             let text = match status["repairAfter"].as_u64() {
                 Some(seconds) => format!(
                     "Other nodes receive the replicas of a node that is unreachable for {seconds} s\n"
                 ),
                 None => "An unreachable node keeps its replicas until it is removed\n".into(),
             };
-            print_result(*json, &status, &text)
+            print_result(options.json, &status, &text)
         }
-        ClusterCommand::LeaderZones { zones, remote, json } => {
-            change_placement(remote, &json!({ "leaderZones": zones }), *json)
+        ClusterCommand::LeaderZones { zones, options } => {
+            change_placement(options, json!({ "leaderZones": zones }))
         }
         ClusterCommand::Init { settings, json } => founding::run(settings, *json),
         ClusterCommand::Invite { settings, json } => invite::run(settings, *json),
         ClusterCommand::Secret { settings, json } => print_secret(settings, *json),
-        ClusterCommand::SetTime { remote, json } => {
-            print_message(&call(remote, Method::POST, "/admin/cluster/time")?, *json)
-        }
+        ClusterCommand::SetTime(options) => post(options, "/admin/cluster/time"),
         ClusterCommand::Recover(command) => recover::run(command),
         ClusterCommand::Repair(command) => repair::run(command),
     }
@@ -215,9 +160,18 @@ fn parse_repair_after(seconds: &str) -> Result<Value, &'static str> {
     }
 }
 
-fn change_placement(remote: &Remote, change: &Value, json: bool) -> Result<(), Failure> {
-    let status = send(remote, Method::PATCH, "/admin/cluster", Some(change))?;
-    print_result(json, &status, &format!("Each shard will have {}\n", placement(&status)))
+fn post(options: &Options, path: &str) -> Result<(), Failure> {
+    print_message(&call(&options.remote, Method::POST, path)?, options.json)
+}
+
+/// Changes the settings of the cluster, and returns its status.
+fn patch(options: &Options, change: Value) -> Result<Value, Failure> {
+    block_on(options.remote.node()?.call(Method::PATCH, "/admin/cluster", Some(change)))
+}
+
+fn change_placement(options: &Options, change: Value) -> Result<(), Failure> {
+    let status = patch(options, change)?;
+    print_result(options.json, &status, &format!("Each shard will have {}\n", placement(&status)))
 }
 
 /// Describes the settings for the placement.
@@ -271,23 +225,7 @@ fn print_secret(settings: &Settings, json: bool) -> Result<(), Failure> {
 
 /// Sends a request without a body, and returns the data of the response.
 pub fn call(remote: &Remote, method: Method, path: &str) -> Result<Value, Failure> {
-    send(remote, method, path, None)
-}
-
-/// Sends a request with an optional body, and returns the data of the response.
-fn send(
-    remote: &Remote,
-    method: Method,
-    path: &str,
-    body: Option<&Value>,
-) -> Result<Value, Failure> {
-    let node = remote.node()?;
-    let request = node.request(method, path);
-    let request = match body {
-        Some(body) => request.json(body),
-        None => request,
-    };
-    block_on(node.data(request))
+    block_on(remote.node()?.call(method, path, None))
 }
 
 /// Prints the message of a response.

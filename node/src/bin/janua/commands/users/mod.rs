@@ -13,13 +13,17 @@ use crate::commands::ldap::read_password;
 use crate::failure::Failure;
 use crate::lookup;
 use crate::offline::block_on;
-use crate::output::{print, print_error, print_result};
-use crate::remote::Target;
+use crate::output::{print, print_error};
+use crate::remote::{OperatorClient, Target};
 use crate::table::{self, Column, text};
 
 const PATH: &str = "/users";
 
 const ACTIONS: [&str; 2] = ["enroll_mfa", "set_password"];
+
+/// Fields that `get` shows first.
+const FIRST_FIELDS: &[&str] =
+    &["id", "email", "username", "firstName", "lastName", "status", "lockedUntil", "mfaEnabled"];
 
 const COLUMNS: &[Column] = &[
     ("ID", |user| text(&user["id"])),
@@ -81,8 +85,6 @@ pub enum UsersCommand {
         /// Do not mark users as suspended who lose a required passkey; their password alone then sets up a new factor
         #[arg(long)]
         allow_lost_factors: bool,
-        #[command(flatten)]
-        target: Target,
     },
 }
 
@@ -113,8 +115,6 @@ pub struct Create {
     /// Send a welcome mail, whose link sets a password
     #[arg(long, requires = "email")]
     welcome: bool,
-    #[command(flatten)]
-    target: Target,
 }
 
 /// `janua users require`
@@ -139,8 +139,6 @@ pub struct List {
     /// Maximum number of users [default: all]
     #[arg(long, value_name = "NUMBER")]
     limit: Option<NonZeroUsize>,
-    #[command(flatten)]
-    target: Target,
 }
 
 /// The user of a command.
@@ -148,8 +146,6 @@ pub struct List {
 pub struct User {
     /// The user's email address, username or id
     user: String,
-    #[command(flatten)]
-    target: Target,
 }
 
 /// `janua users impersonate`
@@ -169,46 +165,76 @@ pub struct Impersonate {
 }
 
 /// `janua users …`
-pub fn run(command: &UsersCommand) -> Result<(), Failure> {
+pub fn run(command: &UsersCommand, target: &Target) -> Result<(), Failure> {
+    // Prints the changed user, or the sentence that `done` returns for the address.
+    let change = |user: &User, method: Method, suffix: &str, done: fn(&str) -> String| {
+        target.run(async |node| {
+            let changed = user.call(node, method, suffix, None).await?;
+            let sentence = done(&login_name(&changed)) + "\n";
+            Ok((changed, sentence))
+        })
+    };
     match command {
-        UsersCommand::Create(new) => create(new),
-        UsersCommand::Delete(User { user, target }) => target.run(async |node| {
+        UsersCommand::Create(new) => create(new, target),
+        UsersCommand::Delete(User { user }) => target.run(async |node| {
             let id = lookup::user_id(node, user).await?;
             node.call(Method::DELETE, &format!("{PATH}/{id}"), None).await?;
             Ok(table::of_deletion("user", &id))
         }),
-        UsersCommand::List(list) => list.print(),
-        UsersCommand::Get(user) => user.print(),
-        UsersCommand::Suspend(user) => user.change(Method::POST, "suspend", |email| {
+        UsersCommand::List(List { search, status, limit }) => target.run(async |node| {
+            let filters = [("search", search.as_deref()), ("status", status.as_deref())];
+            let users = node.list(PATH, &filters, *limit).await?;
+            let is_filtered = filters.iter().any(|(_, value)| value.is_some());
+            let empty = if is_filtered { "No user matches." } else { "The tenant has no users." };
+            Ok(table::of_list("users", &users, COLUMNS, empty))
+        }),
+        UsersCommand::Get(User { user }) => target.run(async |node| {
+            let found = lookup::user(node, user).await?;
+            let fields = table::of_fields(&found, FIRST_FIELDS);
+            Ok((found, fields))
+        }),
+        UsersCommand::Suspend(user) => change(user, Method::POST, "/suspend", |email| {
             format!(
                 "Suspended {email} and ended all sessions. `janua users reactivate` reverses it."
             )
         }),
         UsersCommand::Reactivate(user) => {
-            user.change(Method::POST, "reactivate", |email| format!("Reactivated {email}."))
+            change(user, Method::POST, "/reactivate", |email| format!("Reactivated {email}."))
         }
-        UsersCommand::ResetMfa(user) => user.change(Method::DELETE, "mfa", |email| {
+        UsersCommand::ResetMfa(user) => change(user, Method::DELETE, "/mfa", |email| {
             format!("{email} now has no authenticator app, backup codes or required passkeys.")
         }),
-        UsersCommand::Reset(user) => user.change(Method::POST, "reset", |email| {
+        UsersCommand::Reset(user) => change(user, Method::POST, "/reset", |email| {
             format!(
                 "Reset {email}. The user gets back in by email, or with `janua users password-link`."
             )
         }),
-        UsersCommand::PasswordLink(user) => user.print_password_link(),
-        UsersCommand::Welcome(User { user, target }) => target.run(async |node| {
+        UsersCommand::PasswordLink(user) => target.run(async |node| {
+            user.call(node, Method::POST, "/password-link", None).await.map(with_url)
+        }),
+        UsersCommand::Welcome(User { user }) => target.run(async |node| {
             let id = lookup::user_id(node, user).await?;
             node.call(Method::POST, &format!("{PATH}/{id}/welcome"), None).await?;
             Ok((json!({ "id": id }), format!("The welcome mail to {user} is on its way.\n")))
         }),
-        UsersCommand::Require(request) => require(request),
-        UsersCommand::Impersonate(request) => request.print(),
-        UsersCommand::Import(import) => import::run(import),
-        UsersCommand::Export { allow_lost_factors, target } => export(target, *allow_lost_factors),
+        UsersCommand::Require(Require { user, actions }) => target.run(async |node| {
+            let body = json!({ "requiredActions": actions });
+            let changed = user.call(node, Method::PATCH, "", Some(body)).await?;
+            let list = if actions.is_empty() { "none".into() } else { actions.join(", ") };
+            Ok((changed, format!("Required actions of {}: {list}.\n", user.user)))
+        }),
+        UsersCommand::Impersonate(Impersonate { reason, ttl, redirect_url, user }) => {
+            let body = json!({ "reason": reason, "ttl": ttl, "redirectUrl": redirect_url });
+            target.run(async |node| {
+                user.call(node, Method::POST, "/impersonations", Some(body)).await.map(with_url)
+            })
+        }
+        UsersCommand::Import(import) => import::run(import, target),
+        UsersCommand::Export { allow_lost_factors } => export(target, *allow_lost_factors),
     }
 }
 
-fn create(new: &Create) -> Result<(), Failure> {
+fn create(new: &Create, target: &Target) -> Result<(), Failure> {
     let password = new.password_file.as_deref().map(read_password).transpose()?;
     let body = json!({
         "email": new.email,
@@ -220,20 +246,10 @@ fn create(new: &Create) -> Result<(), Failure> {
         "requiredActions": new.require,
         "sendWelcome": new.welcome,
     });
-    new.target.run(async |node| {
+    target.run(async |node| {
         let user = node.call(Method::POST, PATH, Some(body)).await?;
         let sentence = format!("Created {} as {}.\n", login_name(&user), text(&user["id"]));
         Ok((user, sentence))
-    })
-}
-
-fn require(Require { user: User { user, target }, actions }: &Require) -> Result<(), Failure> {
-    target.run(async |node| {
-        let path = format!("{PATH}/{}", lookup::user_id(node, user).await?);
-        let body = json!({ "requiredActions": actions });
-        let changed = node.call(Method::PATCH, &path, Some(body)).await?;
-        let list = if actions.is_empty() { "none".into() } else { actions.join(", ") };
-        Ok((changed, format!("Required actions of {user}: {list}.\n")))
     })
 }
 
@@ -265,70 +281,23 @@ fn export(target: &Target, allows_lost_factors: bool) -> Result<(), Failure> {
     })
 }
 
-impl List {
-    fn print(&self) -> Result<(), Failure> {
-        let filters = [("search", self.search.as_deref()), ("status", self.status.as_deref())];
-        let users = block_on(self.target.node()?.list(PATH, &filters, self.limit))?;
-        let is_filtered = filters.iter().any(|(_, value)| value.is_some());
-        let empty = if is_filtered { "No user matches." } else { "The tenant has no users." };
-        let (object, text) = table::of_list("users", &users, COLUMNS, empty);
-        print_result(self.target.json, &object, &text)
-    }
-}
-
-impl Impersonate {
-    fn print(&self) -> Result<(), Failure> {
-        let User { user, target } = &self.user;
-        let node = target.node()?;
-        let body =
-            json!({ "reason": self.reason, "ttl": self.ttl, "redirectUrl": self.redirect_url });
-        let link = block_on(async {
-            let path = format!("{PATH}/{}/impersonations", lookup::user_id(&node, user).await?);
-            node.data(node.request(Method::POST, &path).json(&body)).await
-        })?;
-        print_result(target.json, &link, &(text(&link["url"]) + "\n"))
-    }
-}
-
 impl User {
-    fn print(&self) -> Result<(), Failure> {
-        let user = block_on(lookup::user(&self.target.node()?, &self.user))?;
-        let first = [
-            "id",
-            "email",
-            "username",
-            "firstName",
-            "lastName",
-            "status",
-            "lockedUntil",
-            "mfaEnabled",
-        ];
-        print_result(self.target.json, &user, &table::of_fields(&user, &first))
-    }
-
-    /// Calls `/users/{id}/{action}`, and prints the changed user or the sentence that `done` returns for the address.
-    fn change(
+    /// Calls `/users/{id}{suffix}`.
+    async fn call(
         &self,
+        node: &OperatorClient,
         method: Method,
-        action: &str,
-        done: fn(&str) -> String,
-    ) -> Result<(), Failure> {
-        let user = self.call(method, action)?;
-        print_result(self.target.json, &user, &(done(&login_name(&user)) + "\n"))
+        suffix: &str,
+        body: Option<Value>,
+    ) -> Result<Value, Failure> {
+        let id = lookup::user_id(node, &self.user).await?;
+        node.call(method, &format!("{PATH}/{id}{suffix}"), body).await
     }
+}
 
-    fn print_password_link(&self) -> Result<(), Failure> {
-        let link = self.call(Method::POST, "password-link")?;
-        print_result(self.target.json, &link, &(text(&link["url"]) + "\n"))
-    }
-
-    fn call(&self, method: Method, action: &str) -> Result<Value, Failure> {
-        let node = self.target.node()?;
-        block_on(async {
-            let id = lookup::user_id(&node, &self.user).await?;
-            node.data(node.request(method, &format!("{PATH}/{id}/{action}"))).await
-        })
-    }
+fn with_url(link: Value) -> (Value, String) {
+    let line = text(&link["url"]) + "\n";
+    (link, line)
 }
 
 /// Returns the first and the last name.

@@ -63,8 +63,6 @@ pub struct Import {
     /// Write one JSON line for each user: externalId, id, result
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    #[command(flatten)]
-    target: Target,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -77,8 +75,8 @@ enum SourceName {
 }
 
 /// `janua users import`
-pub fn run(command: &Import) -> Result<(), Failure> {
-    let node = command.target.node()?;
+pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
+    let node = target.node()?;
     let mut export = Export::read(command.source()?, &command.files)?;
     if let Some(warning) = export.source.warning() {
         print_error(&format!("Warning: {warning}"));
@@ -110,7 +108,7 @@ pub fn run(command: &Import) -> Result<(), Failure> {
         }
         upload.run(&tenant, export, &mut summary).await
     })?;
-    summary.print(command.target.json)
+    summary.print(target.json)
 }
 
 impl Import {
