@@ -116,7 +116,7 @@ impl Capability {
         Self { setup_links: Some(source), ..self }
     }
 
-    /// Omits the endpoints from the API documents.
+    /// Omits the endpoints from the API documents. They need no list of errors.
     pub fn undocumented(mut self) -> Self {
         self.endpoints.iter_mut().for_each(|endpoint| endpoint.is_documented = false);
         self

@@ -30,8 +30,9 @@ async fn common_request_errors_are_documented() {
     let node = Node::with("tenancy.default_tenant", "").start().await;
     let keys = node.keys();
     let (mut met, mut undocumented) = (0, Vec::new());
-    for endpoint in
-        endpoints::with_api_credentials().into_iter().filter(|one| !endpoints::is_scim(one))
+    for endpoint in endpoints::with_api_credentials()
+        .into_iter()
+        .filter(|one| one.is_documented && !endpoints::is_scim(one))
     {
         let sign = |request: RequestBuilder| match endpoint.access {
             Access::Operator | Access::OperatorOr(_) => request.bearer_auth(&keys.operator),

@@ -13,7 +13,7 @@ use http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY};
 use http::{HeaderValue, StatusCode};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::document::Document;
 use janua_http::response::output::Raw;
@@ -49,8 +49,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Console: redirect to its page"),
         get("/console/", Access::Service, Limit::Free, index).describes("Console: its page"),
         get("/console/assets/{hash}/{*file}", Access::Service, Limit::Free, asset)
-            .describes("Console: a file that its pages load")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Console: a file that its pages load"),
     ]
 }
 

@@ -10,7 +10,7 @@ use janua_base::secret::Secret;
 use janua_console_actors::{Applicant, Console, PendingSetup, SetupTarget};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Data, Raw};
 use janua_http::types::fields::{self, Email, FieldValue, OneTimeCode, Password, RequiredName};
@@ -23,7 +23,7 @@ use utoipa::ToSchema;
 use crate::page::{Page, login_context};
 
 pub fn endpoints() -> Vec<Endpoint> {
-    let all = [
+    vec![
         get("/console/setup", Access::Service, Limit::Api, show)
             .describes("Console: the page of a setup link"),
         post("/console/setup-challenge", Access::Service, Limit::Api, challenge)
@@ -32,8 +32,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Console: redeem a setup link with a passkey, or choose a password"),
         post("/console/setup-code", Access::Service, Limit::Authentication, with_code)
             .describes("Console: redeem a setup link with the first code of an authenticator app"),
-    ];
-    all.map(|endpoint| endpoint.errors(&[Code::InvalidToken, Code::TokenUsed])).into()
+    ]
 }
 
 #[derive(Template)]

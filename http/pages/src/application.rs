@@ -47,8 +47,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         post(PATH, Access::Session, Limit::Api, go_on)
             .with_impersonation(true)
             .describes("Hosted page: go on to the application with the session of this browser")
-            .allows_restricted_session()
-            .errors(&[Code::InsufficientPermissions]),
+            .allows_restricted_session(),
     ]
 }
 

@@ -7,7 +7,7 @@ use janua_base::ids::{OrganizationId, SessionId};
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::Form;
 use janua_http::response::output::Raw;
 use janua_identity::organizations::arrivals::{Arrival, Arrivals, TICKET_TTL};
@@ -27,8 +27,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/ui/arrive", Access::Session, Limit::Api, go_back)
             .with_impersonation(true)
-            .describes("Hosted page: return to the application, in the chosen organization")
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: return to the application, in the chosen organization"),
     ]
 }
 

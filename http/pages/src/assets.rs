@@ -7,7 +7,7 @@ use bytes::Bytes;
 use janua_actors::theme::Colour;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::document::Document;
 use janua_http::response::output::Raw;
@@ -34,8 +34,7 @@ static SCRIPT: LazyLock<Asset> = LazyLock::new(|| Asset::new("js", JAVASCRIPT, S
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/ui/assets/{file}", Access::Service, Limit::Free, asset)
-            .describes("A file that the hosted pages load")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("A file that the hosted pages load"),
     ]
 }
 

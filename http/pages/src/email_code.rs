@@ -8,7 +8,7 @@ use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, SIGN_UP};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{FieldValue, Token};
@@ -28,9 +28,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Public, Limit::Free, show).describes("Hosted page: enter a mailed code"),
         post(PATH, Access::Public, Limit::Authentication, verify)
-            .describes("Hosted page: sign in by a mailed code")
-            .errors(SIGN_UP)
-            .errors(&[Code::InsufficientPermissions, Code::InvalidCode, Code::AccountSuspended]),
+            .describes("Hosted page: sign in by a mailed code"),
     ]
 }
 

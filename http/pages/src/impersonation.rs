@@ -4,7 +4,7 @@ use http::StatusCode;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::sessions::impersonation::{Impersonations, PAGE};
@@ -19,11 +19,9 @@ use crate::texts::fill;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PAGE, Access::Public, Limit::Free, show)
-            .describes("Hosted page: confirm an impersonation")
-            .errors(&[Code::TokenUsed]),
+            .describes("Hosted page: confirm an impersonation"),
         post(PAGE, Access::Public, Limit::Authentication, start)
-            .describes("Hosted page: start an impersonation")
-            .errors(&[Code::InsufficientPermissions, Code::TokenUsed]),
+            .describes("Hosted page: start an impersonation"),
     ]
 }
 

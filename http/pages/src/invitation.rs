@@ -13,7 +13,7 @@ use janua_base::ids::{OrganizationId, SessionId};
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::error::Error;
 use janua_http::request::input::{self, Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{FieldValue, Name, Password, Username};
@@ -50,20 +50,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             "Hosted page: an invitation to an organization, with the token of the mailed link",
         ),
         post(PATH, Access::Public, Limit::Authentication, act)
-            .describes("Hosted page: accept an invitation, register by it, or sign in first")
-            .errors(NEW_PASSWORD)
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::LoginMethodDisabled,
-                Code::TokenUsed,
-                Code::AccountSuspended,
-                Code::SsoRequired,
-                Code::EmailAlreadyExists,
-                Code::UsernameTaken,
-                Code::EmailDomainNotAllowed,
-                Code::MemberLimitReached,
-                Code::QuotaExceeded,
-            ]),
+            .describes("Hosted page: accept an invitation, register by it, or sign in first"),
     ]
 }
 

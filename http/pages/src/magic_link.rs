@@ -4,7 +4,7 @@ use http::StatusCode;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, LOGIN_MAIL};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{Email, FieldValue};
@@ -27,12 +27,9 @@ pub fn endpoints() -> Vec<Endpoint> {
             "Hosted page: ask for a sign-in link or, with the token of one, whether to use it",
         ),
         post(PATH, Access::Public, Limit::Authentication, follow)
-            .describes("Hosted page: sign in by a mailed link")
-            .errors(&[Code::InsufficientPermissions, Code::TokenUsed, Code::AccountSuspended]),
+            .describes("Hosted page: sign in by a mailed link"),
         post(SEND, Access::Public, Limit::Authentication, send)
-            .describes("Hosted page: have a sign-in link sent")
-            .errors(LOGIN_MAIL)
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: have a sign-in link sent"),
     ]
 }
 

@@ -7,7 +7,7 @@ use janua_actors::context::DeviceInfo;
 use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, LOGIN_STEP};
+use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Data, Raw};
 use janua_http::types::fields::{FieldValue, OneTimeCode};
@@ -37,23 +37,11 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Public, Limit::Free, show)
             .describes("Hosted page: show the second factor"),
         post(PATH, Access::Public, Limit::Authentication, answer)
-            .describes("Hosted page: continue a login by the second factor")
-            .errors(LOGIN_STEP)
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::InvalidMfaCode,
-                Code::InvalidCredentials,
-                Code::TokenUsed,
-                Code::AccountLocked,
-                Code::AccountSuspended,
-            ]),
+            .describes("Hosted page: continue a login by the second factor"),
         post(DISOWN, Access::Public, Limit::Authentication, disown)
-            .describes("Hosted page: complete a login by removing the app of a stranger")
-            .errors(LOGIN_STEP)
-            .errors(&[Code::InsufficientPermissions, Code::AccountSuspended]),
+            .describes("Hosted page: complete a login by removing the app of a stranger"),
         post("/ui/mfa/passkey", Access::Public, Limit::Authentication, begin)
-            .describes("Start to show a passkey as second factor on the hosted page")
-            .errors(&[Code::InsufficientPermissions, Code::TokenUsed]),
+            .describes("Start to show a passkey as second factor on the hosted page"),
     ]
 }
 

@@ -4,7 +4,7 @@ use askama::Template;
 use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::output::Raw;
 use janua_identity::sessions::Sessions;
@@ -76,8 +76,7 @@ impl<'a> Notice<'a> {
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/ui/done/{what}", Access::Public, Limit::Free, done)
-            .describes("Hosted page: the result of a form")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Hosted page: the result of a form"),
     ]
 }
 

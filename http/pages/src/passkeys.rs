@@ -38,38 +38,17 @@ const PATH: &str = "/ui/passkeys";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/ui/sign-in/passkey", Access::Public, Limit::Authentication, log_in)
-            .describes("Hosted page: sign in with what a passkey has signed")
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::InvalidCredentials,
-                Code::TokenUsed,
-                Code::AccountSuspended,
-                Code::EmailNotVerified,
-            ]),
+            .describes("Hosted page: sign in with what a passkey has signed"),
         // Decision: the page requests a challenge when it opens, so the request counts as no login attempt.
         post("/ui/sign-in/passkey/begin", Access::Public, Limit::Api, begin_login)
-            .describes("Start to sign in with a passkey on the hosted page")
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Start to sign in with a passkey on the hosted page"),
         get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: the passkeys of the current user"),
-        post(PATH, Access::Session, Limit::Api, act)
-            .describes(
-                "Hosted page: add the passkey that an authenticator has made, rename or remove one",
-            )
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::InvalidCredentials,
-                Code::TokenUsed,
-                Code::ResourceNotFound,
-                Code::LastLoginMethod,
-            ]),
+        post(PATH, Access::Session, Limit::Api, act).describes(
+            "Hosted page: add the passkey that an authenticator has made, rename or remove one",
+        ),
         post("/ui/passkeys/begin", Access::Session, Limit::Api, begin)
-            .describes("Start to add a passkey on the hosted page")
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::MfaRequired,
-                Code::ReauthenticationRequired,
-            ]),
+            .describes("Start to add a passkey on the hosted page"),
     ]
 }
 

@@ -7,7 +7,7 @@ use http::StatusCode;
 use janua_actors::runtime::SessionCaller;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{FieldValue, Password};
@@ -28,15 +28,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: change the password, or set the first one"),
-        post(PATH, Access::Session, Limit::Api, set)
-            .describes("Hosted page: the password is set")
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::InvalidCredentials,
-                Code::AccountLocked,
-                Code::WeakPassword,
-                Code::PasswordBreached,
-            ]),
+        post(PATH, Access::Session, Limit::Api, set).describes("Hosted page: the password is set"),
     ]
 }
 

@@ -6,7 +6,7 @@ use http::StatusCode;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, LOGIN_MAIL, NEW_PASSWORD};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{FieldValue, Password};
@@ -29,15 +29,11 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(FORGOT, Access::Public, Limit::Free, show_forgot)
             .describes("Hosted page: ask for a link to reset the password"),
         post(FORGOT, Access::Public, Limit::Authentication, forgot)
-            .describes("Hosted page: have that link sent")
-            .errors(LOGIN_MAIL)
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: have that link sent"),
         get(RESET, Access::Public, Limit::Free, show_reset)
             .describes("Hosted page: choose a new password, with the token of that link"),
         post(RESET, Access::Public, Limit::Authentication, reset)
-            .describes("Hosted page: set the new password")
-            .errors(NEW_PASSWORD)
-            .errors(&[Code::InsufficientPermissions, Code::TokenUsed, Code::AccountSuspended]),
+            .describes("Hosted page: set the new password"),
     ]
 }
 

@@ -6,7 +6,7 @@ use janua_actors::context::Context;
 use janua_actors::proposal::{ProofOfWork, ProtectedAction};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::Form;
 use janua_http::response::output::Data;
 use serde::Deserialize;
@@ -22,8 +22,7 @@ const PATH: &str = "/ui/challenge";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         post(PATH, Access::Public, Limit::Api, issue)
-            .describes("Hosted page: the challenge for a form")
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: the challenge for a form"),
     ]
 }
 

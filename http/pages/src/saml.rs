@@ -5,7 +5,7 @@ use janua_base::secret::{Purpose, Secret};
 use janua_http::browser::posting_page;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::output::Raw;
 use janua_identity::single_sign_on::{Connections, REQUEST_PAGE, Saml};
@@ -19,8 +19,7 @@ use crate::upstream::ProviderButton;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(REQUEST_PAGE, Access::Public, Limit::Authentication, post_request)
-            .describes("Hosted page: post a request to a SAML provider")
-            .errors(&[Code::TokenUsed]),
+            .describes("Hosted page: post a request to a SAML provider"),
     ]
 }
 

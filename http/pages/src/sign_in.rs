@@ -12,7 +12,7 @@ use janua_base::ids::ConnectionId;
 use janua_base::username::LoginName;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, LOGIN_MAIL};
+use janua_http::error::{Code, Error};
 use janua_http::request::input::{self, Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{Email, FieldValue, Password};
@@ -41,15 +41,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Public, Limit::Free, show).describes("Hosted page: sign in"),
         post(PATH, Access::Public, Limit::Authentication, sign_in)
-            .describes("Hosted page: sign in with a password")
-            .errors(LOGIN_MAIL)
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::InvalidCredentials,
-                Code::AccountLocked,
-                Code::AccountSuspended,
-                Code::EmailNotVerified,
-            ]),
+            .describes("Hosted page: sign in with a password"),
     ]
 }
 

@@ -5,7 +5,7 @@ use garde::Validate;
 use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::error::Error;
 use janua_http::request::input::{self, Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{Email, FieldValue, Name, Password, Username};
@@ -28,18 +28,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Public, Limit::Free, show).describes("Hosted page: create an account"),
         post(PATH, Access::Public, Limit::Authentication, sign_up)
-            .describes("Hosted page: create an account with a password")
-            .errors(&[
-                Code::LoginMethodDisabled,
-                Code::RegistrationDomainNotAllowed,
-                Code::ChallengeRequired,
-            ])
-            .errors(NEW_PASSWORD)
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::EmailAlreadyExists,
-                Code::UsernameTaken,
-            ]),
+            .describes("Hosted page: create an account with a password"),
     ]
 }
 

@@ -7,7 +7,7 @@ use janua_actors::context::DeviceInfo;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, LOGIN_STEP, NEW_PASSWORD};
+use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Data, Raw};
 use janua_http::types::fields::{FieldValue, OneTimeCode, Password};
@@ -37,29 +37,17 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(ENROLL, Access::Public, Limit::Api, show_enrolment)
             .describes("Hosted page: choose the second factor that a login requires"),
         post(ENROLL, Access::Public, Limit::Authentication, enroll)
-            .describes("Hosted page: continue a login with a new app or passkey")
-            .errors(LOGIN_STEP)
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::InvalidMfaCode,
-                Code::InvalidCredentials,
-            ]),
+            .describes("Hosted page: continue a login with a new app or passkey"),
         post("/ui/mfa/enroll/passkey", Access::Public, Limit::Authentication, begin_passkey)
-            .describes("Start to add a passkey during a hosted login")
-            .errors(&[Code::InsufficientPermissions, Code::LoginMethodDisabled]),
+            .describes("Start to add a passkey during a hosted login"),
         get(PASSWORD, Access::Public, Limit::Free, show_password)
             .describes("Hosted page: choose a password in place of a temporary one"),
         post(PASSWORD, Access::Public, Limit::Authentication, set_password)
-            .describes("Hosted page: continue a login with that password")
-            .errors(LOGIN_STEP)
-            .errors(NEW_PASSWORD)
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: continue a login with that password"),
         get(TERMS, Access::Public, Limit::Free, show_terms)
             .describes("Hosted page: the terms that a login requires"),
         post(TERMS, Access::Public, Limit::Authentication, accept_terms)
-            .describes("Hosted page: continue a login by accepting the terms")
-            .errors(LOGIN_STEP)
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: continue a login by accepting the terms"),
     ]
 }
 

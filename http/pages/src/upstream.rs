@@ -48,21 +48,14 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(PROVIDER, Access::Public, Limit::Authentication, start_only_login)
             .describes("Hosted page: go to the provider that is the only login method"),
         post(PROVIDER, Access::Public, Limit::Authentication, start_login)
-            .describes("Hosted page: go to a provider, to sign in there")
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: go to a provider, to sign in there"),
         get(HOSTED_PAGE, Access::Public, Limit::Authentication, receive_callback)
             .describes("Hosted page: come back from a provider")
-            .consumes_token()
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::MemberLimitReached,
-                Code::QuotaExceeded,
-            ]),
+            .consumes_token(),
         get(LINK, Access::Session, Limit::Api, show)
             .describes("Hosted page: whether to link a provider to the account"),
         post(LINK, Access::Session, Limit::Api, link)
-            .describes("Hosted page: go to a provider, to link it to the account")
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: go to a provider, to link it to the account"),
     ]
 }
 

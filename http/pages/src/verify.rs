@@ -9,7 +9,7 @@ use janua_actors::error::RequestError;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::FieldValue;
@@ -36,15 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Public, Limit::Free, show)
             .describes("Hosted page: confirm an address, with the token of the mailed link"),
         post(PATH, Access::Public, Limit::Authentication, verify)
-            .describes("Hosted page: the address is confirmed")
-            .errors(&[
-                Code::MemberProvisioned,
-                Code::AuthenticationRequired,
-                Code::InsufficientPermissions,
-                Code::TokenUsed,
-                Code::InvalidCredentials,
-                Code::AccountLocked,
-            ]),
+            .describes("Hosted page: the address is confirmed"),
     ]
 }
 

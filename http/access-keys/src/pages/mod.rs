@@ -13,7 +13,7 @@ use janua_actors::context::Context;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::capability::{AccountPage, Capability};
-use janua_http::error::{Code, Error, IN_ORGANIZATION};
+use janua_http::error::{Code, Error};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{FieldValue, RequiredName};
 use janua_pages::PageProtocol;
@@ -36,12 +36,7 @@ const LIFETIMES: [u32; 3] = [7, 30, 90];
 
 pub(crate) fn capability() -> Capability {
     let endpoints = personal::endpoints().into_iter().chain(organization::endpoints());
-    let endpoints = endpoints.map(|endpoint| {
-        endpoint
-            .with_protocol(&PageProtocol)
-            .errors(IN_ORGANIZATION)
-            .errors(&[Code::ResourceNotFound, Code::FeatureNotEnabled])
-    });
+    let endpoints = endpoints.map(|endpoint| endpoint.with_protocol(&PageProtocol));
     let own = AccountPage {
         icon: "terminal",
         is_offered: |settings| KeySettings::of(settings.sections.get(KeySettings::NAME)).is_enabled,

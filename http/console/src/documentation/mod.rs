@@ -16,7 +16,7 @@ use http::HeaderValue;
 use http::header::CONTENT_SECURITY_POLICY;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::document::Document;
 use janua_http::response::output::Raw;
@@ -48,8 +48,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         get("/console/docs/", Access::Service, Limit::Free, file)
             .describes("Console: the first page of the documentation"),
         get("/console/docs/{*file}", Access::Service, Limit::Free, file)
-            .describes("Console: a file of the documentation")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Console: a file of the documentation"),
     ]
 }
 

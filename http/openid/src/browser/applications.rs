@@ -6,7 +6,7 @@ use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::capability::AccountPage;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_openid_state::GrantInfo;
@@ -33,8 +33,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: the applications that the user has authorized"),
         post(PATH, Access::Session, Limit::Revocation, revoke)
-            .describes("Hosted page: revoke the access of an application")
-            .errors(&[Code::InsufficientPermissions, Code::ResourceNotFound]),
+            .describes("Hosted page: revoke the access of an application"),
     ]
 }
 

@@ -11,7 +11,7 @@ use janua_actors::runtime::SessionCaller;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_openid_actors::{Callback, OAuthError, Pending, Provider, ResponseMode};
@@ -33,8 +33,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Public, Limit::Api, show)
             .describes("Hosted page: confirm the redirect to a self-registered client"),
         post(PATH, Access::Public, Limit::Api, decide)
-            .describes("Hosted page: continue to a self-registered client, or stay")
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: continue to a self-registered client, or stay"),
     ]
 }
 

@@ -5,7 +5,7 @@ use garde::Validate;
 use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_openid_actors::{AuthorizationRequest, LoginRequirements, OAuthError, Prompt, Target};
@@ -32,8 +32,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Public, Limit::Api, show)
             .describes("Hosted page: enter the code of a device"),
         post(PATH, Access::Public, Limit::Authentication, submit)
-            .describes("Hosted page: continue with the code of a device")
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: continue with the code of a device"),
     ]
 }
 

@@ -7,7 +7,7 @@ use janua_base::ids::OrganizationId;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::organizations::steps::OrganizationStep;
@@ -34,10 +34,9 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Public, Limit::Api, show)
             .describes("Hosted page: the next step of an authorization request"),
-        post(PATH, Access::Public, Limit::Api, act)
-            .with_impersonation(true)
-            .describes("Hosted page: allow or deny a request, select an organization, or verify the address")
-            .errors(&[Code::InsufficientPermissions]),
+        post(PATH, Access::Public, Limit::Api, act).with_impersonation(true).describes(
+            "Hosted page: allow or deny a request, select an organization, or verify the address",
+        ),
     ]
 }
 

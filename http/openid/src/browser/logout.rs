@@ -6,7 +6,7 @@ use janua_actors::runtime::SessionCaller;
 use janua_base::ids::SessionId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::sessions::Sessions;
@@ -45,8 +45,7 @@ pub(super) fn pages() -> Vec<Endpoint> {
             .describes("Hosted page: confirm a logout"),
         post(PATH, Access::Public, Limit::Revocation, decide)
             .with_impersonation(true)
-            .describes("Hosted page: sign out, or stay signed in")
-            .errors(&[Code::InsufficientPermissions]),
+            .describes("Hosted page: sign out, or stay signed in"),
     ]
 }
 

@@ -29,14 +29,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: the authenticator app and its backup codes"),
         post(PATH, Access::Session, Limit::Api, act)
-            .describes("Hosted page: set up or remove the app, or create backup codes")
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::InvalidCredentials,
-                Code::InvalidMfaCode,
-                Code::LastLoginMethod,
-                Code::AccountLocked,
-            ]),
+            .describes("Hosted page: set up or remove the app, or create backup codes"),
     ]
 }
 

@@ -6,7 +6,7 @@ use http::header::CONTENT_DISPOSITION;
 use http::{HeaderValue, StatusCode};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Raw, json};
 use janua_http::types::fields::{Confirmation, FieldValue, Password};
@@ -31,14 +31,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: export or delete the account"),
         post(PATH, Access::Session, Limit::Api, delete)
-            .describes("Hosted page: delete the account")
-            .errors(&[
-                Code::MemberProvisioned,
-                Code::InsufficientPermissions,
-                Code::InvalidCredentials,
-                Code::AccountLocked,
-                Code::LastOwner,
-            ]),
+            .describes("Hosted page: delete the account"),
         get("/ui/data/export", Access::Session, Limit::Api, export)
             .with_impersonation(false)
             .describes("Hosted page: a file with all data about the current user"),

@@ -6,7 +6,7 @@ use http::StatusCode;
 use janua_base::ids::ConnectionId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::upstream::UpstreamLogins;
@@ -30,8 +30,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: the linked provider accounts"),
         post(PATH, Access::Session, Limit::Api, unlink)
-            .describes("Hosted page: unlink a provider account")
-            .errors(&[Code::InsufficientPermissions, Code::LastLoginMethod]),
+            .describes("Hosted page: unlink a provider account"),
     ]
 }
 

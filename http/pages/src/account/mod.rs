@@ -58,15 +58,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         post(PATH, Access::Session, Limit::Revocation, act)
             .with_impersonation(true)
             .describes("Hosted page: accept an invitation, or sign out here or elsewhere")
-            .allows_restricted_session()
-            .errors(&[
-                Code::InsufficientPermissions,
-                Code::ResourceNotFound,
-                Code::SsoRequired,
-                Code::EmailDomainNotAllowed,
-                Code::MemberLimitReached,
-                Code::QuotaExceeded,
-            ]),
+            .allows_restricted_session(),
     ];
     endpoints.extend(profile::endpoints());
     endpoints.extend(authenticator::endpoints());

@@ -33,12 +33,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: names, picture, phone number and email address"),
         post(PATH, Access::Session, Limit::Api, act)
-            .describes("Hosted page: change the profile, or verify an address or a number")
-            .errors(&[
-                Code::MemberProvisioned,
-                Code::InsufficientPermissions,
-                Code::InvalidMfaCode,
-            ]),
+            .describes("Hosted page: change the profile, or verify an address or a number"),
     ]
 }
 

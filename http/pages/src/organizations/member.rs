@@ -5,7 +5,7 @@ use garde::Validate;
 use http::StatusCode;
 use janua_base::ids::UserId;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::organizations::{MemberInfo, Members, Organizations};
@@ -30,17 +30,12 @@ const WRITE_ROLES: &Permission = &Permission::new("roles:write");
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::organization_page(get(PATH, Access::Session, Limit::Api, show_page::<MemberForm>))
-            .describes("Hosted page: a member of an organization")
-            .errors(&[Code::ResourceNotFound]),
-        super::organization_page(post(
-            PATH,
-            Access::Session,
-            Limit::Api,
-            submit_form::<MemberForm>,
-        ))
-        .describes("Hosted page: change or remove a member, or transfer the organization")
-        .errors(&[Code::ResourceNotFound, Code::LastOwner]),
+        get(PATH, Access::Session, Limit::Api, show_page::<MemberForm>)
+            .allows_restricted_session()
+            .describes("Hosted page: a member of an organization"),
+        post(PATH, Access::Session, Limit::Api, submit_form::<MemberForm>)
+            .allows_restricted_session()
+            .describes("Hosted page: change or remove a member, or transfer the organization"),
     ]
 }
 

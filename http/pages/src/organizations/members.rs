@@ -5,7 +5,7 @@ use garde::Validate;
 use http::StatusCode;
 use janua_base::ids::UserId;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Detail, Error};
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{Email, FieldValue, Role};
 use janua_identity::organizations::{Invitations, MemberInfo, Members, NewInvitation};
@@ -41,20 +41,12 @@ const WRITE_INVITATIONS: &Permission = &Permission::new("invites:write");
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::organization_page(get(PATH, Access::Session, Limit::Api, show_page::<MembersForm>))
+        get(PATH, Access::Session, Limit::Api, show_page::<MembersForm>)
+            .allows_restricted_session()
             .describes("Hosted page: the members of an organization, and its invitations"),
-        super::organization_page(post(
-            PATH,
-            Access::Session,
-            Limit::Api,
-            submit_form::<MembersForm>,
-        ))
-        .describes("Hosted page: invite somebody, or change an invitation")
-        .errors(&[
-            Code::ResourceNotFound,
-            Code::MemberAlreadyExists,
-            Code::EmailDomainNotAllowed,
-        ]),
+        post(PATH, Access::Session, Limit::Api, submit_form::<MembersForm>)
+            .allows_restricted_session()
+            .describes("Hosted page: invite somebody, or change an invitation"),
     ]
 }
 

@@ -18,7 +18,7 @@ use janua_actors::settings::Creation;
 use janua_base::ids::OrganizationId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, IN_ORGANIZATION};
+use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{FieldValue, RequiredName};
@@ -52,9 +52,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Hosted page: the organizations of the user"),
         post(PATH, Access::Session, Limit::Api, act)
             .with_impersonation(true)
-            .describes("Hosted page: create, select or leave an organization")
-            .errors(IN_ORGANIZATION)
-            .errors(&[Code::LastOwner, Code::MemberProvisioned]),
+            .describes("Hosted page: create, select or leave an organization"),
     ];
     endpoints.extend(members::endpoints());
     endpoints.extend(member::endpoints());
@@ -65,11 +63,6 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 /// Permission to delete the organization.
 const DELETE: &Permission = &Permission::new("organizations:delete");
-
-/// Marks a page that acts in one organization.
-fn organization_page(endpoint: Endpoint) -> Endpoint {
-    endpoint.allows_restricted_session().errors(IN_ORGANIZATION)
-}
 
 #[derive(Template)]
 #[template(path = "organizations.html")]

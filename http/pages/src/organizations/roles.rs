@@ -4,7 +4,7 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{self, FieldValue, RequiredName};
 use janua_identity::roles::{NewRole, RoleChanges, RoleInfo, Roles};
@@ -31,12 +31,12 @@ const WRITE: &Permission = &Permission::new("roles:write");
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::organization_page(get(PATH, Access::Session, Limit::Api, show_page::<RoleForm>))
-            .describes("Hosted page: the roles of an organization")
-            .errors(&[Code::ResourceNotFound]),
-        super::organization_page(post(PATH, Access::Session, Limit::Api, submit_form::<RoleForm>))
-            .describes("Hosted page: create, change or delete a role")
-            .errors(&[Code::ResourceNotFound, Code::RoleNameReserved]),
+        get(PATH, Access::Session, Limit::Api, show_page::<RoleForm>)
+            .allows_restricted_session()
+            .describes("Hosted page: the roles of an organization"),
+        post(PATH, Access::Session, Limit::Api, submit_form::<RoleForm>)
+            .allows_restricted_session()
+            .describes("Hosted page: create, change or delete a role"),
     ]
 }
 

@@ -5,7 +5,7 @@ use garde::Validate;
 use http::StatusCode;
 use janua_base::secret::Secret;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Detail, Error};
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{self, Confirmation, Domains, FieldValue, IpRanges, RequiredName};
 use janua_identity::organizations::{Lockout, Organizations};
@@ -34,16 +34,12 @@ const CONNECT: &Permission = &Permission::new("settings:write");
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::organization_page(get(PATH, Access::Session, Limit::Api, show_page::<SettingsForm>))
+        get(PATH, Access::Session, Limit::Api, show_page::<SettingsForm>)
+            .allows_restricted_session()
             .describes("Hosted page: the settings of an organization"),
-        super::organization_page(post(
-            PATH,
-            Access::Session,
-            Limit::Api,
-            submit_form::<SettingsForm>,
-        ))
-        .describes("Hosted page: change or delete an organization, or create a setup link")
-        .errors(&[Code::FeatureNotEnabled]),
+        post(PATH, Access::Session, Limit::Api, submit_form::<SettingsForm>)
+            .allows_restricted_session()
+            .describes("Hosted page: change or delete an organization, or create a setup link"),
     ]
 }
 

@@ -56,18 +56,10 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     vec![
         get(SETUP_PAGE, Access::Public, Limit::Api, show)
-            .describes("Hosted page: set up the single sign-on of an organization, with the token of a setup link")
-            .errors(&[Code::FeatureNotEnabled]),
+            .describes("Hosted page: set up the single sign-on of an organization, with the token of a setup link"),
         post(SETUP_PAGE, Access::Public, Limit::Authentication, act)
             .describes("Hosted page: verify a domain, connect an identity provider, test it")
-            .takes_document()
-            .errors(&[
-                Code::FeatureNotEnabled,
-                Code::InsufficientPermissions,
-                Code::ResourceNotFound,
-                Code::DomainNotVerified,
-                Code::DomainTaken,
-            ]),
+            .takes_document(),
     ]
 }
 
