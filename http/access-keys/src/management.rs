@@ -23,7 +23,7 @@ use crate::types::{
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     let (own, server, member) =
         (Access::Session, Access::Permission(WRITE), Access::Organization(WRITE));
-    let endpoints = [
+    vec![
         get("/users/me/access-keys", own, Limit::Api, list).describes("List your access keys"),
         issuing(post("/users/me/access-keys", own, Limit::Api, create_personal))
             .describes("Create a personal access key"),
@@ -62,8 +62,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             revoke,
         )
         .describes("Revoke an access key of an organization"),
-    ];
-    endpoints.map(|endpoint| endpoint.errors(&[Code::ResourceNotFound])).into()
+    ]
 }
 
 /// Marks an endpoint that returns a secret.

@@ -11,7 +11,7 @@ use janua_base::ids::EventId;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, OptionalJson, plain_text};
 use janua_http::request::query::Query;
@@ -61,8 +61,7 @@ fn endpoints() -> Vec<Endpoint> {
             )
             .sends(StatusCode::OK, NDJSON, plain_text),
         get("/audit/proof", READ, Limit::Api, prove_event)
-            .describes("Prove that an event is in the audit log (RFC 9162)")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Prove that an event is in the audit log (RFC 9162)"),
         get("/audit/consistency", READ, Limit::Api, prove_consistency)
             .describes("Prove that the audit log was only appended to (RFC 9162)"),
         get("/.well-known/audit-keys.json", Access::Public, Limit::Api, keys)

@@ -7,7 +7,7 @@ use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::response::output::Data;
 use janua_http::response::pagination::{Filtered, ListId, PageInfo};
 use janua_http::response::serialize;
@@ -24,8 +24,7 @@ fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/admin/outbox", Access::Operator, Limit::Api, list)
             .describes("List the stored mails of a server without a mail relay, newest first")
-            .with_recent_login(true)
-            .errors(&[Code::ResourceNotFound]),
+            .with_recent_login(true),
     ]
 }
 

@@ -69,7 +69,7 @@ fn endpoints() -> Vec<Endpoint> {
         delete("/passkeys/{credentialId}", Access::Session, Limit::Api, remove)
             .describes("Remove a passkey of the current user")
             .errors(REAUTHENTICATION)
-            .errors(&[Code::ResourceNotFound, Code::MfaRequired, Code::LastLoginMethod]),
+            .errors(&[Code::MfaRequired, Code::LastLoginMethod]),
     ]
 }
 

@@ -22,12 +22,7 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/users/me/verify-phone/send", Access::Session, Limit::Authentication, send)
-            .describes("Send a code to the current user's phone number, at most 5 per hour")
-            .errors(&[
-                Code::ValidationError,
-                Code::InsufficientPermissions,
-                Code::RateLimitExceeded,
-            ]),
+            .describes("Send a code to the current user's phone number, at most 5 per hour"),
         post("/users/me/verify-phone/confirm", Access::Session, Limit::Authentication, confirm)
             .describes("Verify the current user's phone number with a code"),
     ]

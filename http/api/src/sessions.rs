@@ -87,8 +87,7 @@ fn endpoints() -> Vec<Endpoint> {
         delete("/sessions", Access::Session, Limit::Revocation, revoke_others)
             .describes("Revoke all other sessions of the current user"),
         delete("/sessions/{sessionId}", Access::Session, Limit::Revocation, revoke)
-            .describes("Revoke one session of the current user")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Revoke one session of the current user"),
     ]
 }
 

@@ -38,23 +38,18 @@ pub fn capability() -> Capability {
 }
 
 fn endpoints() -> Vec<Endpoint> {
-    let not_found = &[Code::ResourceNotFound];
     vec![
         get("/hooks", WRITE, Limit::Api, list).describes("List the hooks"),
         put("/hooks/{point}", WRITE, Limit::Api, set)
             .describes("Set the hook `registration`, `login` or `password`")
-            .errors(&[Code::ManagedResource])
-            .errors(not_found),
+            .errors(&[Code::ManagedResource]),
         delete("/hooks/{point}", WRITE, Limit::Api, remove)
             .describes("Delete a hook")
-            .errors(&[Code::ManagedResource])
-            .errors(not_found),
+            .errors(&[Code::ManagedResource]),
         post("/hooks/{point}/test", WRITE, Limit::Api, test)
-            .describes("Call a hook about test@example.com")
-            .errors(not_found),
+            .describes("Call a hook about test@example.com"),
         post("/hooks/{point}/rotate-secret", WRITE, Limit::Api, rotate_secret)
-            .describes("Replace the secret; calls are signed with both for 24 hours")
-            .errors(not_found),
+            .describes("Replace the secret; calls are signed with both for 24 hours"),
     ]
 }
 

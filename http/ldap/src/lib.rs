@@ -42,22 +42,19 @@ pub fn capability() -> Capability {
 
 fn endpoints() -> Vec<Endpoint> {
     const ONE: &str = "/ldap-connections/{ldapId}";
-    let not_found = &[Code::ResourceNotFound];
-    let unchangeable = &[Code::ResourceNotFound, Code::ManagedResource];
     vec![
         get("/ldap-connections", READ, Limit::Api, list).describes("List the LDAP connections"),
         post("/ldap-connections", WRITE, Limit::Api, create)
             .describes("Connect a directory, and start its first run"),
-        get(ONE, READ, Limit::Api, show).describes("Get an LDAP connection").errors(not_found),
+        get(ONE, READ, Limit::Api, show).describes("Get an LDAP connection"),
         patch(ONE, WRITE, Limit::Api, update)
             .describes("Change an LDAP connection")
-            .errors(unchangeable),
+            .errors(&[Code::ManagedResource]),
         delete(ONE, WRITE, Limit::Api, remove)
             .describes("Delete an LDAP connection, which blocks its users")
-            .errors(unchangeable),
+            .errors(&[Code::ManagedResource]),
         post("/ldap-connections/{ldapId}/test", WRITE, Limit::Api, test)
-            .describes("Try the steps of a login; it counts in the lockout")
-            .errors(not_found),
+            .describes("Try the steps of a login; it counts in the lockout"),
     ]
 }
 

@@ -22,10 +22,9 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/ldap-connections/{ldapId}/sync", WRITE, Limit::Api, start)
             .describes("Start a run, or confirm a held one")
-            .errors(&[Code::ResourceNotFound, Code::RunInProgress]),
+            .errors(&[Code::RunInProgress]),
         get("/ldap-connections/{ldapId}/runs", READ, Limit::Api, list)
-            .describes("List the last runs, newest first")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("List the last runs, newest first"),
     ]
 }
 

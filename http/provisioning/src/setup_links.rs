@@ -37,7 +37,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes(
                 "Create a link by which a customer verifies a domain and connects an identity provider",
             )
-            .errors(&[Code::FeatureNotEnabled, Code::RateLimitExceeded]),
+            .errors(&[Code::FeatureNotEnabled]),
         delete(PATH, WRITE, Limit::Revocation, revoke)
             .describes("Revoke all setup links of an organization"),
     ]

@@ -52,7 +52,6 @@ pub fn capability() -> Capability {
 }
 
 fn endpoints() -> Vec<Endpoint> {
-    let not_found = &[Code::ResourceNotFound];
     vec![
         get("/webhooks/event-types", Access::Service, Limit::Api, event_types::list)
             .describes("List the types of events"),
@@ -62,48 +61,35 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::FeatureNotEnabled]),
         post("/webhooks/verify", READ, Limit::Api, verify)
             .describes("Verify the signature of a received delivery")
-            .errors(&[Code::ResourceNotFound, VERIFICATION_FAILED])
+            .errors(&[VERIFICATION_FAILED])
             .reads(),
-        get("/webhooks/{webhookId}", READ, Limit::Api, show)
-            .describes("Get a webhook")
-            .errors(not_found),
+        get("/webhooks/{webhookId}", READ, Limit::Api, show).describes("Get a webhook"),
         put("/webhooks/{webhookId}", WRITE, Limit::Api, update)
             .describes("Change a webhook; absent fields stay unchanged")
-            .errors(&[Code::ManagedResource])
-            .errors(not_found)
-            .errors(&[Code::FeatureNotEnabled]),
+            .errors(&[Code::ManagedResource, Code::FeatureNotEnabled]),
         patch("/webhooks/{webhookId}", WRITE, Limit::Api, update)
             .describes("Change a webhook")
-            .errors(&[Code::ManagedResource])
-            .errors(not_found)
-            .errors(&[Code::FeatureNotEnabled]),
+            .errors(&[Code::ManagedResource, Code::FeatureNotEnabled]),
         delete("/webhooks/{webhookId}", WRITE, Limit::Api, remove)
             .describes("Delete a webhook with its deliveries")
-            .errors(&[Code::ManagedResource])
-            .errors(not_found),
+            .errors(&[Code::ManagedResource]),
         post("/webhooks/{webhookId}/test", WRITE, Limit::Api, test)
-            .describes("Send the event `webhook.test`, and return the result")
-            .errors(not_found),
+            .describes("Send the event `webhook.test`, and return the result"),
         post("/webhooks/{webhookId}/rotate-secret", WRITE, Limit::Api, rotate_secret)
             .describes("Replace the secret; deliveries are signed with both for 24 hours")
-            .errors(not_found)
             .errors(&[Code::FeatureNotEnabled]),
         get("/webhooks/{webhookId}/deliveries", READ, Limit::Api, deliveries)
-            .describes("List the failed deliveries and the last successful ones, newest first")
-            .errors(not_found),
+            .describes("List the failed deliveries and the last successful ones, newest first"),
         post(
             "/webhooks/{webhookId}/deliveries/{deliveryId}/redeliver",
             WRITE,
             Limit::Api,
             redeliver,
         )
-        .describes("Send the event of a delivery again; a member also needs `audit:read`")
-        .errors(not_found),
-        post("/webhooks/{webhookId}/replay", WRITE, Limit::Api, replay)
-            .describes(
-                "Send the events of a time span again, in order; a member also needs `audit:read`",
-            )
-            .errors(not_found),
+        .describes("Send the event of a delivery again; a member also needs `audit:read`"),
+        post("/webhooks/{webhookId}/replay", WRITE, Limit::Api, replay).describes(
+            "Send the events of a time span again, in order; a member also needs `audit:read`",
+        ),
     ]
 }
 

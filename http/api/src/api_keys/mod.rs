@@ -49,17 +49,13 @@ fn endpoints() -> Vec<Endpoint> {
         post("/api-keys", WRITE, Limit::Api, create)
             .describes("Create an API key; the response contains the key only once"),
         get("/api-keys/{keyId}", READ, Limit::Api, show)
-            .describes("Get an API key")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Get an API key"),
         patch("/api-keys/{keyId}", WRITE, Limit::Api, update)
-            .describes("Update an API key's name, scopes, expiry or rate limit").errors(&[Code::ManagedResource])
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Update an API key's name, scopes, expiry or rate limit").errors(&[Code::ManagedResource]),
         delete("/api-keys/{keyId}", WRITE, Limit::Revocation, revoke)
-            .describes("Revoke an API key; its requests in progress fail")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Revoke an API key; its requests in progress fail"),
         post("/api-keys/{keyId}/rotate", WRITE, Limit::Api, rotate)
-            .describes("Rotate the secret of an API key; the old secret stays valid for a day and cannot manage API keys")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Rotate the secret of an API key; the old secret stays valid for a day and cannot manage API keys"),
     ]
 }
 

@@ -13,7 +13,7 @@ use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Detail, Error};
 use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json};
 use janua_http::request::query::Query;
@@ -55,11 +55,9 @@ fn endpoints() -> Vec<Endpoint> {
             "Set replicas, leader zones, read replicas or the time before a repair; shards move in the background",
         ),
         delete("/admin/cluster/nodes/{id}", Access::Operator, Limit::Api, remove)
-            .describes("Move all replicas away from a node and remove it from the cluster")
-            .errors(&[Code::ResourceNotFound, Code::ValidationError]),
+            .describes("Move all replicas away from a node and remove it from the cluster"),
         delete("/admin/cluster/nodes/{id}/removal", Access::Operator, Limit::Api, cancel_removal)
-            .describes("Cancel the removal of a node; it receives replicas again")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Cancel the removal of a node; it receives replicas again"),
         post("/admin/cluster/rebalance", Access::Operator, Limit::Api, rebalance)
             .describes("Move the leadership of all shards to their preferred nodes now"),
         post("/admin/cluster/repair", Access::Operator, Limit::Api, repair::step)

@@ -42,14 +42,12 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .errors(&[Code::FeatureNotEnabled]),
         get(ONE, READ, Limit::Api, show)
-            .describes("Get a connection")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Get a connection"),
         patch(ONE, WRITE, Limit::Api, update)
             .describes("Change a connection; absent fields stay unchanged")
-            .errors(&[Code::FeatureNotEnabled, Code::ResourceNotFound]),
+            .errors(&[Code::FeatureNotEnabled]),
         delete(ONE, WRITE, Limit::Api, remove)
-            .describes("Delete a connection; users can no longer sign in with it")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Delete a connection; users can no longer sign in with it"),
     ]
 }
 

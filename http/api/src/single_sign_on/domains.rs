@@ -30,15 +30,9 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes(
                 "Look up the TXT record of a domain, which proves that the organization owns it",
             )
-            .errors(&[
-                Code::FeatureNotEnabled,
-                Code::ResourceNotFound,
-                Code::DomainNotVerified,
-                Code::DomainTaken,
-            ]),
+            .errors(&[Code::FeatureNotEnabled, Code::DomainNotVerified, Code::DomainTaken]),
         delete("/organizations/{orgId}/domains/{domain}", WRITE, Limit::Api, remove)
-            .describes("Remove a domain from an organization")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Remove a domain from an organization"),
     ]
 }
 

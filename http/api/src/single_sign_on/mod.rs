@@ -10,7 +10,7 @@ use janua_base::ids::ConnectionId;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::{Json, plain_text};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, WithCookies};
@@ -41,8 +41,7 @@ fn endpoints() -> Vec<Endpoint> {
         get("/auth/sso/{connectionId}", Access::Public, Limit::Authentication, start)
             .uses_flow_cookie()
             .describes("Redirect the browser to the identity provider of an organization")
-            .sends(StatusCode::OK, "text/html", plain_text)
-            .errors(&[Code::ResourceNotFound]),
+            .sends(StatusCode::OK, "text/html", plain_text),
     ];
     endpoints.extend(connections::endpoints());
     endpoints.extend(domains::endpoints());

@@ -28,8 +28,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/admin/tenants/{tenantId}/backup", Access::Operator, Limit::Api, back_up)
             .describes("Create a backup of one tenant, encrypted to a recovery key of its own")
-            .sends(StatusCode::OK, "application/octet-stream", binary)
-            .errors(&[Code::ResourceNotFound]),
+            .sends(StatusCode::OK, "application/octet-stream", binary),
         post("/admin/tenant-restores", Access::Operator, Limit::Api, begin)
             .describes(
                 "Start the restore of one tenant; `janua tenant restore` sends these requests",

@@ -60,11 +60,9 @@ fn endpoints() -> Vec<Endpoint> {
         ),
         post("/tenant/mail/test", WRITE, Limit::Api, crate::mail::test_own)
             .describes("Send a test mail by the tenant's own delivery"),
-        post("/tenant/signing-keys/rotate", WRITE, Limit::Api, rotate_signing_key)
-            .describes(
-                "Rotate the signing key; the old key stays published until its tokens expire",
-            )
-            .errors(&[Code::ValidationError]),
+        post("/tenant/signing-keys/rotate", WRITE, Limit::Api, rotate_signing_key).describes(
+            "Rotate the signing key; the old key stays published until its tokens expire",
+        ),
     ]
 }
 

@@ -4,7 +4,7 @@ use garde::Validate;
 use janua_base::ids::UserId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Detail, Error};
 use janua_http::request::input::OptionalJson;
 use janua_http::response::output::Data;
 use janua_identity::users::{ExportedUser, Users};
@@ -16,11 +16,9 @@ use utoipa::ToSchema;
 use super::addressed;
 
 pub(super) fn endpoint() -> Endpoint {
-    post("/admin/tenants/{tenantId}/users/export", Access::Operator, Limit::Api, export)
-        .describes(
-            "Export a page of a tenant's users, with password hashes and authenticator secrets",
-        )
-        .errors(&[Code::ResourceNotFound])
+    post("/admin/tenants/{tenantId}/users/export", Access::Operator, Limit::Api, export).describes(
+        "Export a page of a tenant's users, with password hashes and authenticator secrets",
+    )
 }
 
 async fn export(

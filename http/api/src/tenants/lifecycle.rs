@@ -18,23 +18,18 @@ use super::{Tenant, addressed, described, lost};
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         delete("/admin/tenants/{tenantId}", Access::Operator, Limit::Api, remove)
-            .describes("Delete a tenant; it is suspended, and erased after a waiting time")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Delete a tenant; it is suspended, and erased after a waiting time"),
         post("/admin/tenants/{tenantId}/suspend", Access::Operator, Limit::Api, suspend)
-            .describes("Suspend a tenant; it rejects requests and sends nothing")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Suspend a tenant; it rejects requests and sends nothing"),
         post("/admin/tenants/{tenantId}/reactivate", Access::Operator, Limit::Api, reactivate)
-            .describes("End the suspension of a tenant, and cancel its deletion")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("End the suspension of a tenant, and cancel its deletion"),
         post("/admin/tenants/{tenantId}/resume", Access::Operator, Limit::Api, resume)
-            .describes("Let a restored copy call its webhooks, hooks, mail server and directories")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Let a restored copy call its webhooks, hooks, mail server and directories"),
         post("/admin/tenants/{tenantId}/sign-out", Access::Operator, Limit::Api, sign_out)
-            .describes("End all sessions, OAuth tokens, single-use tokens and signing keys")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("End all sessions, OAuth tokens, single-use tokens and signing keys"),
         post("/admin/tenants/{tenantId}/move", Access::Operator, Limit::Api, start_move)
             .describes("Move a tenant to another shard while it serves")
-            .errors(&[Code::ResourceNotFound, Code::MoveInProgress, Code::ShardDisputed]),
+            .errors(&[Code::MoveInProgress, Code::ShardDisputed]),
     ]
 }
 

@@ -26,11 +26,8 @@ const PATH: &str = "/tenant/logos/{scheme}";
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         put(PATH, WRITE, Limit::Api, upload)
-            .describes("Upload the tenant's logo for the colour scheme `light` or `dark`")
-            .errors(&[Code::ResourceNotFound]),
-        delete(PATH, WRITE, Limit::Api, remove)
-            .describes("Remove an uploaded logo")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Upload the tenant's logo for the colour scheme `light` or `dark`"),
+        delete(PATH, WRITE, Limit::Api, remove).describes("Remove an uploaded logo"),
         // Pages and mails of any origin show the image, often through one proxy for many readers.
         get("/tenants/{tenantId}/logos/{scheme}", Access::Service, Limit::Free, show)
             .describes("Get an uploaded logo of a tenant")

@@ -82,11 +82,10 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Create a tenant; the response contains its first API keys only once")
             .errors(&[Code::SlugTaken]),
         get("/admin/tenants/{tenantId}", Access::Operator, Limit::Api, show)
-            .describes("Get a tenant and its settings")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Get a tenant and its settings"),
         patch("/admin/tenants/{tenantId}", Access::Operator, Limit::Api, configure)
             .describes("Update a tenant's name, domain and storage quota, and its settings with a JSON merge patch")
-            .errors(&[Code::ResourceNotFound, Code::PreconditionFailed, Code::ManagedResource])
+            .errors(&[Code::PreconditionFailed, Code::ManagedResource])
             .errors(&[Code::IdentifierTaken, Code::DomainInUse]),
         post(
             "/admin/tenants/{tenantId}/signing-keys/rotate",
@@ -94,16 +93,14 @@ fn endpoints() -> Vec<Endpoint> {
             Limit::Api,
             rotate_signing_key,
         )
-        .describes("Rotate the signing key; the old key stays published until its tokens expire")
-        .errors(&[Code::ResourceNotFound, Code::ValidationError]),
+        .describes("Rotate the signing key; the old key stays published until its tokens expire"),
         post(
             "/admin/tenants/{tenantId}/signing-keys/revoke",
             Access::Operator,
             Limit::Api,
             revoke_signing_keys,
         )
-        .describes("Replace all signing keys at once; access tokens end, refresh tokens stay valid")
-        .errors(&[Code::ResourceNotFound]),
+        .describes("Replace all signing keys at once; access tokens end, refresh tokens stay valid"),
     ]
 }
 

@@ -25,14 +25,13 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/tenant/texts", READ, Limit::Api, list).describes("List the tenant's languages"),
         get(PATH, READ, Limit::Api, show)
-            .describes("Get the tenant's texts in a language, and their defaults")
-            .errors(&[Code::ValidationError]),
+            .describes("Get the tenant's texts in a language, and their defaults"),
         put(PATH, WRITE, Limit::Api, replace)
             .describes("Replace the tenant's texts in a language")
             .errors(&[Code::QuotaExceeded, Code::ManagedResource]),
         delete(PATH, WRITE, Limit::Api, remove)
             .describes("Remove the tenant's texts in a language")
-            .errors(&[Code::ValidationError, Code::ManagedResource]),
+            .errors(&[Code::ManagedResource]),
     ]
 }
 

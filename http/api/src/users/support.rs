@@ -57,7 +57,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::LoginMethodDisabled, Code::ManagedByDirectory]),
         post("/users/{userId}/welcome", WRITE, Limit::Api, send_welcome)
             .describes("Send a welcome mail, whose link sets a password within seven days")
-            .errors(&[Code::ValidationError, Code::ManagedByDirectory, Code::AccountSuspended]),
+            .errors(&[Code::ManagedByDirectory, Code::AccountSuspended]),
         post("/users/{userId}/password-link", WRITE, Limit::Api, create_password_link)
             .describes("Create a link with which a user sets a password; no mail is sent")
             .errors(&[Code::LoginMethodDisabled, Code::ManagedByDirectory, Code::AccountSuspended]),

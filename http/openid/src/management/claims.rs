@@ -23,7 +23,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         post("/claims/preview", READ_USERS, Limit::Api, preview)
             .describes("Evaluate custom claims for a user, without saving them")
             .reads()
-            .errors(&[Code::ResourceNotFound, Code::OrganizationNotFound]),
+            .errors(&[Code::OrganizationNotFound]),
     ]
 }
 

@@ -33,30 +33,23 @@ const SECTION: &str = records::Client::SECTION;
 const SECRET_KEY: &str = "secretKey";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
-    let not_found = &[Code::ResourceNotFound];
-    let unchangeable = &[Code::ResourceNotFound, Code::ManagedResource];
     vec![
         get("/clients", READ, Limit::Api, list).describes("List the OAuth clients"),
         post("/clients", WRITE, Limit::Api, create)
             .describes("Create an OAuth client. Its secret is returned only once.")
             .errors(&[Code::IdentifierTaken]),
-        get("/clients/{clientId}", READ, Limit::Api, show)
-            .describes("Get an OAuth client")
-            .errors(not_found),
+        get("/clients/{clientId}", READ, Limit::Api, show).describes("Get an OAuth client"),
         patch("/clients/{clientId}", WRITE, Limit::Api, update)
             .describes("Change an OAuth client; disabling it ends all its tokens")
-            .errors(unchangeable)
-            .errors(&[Code::IdentifierTaken]),
+            .errors(&[Code::ManagedResource, Code::IdentifierTaken]),
         delete("/clients/{clientId}", WRITE, Limit::Api, remove)
             .describes("Delete an OAuth client with its grants and tokens")
-            .errors(unchangeable),
+            .errors(&[Code::ManagedResource]),
         post("/clients/{clientId}/access/check", READ, Limit::Api, client_access::check)
             .describes("Check if a user may use an OAuth client")
-            .reads()
-            .errors(not_found),
+            .reads(),
         post("/clients/{clientId}/rotate-secret", WRITE, Limit::Api, rotate_secret)
-            .describes("Replace the secret; the previous one remains valid for 24 hours")
-            .errors(not_found),
+            .describes("Replace the secret; the previous one remains valid for 24 hours"),
     ]
 }
 

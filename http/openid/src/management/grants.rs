@@ -4,7 +4,7 @@ use futures::future::BoxFuture;
 use janua_base::ids::UserId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Done};
@@ -25,22 +25,17 @@ pub(super) const READ_USERS: Access = Access::Permission(USERS_READ);
 const WRITE_USERS: Access = Access::Permission(&Permission::new("users:write"));
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
-    let not_found = &[Code::ResourceNotFound];
     vec![
         get("/users/me/grants", Access::Session, Limit::Api, list_of_user)
             .describes("List the clients that the current user has authorized"),
         delete("/users/me/grants/{grantId}", Access::Session, Limit::Revocation, revoke)
-            .describes("Revoke a grant of the current user, with its tokens and its consent")
-            .errors(not_found),
+            .describes("Revoke a grant of the current user, with its tokens and its consent"),
         get("/users/{userId}/grants", READ_USERS, Limit::Api, list_of_user)
-            .describes("List the clients that a user has authorized")
-            .errors(not_found),
+            .describes("List the clients that a user has authorized"),
         delete("/users/{userId}/grants/{grantId}", WRITE_USERS, Limit::Revocation, revoke)
-            .describes("Revoke a grant of a user, with its tokens and its consent")
-            .errors(not_found),
+            .describes("Revoke a grant of a user, with its tokens and its consent"),
         get("/clients/{clientId}/grants", READ, Limit::Api, list_of_client)
-            .describes("List the grants of an OAuth client")
-            .errors(not_found),
+            .describes("List the grants of an OAuth client"),
     ]
 }
 

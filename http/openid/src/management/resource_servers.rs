@@ -29,20 +29,18 @@ const SECTION: &str = records::ResourceServer::SECTION;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     const ONE: &str = "/resource-servers/{resourceServerId}";
-    let not_found = &[Code::ResourceNotFound];
-    let unchangeable = &[Code::ResourceNotFound, Code::ManagedResource];
     vec![
         get("/resource-servers", READ, Limit::Api, list).describes("List the resource servers"),
         post("/resource-servers", WRITE, Limit::Api, create)
             .describes("Create a resource server: an API for which clients request access tokens")
             .errors(&[Code::IdentifierTaken]),
-        get(ONE, READ, Limit::Api, show).describes("Get a resource server").errors(not_found),
+        get(ONE, READ, Limit::Api, show).describes("Get a resource server"),
         patch(ONE, WRITE, Limit::Api, update)
             .describes("Change a resource server")
-            .errors(unchangeable),
+            .errors(&[Code::ManagedResource]),
         delete(ONE, WRITE, Limit::Api, remove)
             .describes("Delete a resource server, which ends its tokens")
-            .errors(unchangeable),
+            .errors(&[Code::ManagedResource]),
     ]
 }
 

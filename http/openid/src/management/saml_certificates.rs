@@ -26,11 +26,10 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         post("/tenant/saml/certificates", WRITE, Limit::Api, add)
             .describes("Add a generated or given SAML certificate; only the first one is active"),
         post("/tenant/saml/certificates/{certificateId}/activate", WRITE, Limit::Api, activate)
-            .describes("Sign with this SAML certificate from now on")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Sign with this SAML certificate from now on"),
         delete("/tenant/saml/certificates/{certificateId}", WRITE, Limit::Api, remove)
             .describes("Delete an inactive SAML certificate")
-            .errors(&[Code::ResourceNotFound, Code::DeletionNotAllowed]),
+            .errors(&[Code::DeletionNotAllowed]),
     ]
 }
 

@@ -26,19 +26,17 @@ const SECTION: &str = records::TrustedIssuer::SECTION;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     const ONE: &str = "/trusted-issuers/{issuerId}";
-    let not_found = &[Code::ResourceNotFound];
-    let unchangeable = &[Code::ResourceNotFound, Code::ManagedResource];
     vec![
         get("/trusted-issuers", READ, Limit::Api, list).describes("List the trusted issuers"),
         post("/trusted-issuers", WRITE, Limit::Api, create)
             .describes("Trust an issuer whose workloads authenticate as clients"),
-        get(ONE, READ, Limit::Api, show).describes("Get a trusted issuer").errors(not_found),
+        get(ONE, READ, Limit::Api, show).describes("Get a trusted issuer"),
         patch(ONE, WRITE, Limit::Api, update)
             .describes("Change a trusted issuer; disabling it ends the tokens of its clients")
-            .errors(unchangeable),
+            .errors(&[Code::ManagedResource]),
         delete(ONE, WRITE, Limit::Api, remove)
             .describes("Delete a trusted issuer, which ends the tokens of its clients")
-            .errors(unchangeable),
+            .errors(&[Code::ManagedResource]),
     ]
 }
 

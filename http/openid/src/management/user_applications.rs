@@ -2,7 +2,7 @@
 
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, get};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::request::query::Query;
 use janua_http::response::output::Data;
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
@@ -18,8 +18,7 @@ use crate::protocol::provider;
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/users/{userId}/applications", READ_USERS, Limit::Api, list)
-            .describes("List the applications, each with the rules by which it refuses a user")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("List the applications, each with the rules by which it refuses a user"),
     ]
 }
 

@@ -40,35 +40,30 @@ pub(crate) fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     const ONE: &str = "/groups/{groupId}";
     const MEMBER: &str = "/groups/{groupId}/members/{userId}";
-    let not_found = &[Code::ResourceNotFound];
     vec![
         get("/groups", READ, Limit::Api, list).describes("List the groups of the tenant"),
         post("/groups", WRITE, Limit::Api, create)
             .describes("Create a group of the tenant")
             .errors(&[Code::NameTaken]),
-        get(ONE, READ, Limit::Api, show).describes("Get a group of the tenant").errors(not_found),
-        patch(ONE, WRITE, Limit::Api, update).describes("Change a group of the tenant").errors(&[
-            Code::ResourceNotFound,
-            Code::NameTaken,
-            Code::ManagedResource,
-        ]),
+        get(ONE, READ, Limit::Api, show).describes("Get a group of the tenant"),
+        patch(ONE, WRITE, Limit::Api, update)
+            .describes("Change a group of the tenant")
+            .errors(&[Code::NameTaken, Code::ManagedResource]),
         delete(ONE, WRITE, Limit::Api, remove)
             .describes("Delete a group, which ends the access that it grants")
-            .errors(&[Code::ResourceNotFound, Code::ManagedResource]),
+            .errors(&[Code::ManagedResource]),
         get("/groups/{groupId}/members", READ, Limit::Api, members)
-            .describes("List the members of a group")
-            .errors(not_found),
+            .describes("List the members of a group"),
         put(MEMBER, WRITE, Limit::Api, |call, _: Empty| set_member(call, true))
             .describes("Add a user to a group")
-            .errors(&[Code::ResourceNotFound, Code::ValidationError, Code::ManagedResource]),
+            .errors(&[Code::ManagedResource]),
         delete(MEMBER, WRITE, Limit::Revocation, |call, _: Empty| set_member(call, false))
             .describes("Remove a user from a group")
-            .errors(&[Code::ResourceNotFound, Code::ManagedResource]),
+            .errors(&[Code::ManagedResource]),
         get("/users/me/groups", Access::Session, Limit::Api, list_of_user)
             .describes("List the groups that count for the current user"),
         get("/users/{userId}/groups", READ, Limit::Api, list_of_user)
-            .describes("List the groups of a user")
-            .errors(not_found),
+            .describes("List the groups of a user"),
     ]
 }
 

@@ -29,8 +29,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .errors(&[Code::FeatureNotEnabled]),
         delete("/organizations/{orgId}/scim/token", access, Limit::Revocation, revoke)
-            .describes("Revoke the SCIM tokens of an organization")
-            .errors(&[Code::ResourceNotFound]),
+            .describes("Revoke the SCIM tokens of an organization"),
     ]
 }
 
