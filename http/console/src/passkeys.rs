@@ -1,7 +1,6 @@
 //! The page on which an administrator adds a passkey.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::runtime::SessionCaller;
 use janua_console_actors::Console;
@@ -37,9 +36,8 @@ struct AddPasskey<'a> {
 }
 
 /// Fields of the form.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 struct PasskeyForm {
     form_token: String,
     /// New passkey, as JSON.

@@ -3,7 +3,6 @@
 //! Invariant: only the last form uses the link up and changes the account.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::session::LoggedIn;
 use janua_base::secret::Secret;
@@ -73,9 +72,8 @@ struct AppStep<'a> {
 }
 
 /// Fields of the forms of a setup link.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 struct SetupForm {
     form_token: String,
     /// Token of the link.

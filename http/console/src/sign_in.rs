@@ -1,7 +1,6 @@
 //! The login of an administrator: a passkey, or a password and the code of an authenticator app.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::context::DeviceInfo;
 use janua_actors::session::LoggedIn;
@@ -59,9 +58,8 @@ struct CodeStep<'a> {
 }
 
 /// Fields of the login forms.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 struct SignInForm {
     form_token: String,
     email: Email,

@@ -2,7 +2,6 @@
 //!
 //! Invariant: only [`Page::redirect_with_code`] issues the code of a login, and it computes the open step each time.
 
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::error::RequestError;
 use janua_actors::redirect::ReturnUrl;
@@ -52,9 +51,8 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 /// Fields of the form that continues with an existing session.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct ContinueForm {
     pub(crate) form_token: String,
     /// Id of the selected organization, or `none`.

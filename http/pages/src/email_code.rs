@@ -1,7 +1,6 @@
 //! Hosted page for a mailed code. A cookie holds the challenge, so the code works only in the browser that requested it.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::context::Context;
 use janua_base::email::EmailAddress;
@@ -39,9 +38,8 @@ struct EmailCodePage<'a> {
 }
 
 /// Fields of the form.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct EmailCodeForm {
     form_token: String,
     code: Token,

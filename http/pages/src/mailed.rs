@@ -2,7 +2,6 @@
 //! before a link is used, and the error for an incomplete link.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_http::error::Error;
 use janua_http::response::output::Raw;
@@ -55,9 +54,8 @@ pub struct Confirm<'a> {
 }
 
 /// Fields of a form for an address.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct AddressForm {
     /// CSRF token that binds the form to the browser.
     pub form_token: String,
@@ -68,9 +66,8 @@ pub struct AddressForm {
 }
 
 /// Fields of the confirmation form.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct TokenForm {
     /// CSRF token that binds the form to the browser.
     pub form_token: String,

@@ -1,7 +1,6 @@
 //! Hosted page for the second factor.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::context::DeviceInfo;
 use janua_actors::error::RequestError;
@@ -56,9 +55,8 @@ struct MfaPage<'a> {
 }
 
 /// Fields of the second-factor form.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct SecondFactorForm {
     form_token: String,
     /// Method: `totp`, `backup_code` or `passkey`.

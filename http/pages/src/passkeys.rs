@@ -70,9 +70,8 @@ struct PasskeyRow {
 }
 
 /// Fields of the forms with a passkey.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct CredentialForm {
     form_token: String,
     /// The credential, as JSON.
@@ -80,9 +79,8 @@ pub struct CredentialForm {
 }
 
 /// Fields of the forms on the page of the passkeys.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct PasskeyForm {
     form_token: String,
     /// Action: `rename` or `remove`; empty to add a passkey.

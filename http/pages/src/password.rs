@@ -2,7 +2,6 @@
 //! link on the account page.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::runtime::SessionCaller;
 use janua_http::call::Call;
@@ -51,9 +50,8 @@ struct PasswordRemoved<'a> {
 }
 
 /// The fields of the form.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct PasswordForm {
     form_token: String,
     /// Current password; absent if the account had none when the form was created.

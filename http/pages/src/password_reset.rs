@@ -1,7 +1,6 @@
 //! Hosted pages for a forgotten password: one requests the link, the other sets the new password.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
@@ -46,9 +45,8 @@ struct Reset<'a> {
 }
 
 /// Fields of the form for the new password.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct ResetForm {
     form_token: String,
     token: String,

@@ -1,7 +1,6 @@
 //! Challenges for the forms that `botProtection` covers. The script fetches one when a form is submitted, so none
 //! expires while the visitor types.
 
-use garde::Validate;
 use janua_actors::context::Context;
 use janua_actors::proposal::{ProofOfWork, ProtectedAction};
 use janua_http::call::Call;
@@ -27,9 +26,8 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 /// Request for a challenge.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct ProofForm {
     form_token: String,
     /// Path to which the protected form is sent.

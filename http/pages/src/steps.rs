@@ -1,7 +1,6 @@
 //! Hosted pages for the steps of a login: enrolment of a second factor, a new password, and the terms.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::context::DeviceInfo;
 use janua_base::secret::Secret;
@@ -76,9 +75,8 @@ struct TermsPage<'a> {
 }
 
 /// Fields of the forms of the steps.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct StepForm {
     form_token: String,
     /// Action: `enroll` or `enable` for an app, or `passkey`.

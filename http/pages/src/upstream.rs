@@ -8,7 +8,6 @@
 //! from the browser's cookie. An intercepted code is therefore useless (RFC 9700 §2.1.1).
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use http::header::SET_COOKIE;
 use janua_actors::error::RequestError;
@@ -99,9 +98,8 @@ pub async fn provider_buttons(page: &Page) -> Result<Vec<ProviderButton>, Error>
 }
 
 /// Fields of the provider forms. The query of the form's target names the provider.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct ProviderForm {
     form_token: String,
 }

@@ -1,7 +1,6 @@
 //! Hosted page of the applications that the user may open or has authorized.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::capability::AccountPage;
@@ -67,9 +66,8 @@ struct Application {
 }
 
 /// Fields of the form that revokes a grant.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 struct RevocationForm {
     form_token: String,
     /// Id of the grant.

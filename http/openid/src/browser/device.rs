@@ -1,7 +1,6 @@
 //! The page on which a user enters the code of a device (RFC 8628 §3.3).
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -46,9 +45,8 @@ struct DevicePage<'a> {
 }
 
 /// Fields of the form for the code.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(default)]
-#[garde(allow_unvalidated)]
 struct UserCodeForm {
     #[serde(rename = "formToken")]
     form_token: String,

@@ -1,6 +1,5 @@
 //! The hosted page of a pending request. It shows the next step, or completes the request.
 
-use garde::Validate;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::OrganizationId;
@@ -41,9 +40,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 }
 
 /// Fields of the forms on the page.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 struct AuthorizationForm {
     form_token: String,
     /// Id of the user to whom the page was shown.

@@ -12,7 +12,6 @@ pub(crate) mod logout;
 mod saml;
 mod views;
 
-use garde::Validate;
 use http::request::Parts;
 use http::{HeaderMap, Method};
 use janua_base::ids::TenantId;
@@ -107,9 +106,8 @@ impl Protocol for IssuerPages {
 }
 
 /// Fields of a form that answers a question.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 struct DecisionForm {
     form_token: String,
     /// Answer: `allow` or `deny`.

@@ -1,7 +1,6 @@
 //! Hosted page of the authenticator app and its backup codes.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
@@ -57,9 +56,8 @@ pub(crate) struct BackupCodes<'a> {
 }
 
 /// Fields of the forms on the page.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct AuthenticatorForm {
     form_token: String,
     /// Action: `enroll`, `enable`, `renew` or `disable`.

@@ -1,7 +1,6 @@
 //! Hosted page with the export and the deletion of the account.
 
 use askama::Template;
-use garde::Validate;
 use http::header::CONTENT_DISPOSITION;
 use http::{HeaderValue, StatusCode};
 use janua_http::call::Call;
@@ -47,9 +46,8 @@ struct Data<'a> {
 }
 
 /// Fields of the form that deletes the account.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct DeleteAccountForm {
     form_token: String,
     current_password: Password,

@@ -1,7 +1,6 @@
 //! Hosted page of the accounts at identity providers that are login methods of the user.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_base::ids::ConnectionId;
 use janua_http::call::Call;
@@ -53,9 +52,8 @@ struct IdentityRow {
 }
 
 /// Fields of the form that unlinks an account.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct IdentityForm {
     form_token: String,
     /// Id of the provider.

@@ -13,7 +13,6 @@ mod sessions;
 pub(crate) use authenticator::BackupCodes;
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use http::header::RETRY_AFTER;
 use janua_actors::error::RequestError;
@@ -109,9 +108,8 @@ struct SignOut<'a> {
 }
 
 /// Fields of the forms on the account page.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct AccountForm {
     form_token: String,
     /// Action: `accept`, `end`, `end-others`, `forget` or `sign-out`.

@@ -1,7 +1,6 @@
 //! Hosted page of the profile: names, picture, phone number and email address.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -60,9 +59,8 @@ struct ProfilePage<'a> {
 }
 
 /// Fields of the forms on the page.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct ProfileForm {
     form_token: String,
     /// Action: `save`, `change-email`, `verify-email`, `send-code` or `verify-phone`.

@@ -1,7 +1,6 @@
 //! Hosted page of one member: roles, direct permissions, removal, and the transfer of the organization.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_base::ids::UserId;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -70,9 +69,8 @@ struct FurtherRole {
 }
 
 /// Fields of the forms on the page.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct MemberForm {
     form_token: String,
     /// Id of the organization.

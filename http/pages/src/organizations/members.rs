@@ -1,7 +1,6 @@
 //! Hosted page with the members of an organization and its invitations.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_base::ids::UserId;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -102,9 +101,8 @@ struct InvitationRow {
 }
 
 /// Fields of the forms on the page.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct MembersForm {
     form_token: String,
     /// Id of the organization.

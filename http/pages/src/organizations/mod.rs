@@ -10,7 +10,6 @@ mod roles;
 mod settings;
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
@@ -88,9 +87,8 @@ struct OrganizationRow {
 }
 
 /// Fields of the forms in the list.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct OrganizationsForm {
     form_token: String,
     /// Id of the organization.

@@ -1,7 +1,6 @@
 //! Hosted page with the roles of an organization.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
@@ -70,9 +69,8 @@ struct RoleRow {
 }
 
 /// Fields of the form of a role.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct RoleForm {
     form_token: String,
     /// Id of the organization.

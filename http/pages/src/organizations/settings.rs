@@ -1,7 +1,6 @@
 //! Hosted page with the settings of an organization.
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_base::secret::Secret;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -67,9 +66,8 @@ struct OrganizationSettings<'a> {
 }
 
 /// Fields of the forms on the page.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct SettingsForm {
     form_token: String,
     /// Id of the organization.

@@ -9,7 +9,6 @@ mod steps;
 mod update;
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
@@ -124,9 +123,8 @@ struct ScimAccess {
 }
 
 /// Fields of the forms on the page.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
 pub struct SetupForm {
     form_token: String,
     /// Token of the setup link.
