@@ -15,9 +15,7 @@ use utoipa::ToSchema;
 #[schema(examples(json!({ "name": "Laptop" })))]
 pub(crate) struct CreatePersonalKeyRequest {
     /// Display name of the key.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     pub name: RequiredName,
     /// Id of the organization in which the key acts. Without it, the key has no permissions.
     #[garde(skip)]
@@ -39,14 +37,10 @@ pub(crate) struct CreatePersonalKeyRequest {
 #[schema(examples(json!({ "name": "CI", "role": "member" })))]
 pub(crate) struct CreateOrganizationKeyRequest {
     /// Display name of the key.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     pub name: RequiredName,
     /// Role whose current permissions the key grants: a system role, or the id of a custom role.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     pub role: Role,
     /// Expiry of the key. The tenant setting `accessKeys.maxTtl` is the default and the maximum
     /// lifetime.

@@ -37,9 +37,7 @@ pub fn capability() -> Capability {
 #[serde(rename_all = "camelCase")]
 pub struct SendEmailCodeRequest {
     /// Email address that receives the code.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     email: Email,
     /// The `deviceToken` of an earlier login on this device. With it, requests of strangers do not use up the limit.
     #[garde(skip)]
@@ -67,14 +65,10 @@ pub struct SentEmailCode {
 #[schema(examples(json!({ "challenge": "chl_1_…", "code": "40719263" })))]
 pub struct VerifyEmailCodeRequest {
     /// The `challenge` from the response to the request for the code.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     challenge: Token,
     /// Eight-digit code from the email. Spaces are ignored.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     code: Token,
     /// The `deviceToken` of an earlier login on this device. An invalid token is ignored.
     #[garde(skip)]

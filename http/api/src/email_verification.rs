@@ -52,9 +52,7 @@ fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase")]
 pub struct SendVerificationRequest {
     /// Email address to verify. The response does not reveal whether it has an account.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     email: Email,
 }
 
@@ -64,9 +62,7 @@ pub struct SendVerificationRequest {
 #[schema(examples(json!({ "token": "evt_1_…" })))]
 pub struct VerifyEmailRequest {
     /// Token from the link in the verification email.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     token: Token,
 }
 
@@ -76,9 +72,7 @@ pub struct VerifyEmailRequest {
 #[schema(examples(json!({ "token": "evt_1_…" })))]
 pub struct VerifyEmailLinkRequest {
     /// Token from the link in the verification email.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     token: Token,
     /// Password of the account. It proves that the reader of the mail uses the account.
     #[garde(dive)]

@@ -64,9 +64,7 @@ fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase")]
 pub struct SendLinkRequest {
     /// Email address that receives the link.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     email: Email,
     /// One of the tenant's `redirectUrls`, where the login continues.
     #[garde(skip)]
@@ -88,9 +86,7 @@ pub struct SendLinkRequest {
 #[schema(examples(json!({ "token": "ml_1_…" })))]
 pub struct VerifyLinkRequest {
     /// Token from the link in the email. It works once.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     token: Token,
     /// One of the tenant's `redirectUrls`. It replaces the one from the request for the link.
     #[garde(skip)]
@@ -118,9 +114,7 @@ pub struct VerifyLinkRequest {
 #[schema(examples(json!({ "token": "ml_1_…" })))]
 pub struct VerifyLinkQuery {
     /// Token of the link.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     token: Token,
     /// One of the tenant's `redirectUrls`, for a redirect with a single-use `code`.
     #[garde(skip)]

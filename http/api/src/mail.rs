@@ -56,9 +56,7 @@ pub struct MailDelivery {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct TestMailRequest {
     /// Email address that receives the test email.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     to: Email,
 }
 

@@ -41,9 +41,7 @@ fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase")]
 pub struct ForgotPasswordRequest {
     /// Email address of the account. The response is the same if it has no account.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     email: Email,
     /// The `deviceToken` of an earlier login on this device. With it, requests of strangers do not use up the limit.
     #[garde(skip)]
@@ -57,14 +55,10 @@ pub struct ForgotPasswordRequest {
 #[schema(examples(json!({ "token": "rst_1_…", "newPassword": "NewPassword456!" })))]
 pub struct ResetPasswordRequest {
     /// Token from the link in the password reset email.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     token: Token,
     /// New password. The tenant's password policy applies too: 8 to 256 characters by default.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     new_password: Password,
 }
 

@@ -92,17 +92,13 @@ fn endpoints() -> Vec<Endpoint> {
 })))]
 pub struct RegisterRequest {
     /// Email address of the new account.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     email: Email,
     /// Username of the new account. It needs the tenant setting `usernames.assignedBy: users`.
     #[garde(dive)]
     username: Option<Username>,
     /// Password. The tenant's password policy applies too: 8 to 256 characters by default.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     password: Password,
     /// Given name of the user.
     #[garde(dive)]
@@ -134,9 +130,7 @@ pub struct LogInRequest {
     #[garde(dive)]
     username: Option<Username>,
     /// Current password of the account.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     password: Password,
     /// Details of the user's device, which the new session records.
     #[serde(default, deserialize_with = "json::object")]

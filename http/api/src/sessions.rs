@@ -97,9 +97,7 @@ fn endpoints() -> Vec<Endpoint> {
 #[schema(examples(json!({ "refreshToken": "rt_1_…" })))]
 pub struct RefreshTokenRequest {
     /// Latest refresh token of the session. It works once; the response has the next one.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     refresh_token: Token,
 }
 

@@ -56,14 +56,10 @@ impl From<records::Ordering> for WebhookOrdering {
 })))]
 pub struct CreateWebhookRequest {
     /// URL of the endpoint: `https` with a public address. A server may also set one in `outbound.allowed_networks`.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     pub url: WebhookUrl,
     /// Names of events. `*` and `user.*` are wildcards.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     pub events: EventNames,
     /// A note for people.
     #[garde(dive)]
@@ -117,14 +113,10 @@ pub struct UpdateWebhookRequest {
 #[schema(examples(json!({ "from": "2025-01-15T00:00:00Z", "to": "2025-01-16T00:00:00Z" })))]
 pub struct ReplayRequest {
     /// Time of the first event.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     pub from: Time,
     /// Time of the last event.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     pub to: Time,
 }
 

@@ -55,9 +55,7 @@ pub struct PasswordRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct CodeRequest {
     /// Current code of the authenticator app. A step-up also accepts a backup code.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     code: OneTimeCode,
 }
 
@@ -69,9 +67,7 @@ pub struct PasswordAndCodeRequest {
     #[garde(dive)]
     password: Option<Password>,
     /// Code of the authenticator app, or a backup code.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     code: OneTimeCode,
 }
 

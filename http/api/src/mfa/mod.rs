@@ -79,9 +79,7 @@ pub enum FactorMethod {
 #[schema(examples(json!({ "tempToken": "tmp_1_…", "method": "totp", "code": "123456" })))]
 pub struct SecondFactorRequest {
     /// The `tempToken` from the response of the unfinished login.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     temp_token: Token,
     /// Second factor that the user presents: `totp` for an authenticator app, `backup_code` or
     /// `passkey`.
@@ -111,9 +109,7 @@ pub struct SecondFactorRequest {
 #[serde(rename_all = "camelCase")]
 pub struct LoginStepRequest {
     /// The `tempToken` from the response of the unfinished login.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     temp_token: Token,
 }
 
@@ -122,14 +118,10 @@ pub struct LoginStepRequest {
 #[serde(rename_all = "camelCase")]
 pub struct SetPasswordRequest {
     /// The `tempToken` from the response of the unfinished login.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     temp_token: Token,
     /// New password. It must meet the tenant's policy, and differ from the temporary one.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     password: Password,
 }
 
@@ -138,9 +130,7 @@ pub struct SetPasswordRequest {
 #[serde(rename_all = "camelCase")]
 pub struct AcceptTermsRequest {
     /// The `tempToken` from the response of the unfinished login.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     temp_token: Token,
     /// Version of the terms that the user accepts. It must be the current `terms.version`.
     #[serde(default)]

@@ -166,9 +166,7 @@ async fn accept(
 #[schema(examples(json!({ "email": "bob@example.com", "role": "member" })))]
 pub struct InviteRequest {
     /// Email address to invite. An earlier invitation to it is revoked.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     email: Email,
     /// Main role of the new member; `member` by default.
     #[garde(dive)]
@@ -198,9 +196,7 @@ pub struct InviteRequest {
 })))]
 pub struct AcceptInvitationRequest {
     /// Token from the link in the invitation email.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     token: Token,
     /// Password of the new account. The tenant's password policy applies too: 8 to 256 characters by default.
     #[garde(dive)]

@@ -113,9 +113,7 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 #[serde(rename_all = "camelCase")]
 pub struct AddMemberRequest {
     /// Id of the user who becomes a member.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     user_id: fields::UserId,
     /// Main role; `member` by default.
     #[garde(dive)]

@@ -163,9 +163,7 @@ fn organization_of(call: &Call) -> Result<OrganizationId, Error> {
 #[serde(rename_all = "camelCase")]
 pub struct TransferRequest {
     /// Id of the member who becomes the owner. The member must not be suspended.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     user_id: fields::UserId,
 }
 

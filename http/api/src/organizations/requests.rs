@@ -21,9 +21,7 @@ use super::features::{self, OrganizationFeature};
 #[schema(examples(json!({ "name": "Acme", "slug": "acme", "domain": "acme.example" })))]
 pub struct CreateOrganizationRequest {
     /// Display name of the organization.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     name: RequiredName,
     /// Name in URLs, unique in the tenant. It is derived from the name if it is absent.
     #[garde(dive)]

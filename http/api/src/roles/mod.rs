@@ -163,9 +163,7 @@ async fn check(
 #[schema(examples(json!({ "name": "Editor", "permissions": ["content:read", "content:write"] })))]
 pub struct CreateRoleRequest {
     /// Display name of the role. It cannot be that of a system role or a tenant role.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     name: RequiredName,
     /// Note on the purpose of the role; empty by default.
     #[garde(length(chars, max = 500))]
@@ -199,9 +197,7 @@ pub struct UpdateRoleRequest {
 #[serde(rename_all = "camelCase")]
 pub struct AssignRoleRequest {
     /// Id of the member who receives the role.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     user_id: fields::UserId,
 }
 
@@ -210,9 +206,7 @@ pub struct AssignRoleRequest {
 #[serde(rename_all = "camelCase")]
 pub struct CheckPermissionsRequest {
     /// Permissions to check, such as `members:write`.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     permissions: NonEmptyPermissions,
     /// Organization and resource for which the permissions are checked.
     #[serde(default, deserialize_with = "json::object")]

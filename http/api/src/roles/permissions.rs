@@ -115,14 +115,10 @@ fn addressed(call: &Call) -> Result<Permission, Error> {
 })))]
 pub struct DefinePermissionRequest {
     /// Resource and action.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     id: SinglePermission,
     /// Display name of the permission.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     name: RequiredName,
     /// Explanation of what the permission allows; empty by default.
     #[garde(length(chars, max = 500))]

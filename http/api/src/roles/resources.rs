@@ -66,9 +66,7 @@ async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct GrantResourceRequest {
     /// Permissions of the member for this resource. They replace the previous ones.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     permissions: NonEmptyPermissions,
 }
 

@@ -84,14 +84,10 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 #[schema(examples(json!({ "key": "accountant", "name": "Accountant", "permissions": ["billing:read"] })))]
 pub struct CreateTenantRoleRequest {
     /// Permanent name of the role in `role` fields and claims. Its id is `role_<key>`.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     key: TenantRoleKey,
     /// Display name of the role. Like the key, it cannot be that of a system role.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     name: RequiredName,
     /// Note on the purpose of the role, which members see; empty by default.
     #[garde(length(chars, max = 500))]

@@ -54,9 +54,7 @@ fn endpoints() -> Vec<Endpoint> {
 #[schema(examples(json!({ "email": "alice@acme.example" })))]
 pub struct DiscoverRequest {
     /// Email address that the user has entered. Only its domain counts.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     email: Email,
 }
 

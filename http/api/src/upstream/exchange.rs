@@ -44,9 +44,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[schema(examples(json!({ "code": "code_1_…" })))]
 pub struct ExchangeRequest {
     /// Login code from the redirect to your application. It works once, within 60 seconds.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     code: Token,
     /// PKCE code verifier (RFC 7636). Required if the login was started with a code challenge, and
     /// forbidden otherwise. A wrong verifier consumes the code and ends the session that belongs to

@@ -122,14 +122,10 @@ pub struct StartQuery {
 #[schema(examples(json!({ "code": "SplxlOBeZQQYbYS6WxSbIA", "state": "state_1_…" })))]
 pub struct CallbackRequest {
     /// Authorization code that the provider has sent to your page.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     code: Token,
     /// The parameter `state` that the provider has sent with the code.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     state: Token,
     /// Issuer identifier, if the provider sends one (RFC 9207).
     #[garde(skip)]
@@ -157,9 +153,7 @@ pub struct CallbackRequest {
 #[schema(examples(json!({ "state": "state_1_…" })))]
 pub struct CallbackQuery {
     /// The `state` of the authorization request, which identifies the login.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     state: Token,
     /// Authorization code of the provider. Required without `error`.
     #[garde(skip)]

@@ -201,9 +201,7 @@ pub struct DeleteRequest {
     #[garde(dive)]
     password: Option<Password>,
     /// Confirmation: the word `DELETE`.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     confirmation: Confirmation,
 }
 

@@ -101,9 +101,7 @@ impl ClientAccess {
 #[serde(rename_all = "camelCase")]
 pub struct AccessCheckRequest {
     /// Id of the user whose access is checked.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     user_id: UserId,
 }
 

@@ -87,16 +87,20 @@ pub fn check(details: impl IntoIterator<Item = Option<Detail>>) -> Result<(), Er
     if details.is_empty() { Ok(()) } else { Err(Error::invalid(details)) }
 }
 
-/// An absent field is an empty one.
+/// An absent field of a form is an empty one.
 impl<R: Rule> Default for Field<R> {
     fn default() -> Self {
         Self::new(R::Sent::default())
     }
 }
 
+/// A required field that is absent or `null` is a violation, so that the response lists it with the others.
 impl<'de, R: Rule> Deserialize<'de> for Field<R> {
     fn deserialize<D: Deserializer<'de>>(json: D) -> Result<Self, D::Error> {
-        R::Sent::deserialize(json).map(Self::new)
+        Ok(match Option::<R::Sent>::deserialize(json)? {
+            Some(sent) => Self::new(sent),
+            None => Self { sent: R::Sent::default(), parsed: Err(Violation::missing()) },
+        })
     }
 }
 
@@ -142,7 +146,6 @@ mod tests {
     #[derive(Deserialize, Validate)]
     #[serde(rename_all = "camelCase")]
     struct Request {
-        #[serde(default)]
         #[garde(dive)]
         email: Email,
         #[garde(dive)]

@@ -50,9 +50,7 @@ pub struct AttestedCredential {
     #[schema(required = true, min_length = 1, example = "KEbWNCc7NgaYnUyrNeFGXw")]
     id: String,
     /// Same value as `id`, base64url.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     raw_id: Binary,
     /// Response of the authenticator, with the new public key and its attestation.
     #[serde(default, deserialize_with = "json::object")]
@@ -79,14 +77,11 @@ pub struct AttestedCredential {
 })))]
 pub struct Attestation {
     /// Attestation object: CBOR, base64url.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     attestation_object: Binary,
     /// Client data: JSON, base64url.
-    #[serde(default, rename = "clientDataJSON")]
+    #[serde(rename = "clientDataJSON")]
     #[garde(dive)]
-    #[schema(required = true)]
     client_data_json: Binary,
     /// Transports that reach the authenticator.
     #[garde(inner(inner(length(chars, max = 32))))]
@@ -104,9 +99,7 @@ pub struct SignedCredential {
     #[schema(required = true, min_length = 1, example = "KEbWNCc7NgaYnUyrNeFGXw")]
     id: String,
     /// Same value as `id`, base64url.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     raw_id: Binary,
     /// Response of the authenticator, with the signature and the signed data.
     #[serde(default, deserialize_with = "json::object")]
@@ -134,19 +127,14 @@ pub struct SignedCredential {
 })))]
 pub struct SignedResponse {
     /// Authenticator data, base64url.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     authenticator_data: Binary,
     /// Client data: JSON, base64url.
-    #[serde(default, rename = "clientDataJSON")]
+    #[serde(rename = "clientDataJSON")]
     #[garde(dive)]
-    #[schema(required = true)]
     client_data_json: Binary,
     /// Signature, base64url.
-    #[serde(default)]
     #[garde(dive)]
-    #[schema(required = true)]
     signature: Binary,
     /// User handle of the passkey's owner, base64url. Required if the login began without an email
     /// address. An empty one, which Safari sends, counts as absent.
