@@ -10,7 +10,7 @@ use http::{HeaderValue, StatusCode};
 use janua_base::ids::EventId;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::endpoint::{Access, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, OptionalJson, plain_text};
@@ -44,11 +44,7 @@ const TAG: Tag = Tag { name: "audit", description: "Audit log", segments: &["aud
 
 /// The endpoints for the audit log.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         post("/audit/events", READ, Limit::Api, find)
             .describes("Find events in the audit log, newest first")
             .reads(),
@@ -67,7 +63,8 @@ fn endpoints() -> Vec<Endpoint> {
         get("/.well-known/audit-keys.json", Access::Public, Limit::Api, keys)
             .describes("Get the public key of the tenant's audit log (RFC 8037)")
             .sends(StatusCode::OK, "application/json", key_set),
-    ]
+    ])
+    .with_tag(TAG)
 }
 
 async fn find(

@@ -13,7 +13,7 @@ use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, get, put};
+use janua_http::endpoint::{Access, Limit, get, put};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::request::input::{Empty, Json, Schemas};
 use janua_http::request::json;
@@ -37,11 +37,7 @@ const SIGNER: HeaderName = HeaderName::from_static("x-janua-signer");
 
 /// The endpoints for backups.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         get("/admin/backup", Access::Operator, Limit::Api, back_up)
             .describes("Create a backup, encrypted to the recovery key")
             .with_recent_login(true)
@@ -54,7 +50,7 @@ fn endpoints() -> Vec<Endpoint> {
         put("/admin/backup/recovery-key", Access::Operator, Limit::Api, set)
             .describes("Set the recovery key of backups")
             .errors(&[Code::RecoveryKeyConflict]),
-    ]
+    ])
 }
 
 /// Request to set the recovery key of the cluster.

@@ -5,7 +5,7 @@ use janua_actors::mail::PostLoginRedirect;
 use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::endpoint::{Access, Limit, post};
 use janua_http::error::{Code, Error};
 use janua_http::limits::counted::Counted;
 use janua_http::request::input::{Empty, Json};
@@ -17,11 +17,7 @@ use utoipa::ToSchema;
 
 /// The endpoints for email verification.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         post("/users/me/verify-email/send", Access::Session, Limit::Api, send)
             .describes("Send a verification mail to the current user"),
         post("/users/me/verify-email/confirm", Access::Session, Limit::Api, confirm)
@@ -44,7 +40,7 @@ fn endpoints() -> Vec<Endpoint> {
         post("/auth/verify-email/send", Access::Public, Limit::Authentication, send_link)
             .describes("Send a verification mail to an unverified address, without a login")
             .errors(&[Code::ChallengeRequired]),
-    ]
+    ])
 }
 
 /// Request for a verification mail to an address.

@@ -8,7 +8,7 @@ use janua_actors::tokens::key_of;
 use janua_http::call::Call;
 use janua_http::caller;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, get};
+use janua_http::endpoint::{Access, Limit, get};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::openapi::Tag;
 use janua_http::request::input::Schemas;
@@ -37,18 +37,15 @@ const TAG: Tag =
 
 /// The endpoints for events.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         get("/events", READ, Limit::Api, list)
             .describes("List events after a sequence number, oldest first"),
         get("/events/stream", READ, Limit::Api, stream)
             .describes("Receive events as they happen (server-sent events)")
             .sends(StatusCode::OK, event_stream::MEDIA_TYPE, messages)
             .errors(&[Code::EpochChanged]),
-    ]
+    ])
+    .with_tag(TAG)
 }
 
 async fn list(call: Call, Query(query): Query<EventsQuery>) -> Result<Data<Events>, Error> {

@@ -7,7 +7,7 @@ use janua_actors::mail::{MailStatus, TenantMailer, TestResult};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::endpoint::{Access, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::request::input::{Empty, Json};
 use janua_http::response::output::Data;
@@ -18,16 +18,12 @@ use utoipa::ToSchema;
 
 /// The endpoints for the mail server.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         get("/admin/mail", Access::Operator, Limit::Api, show)
             .describes("Get the state of the mail server"),
         post("/admin/mail/test", Access::Operator, Limit::Api, test)
             .describes("Send a test mail, and return the reply of the mail server"),
-    ]
+    ])
 }
 
 /// State of mail delivery.

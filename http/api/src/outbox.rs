@@ -6,7 +6,7 @@ use janua_base::ids::{MessageId, TenantId};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, get};
+use janua_http::endpoint::{Access, Limit, get};
 use janua_http::error::Error;
 use janua_http::response::output::Data;
 use janua_http::response::pagination::{Filtered, ListId, PageInfo};
@@ -17,15 +17,11 @@ use utoipa::ToSchema;
 
 /// The endpoints for the development outbox.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         get("/admin/outbox", Access::Operator, Limit::Api, list)
             .describes("List the stored mails of a server without a mail relay, newest first")
             .with_recent_login(true),
-    ]
+    ])
 }
 
 /// Filter of the outbox.

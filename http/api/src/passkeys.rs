@@ -5,7 +5,7 @@ use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::endpoint::{Access, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Detail, Error, REAUTHENTICATION};
 use janua_http::request::input::{Empty, Json, OptionalJson};
 use janua_http::request::json;
@@ -25,12 +25,7 @@ use crate::mfa::LoginProgress;
 
 /// The endpoints for passkeys.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
-        .with_path_example("credentialId", "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         post("/auth/passkeys/register/begin", Access::Session, Limit::Api, begin_registration)
             .describes("Start the registration of a passkey")
             .errors(&[Code::LoginMethodDisabled])
@@ -70,7 +65,8 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Remove a passkey of the current user")
             .errors(REAUTHENTICATION)
             .errors(&[Code::MfaRequired, Code::LastLoginMethod]),
-    ]
+    ])
+    .with_path_example("credentialId", "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }
 
 /// Request to start the registration of a passkey.

@@ -5,7 +5,7 @@ use janua_actors::mail::PostLoginRedirect;
 use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::endpoint::{Access, Limit, post};
 use janua_http::error::{Code, Error, LOGIN_MAIL, NEW_PASSWORD};
 use janua_http::limits::counted::Counted;
 use janua_http::request::input::Json;
@@ -19,11 +19,7 @@ use super::users::PasswordChanged;
 
 /// The endpoints for password resets.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         post("/auth/password/forgot", Access::Public, Limit::Authentication, forgot)
             .describes("Send a mail with a link to reset the password, if the account exists")
             .errors(LOGIN_MAIL),
@@ -33,7 +29,7 @@ fn endpoints() -> Vec<Endpoint> {
             .tenant_from_body()
             .errors(NEW_PASSWORD)
             .errors(&[Code::TokenUsed, Code::AccountSuspended]),
-    ]
+    ])
 }
 
 /// Request for a password-reset mail.

@@ -8,7 +8,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::username::LoginName;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::endpoint::{Access, Limit, post};
 use janua_http::error::{Code, Detail, Error, NEW_PASSWORD};
 use janua_http::openapi::Tag;
 use janua_http::request::input::Json;
@@ -48,11 +48,7 @@ const TAG: Tag = Tag {
 
 /// The endpoints for passwords.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         post("/auth/register", Access::Public, Limit::Authentication, register)
             .describes("Create a new user account with email and password")
             .errors(&[
@@ -78,7 +74,8 @@ fn endpoints() -> Vec<Endpoint> {
                 Code::SsoRequired,
                 Code::EmailNotVerified,
             ]),
-    ]
+    ])
+    .with_tag(TAG)
 }
 
 /// Request to register a user. It has no fields that only the server may set.

@@ -3,7 +3,7 @@
 use garde::Validate;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::endpoint::{Access, Limit, post};
 use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Json};
 use janua_http::response::output::Done;
@@ -16,16 +16,12 @@ const NO_MESSAGES: &str = "Text messages are not available; an administrator has
 
 /// The endpoints for phone numbers.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         post("/users/me/verify-phone/send", Access::Session, Limit::Authentication, send)
             .describes("Send a code to the current user's phone number, at most 5 per hour"),
         post("/users/me/verify-phone/confirm", Access::Session, Limit::Authentication, confirm)
             .describes("Verify the current user's phone number with a code"),
-    ]
+    ])
 }
 
 async fn send(call: Call, _: Empty) -> Result<Done, Error> {

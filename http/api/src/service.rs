@@ -9,7 +9,7 @@ use http::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use http::{HeaderValue, StatusCode};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, get};
+use janua_http::endpoint::{Access, Limit, get};
 use janua_http::error::{Code, Error};
 use janua_http::openapi::{self, Tag};
 use janua_http::request::input::{Empty, Schemas, plain_text, reference};
@@ -28,11 +28,7 @@ const TAG: Tag = Tag { name: "service", description: "Health, metrics, documents
 
 /// The endpoints of the service.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG).with_path_example("file", "swagger-ui.css")
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         get("/health/live", Access::Service, Limit::Free, live)
             .describes("Liveness of the process")
             .sends(StatusCode::OK, JSON, reference::<Health>),
@@ -65,7 +61,9 @@ fn endpoints() -> Vec<Endpoint> {
             .sends(StatusCode::OK, "text/javascript", plain_text)
             .answers(StatusCode::NOT_MODIFIED)
             .errors(&[Code::ResourceNotFound]),
-    ]
+    ])
+    .with_tag(TAG)
+    .with_path_example("file", "swagger-ui.css")
 }
 
 /// Liveness of the process.

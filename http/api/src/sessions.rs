@@ -10,7 +10,7 @@ use janua_http::call::Call;
 use janua_http::caller::access_token;
 use janua_http::capability::Capability;
 use janua_http::checks::ForUser;
-use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
+use janua_http::endpoint::{Access, Limit, delete, get, post};
 use janua_http::error::{Code, Detail, Error, RESTRICTED_SESSION};
 use janua_http::limits::visitors::CountedFor;
 use janua_http::openapi::Tag;
@@ -36,13 +36,7 @@ const TAG: Tag =
 
 /// The endpoints for sessions.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
-        .with_tag(TAG)
-        .with_path_example("sessionId", "sess_01jhmz5ajs9p9tbgc0n4d5x9xq")
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         post("/auth/refresh", Access::Public, Limit::Api, refresh)
             .with_impersonation(true)
             .describes("Exchange a refresh token for a new refresh token and access token")
@@ -88,7 +82,9 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Revoke all other sessions of the current user"),
         delete("/sessions/{sessionId}", Access::Session, Limit::Revocation, revoke)
             .describes("Revoke one session of the current user"),
-    ]
+    ])
+    .with_tag(TAG)
+    .with_path_example("sessionId", "sess_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }
 
 /// Request with a refresh token.

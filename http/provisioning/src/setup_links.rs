@@ -8,7 +8,7 @@ use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, delete, post};
+use janua_http::endpoint::{Access, Limit, delete, post};
 use janua_http::error::{Code, Error};
 use janua_http::limits::counted::Counted;
 use janua_http::request::input::{Empty, OptionalJson};
@@ -28,11 +28,7 @@ const WRITE: Access = Access::Organization(&Permission::new("settings:write"));
 
 /// The endpoints for setup links.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_setup_links(create_for_page)
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         post(PATH, WRITE, Limit::Api, create)
             .describes(
                 "Create a link by which a customer verifies a domain and connects an identity provider",
@@ -40,7 +36,8 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::FeatureNotEnabled]),
         delete(PATH, WRITE, Limit::Revocation, revoke)
             .describes("Revoke all setup links of an organization"),
-    ]
+    ])
+    .with_setup_links(create_for_page)
 }
 
 /// Request for a setup link.

@@ -7,7 +7,7 @@ use garde::Validate;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::endpoint::{Access, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
 use janua_http::limits::rate::Rate;
 use janua_http::openapi::Tag;
@@ -37,14 +37,7 @@ const TAG: Tag =
 
 /// The endpoints for API keys.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
-        .with_tag(TAG)
-        .with_section::<section::ApiKeySection>()
-        .with_path_example("keyId", "key_01jhmz5ajs9p9tbgc0n4d5x9xq")
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         get("/api-keys", READ, Limit::Api, list).describes("List the tenant's API keys"),
         post("/api-keys", WRITE, Limit::Api, create)
             .describes("Create an API key; the response contains the key only once"),
@@ -56,7 +49,10 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Revoke an API key; its requests in progress fail"),
         post("/api-keys/{keyId}/rotate", WRITE, Limit::Api, rotate)
             .describes("Rotate the secret of an API key; the old secret stays valid for a day and cannot manage API keys"),
-    ]
+    ])
+    .with_tag(TAG)
+    .with_section::<section::ApiKeySection>()
+    .with_path_example("keyId", "key_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }
 
 async fn shown(call: &Call, info: ApiKeyInfo) -> Result<ApiKey, Error> {

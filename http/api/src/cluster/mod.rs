@@ -12,7 +12,7 @@ use garde::Validate;
 use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::endpoint::{Access, Limit, delete, get, patch, post};
 use janua_http::error::{Detail, Error};
 use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json};
@@ -40,11 +40,7 @@ const TAG: Tag =
 
 /// The endpoints for the cluster.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG).with_path_example("id", 3)
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
+    Capability::new(vec![
         get("/admin/cluster", Access::Operator, Limit::Api, show)
             .describes("Get the health of the cluster, its nodes, and the replicas of each shard"),
         get("/admin/cluster/metrics", Access::Operator, Limit::Api, monitoring::load)
@@ -66,7 +62,9 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Set the time of all shards to the clocks of the nodes"),
         post("/admin/cluster/resume", Access::Operator, Limit::Api, resume)
             .describes("Resume webhooks, mail and other deliveries after a restore"),
-    ]
+    ])
+    .with_tag(TAG)
+    .with_path_example("id", 3)
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
