@@ -1,7 +1,5 @@
 //! Events of a tenant: by sequence number, and as a stream.
 
-use std::fmt::Write;
-
 use garde::Validate;
 use http::{HeaderName, StatusCode};
 use janua_actors::tokens::key_of;
@@ -17,7 +15,6 @@ use janua_http::response::output::{Data, Raw};
 use janua_http::streams::event_stream;
 use janua_http::types::event_query::{parse_types, type_names};
 use janua_identity::audit::Audit;
-use janua_state::frame::event_type::EventType;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::audit;
 use serde::{Deserialize, Serialize};
@@ -150,35 +147,4 @@ fn messages(_: &mut Schemas) -> RefOr<Schema> {
     text.description(Some("Messages with the event as `data`, and `EPOCH-SEQUENCE` as `id`"))
         .build()
         .into()
-}
-
-/// Returns the catalogue of events as a Markdown document.
-pub fn catalogue() -> String {
-    let mut text = String::from(
-        "# Event types\n\n\
-         A test generates this page from the declarations of the events.\n\n\
-         The first name is that of webhooks, `/events` and event streams. The audit log uses the second one, if there \
-         is one.\n\n\
-         `administrator.*`, `backup.*` and `cluster.*` occur only in the audit log of the console.\n\n\
-         The listed fields are additional to [those of the resource](events.md#objects).\n\n\
-         | type | event | fields of `data.object` |\n|---|---|---|\n",
-    );
-    for one in EventType::all() {
-        let audit_name = match one.audit_name {
-            name if name == one.name => String::new(),
-            name => format!(", `{name}`"),
-        };
-        let fields = one.details.iter().filter(|detail| detail.name != one.object);
-        let fields: Vec<_> = fields.map(|detail| format!("`{}`", detail.name)).collect();
-        // Writing to memory cannot fail.
-        writeln!(
-            text,
-            "| `{}`{audit_name} | {} | {} |",
-            one.name,
-            one.description,
-            fields.join(", ")
-        )
-        .ok();
-    }
-    text
 }

@@ -9,7 +9,7 @@ pub mod configuration;
 mod devices;
 mod email_codes;
 mod email_verification;
-pub mod events;
+mod events;
 mod impersonation;
 mod magic_links;
 mod mail;
