@@ -18,9 +18,9 @@ use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, LOGIN_MAIL, SIGN_UP};
 use janua_http::limits::counted::Counted;
-use janua_http::request::input::{Json, Schemas};
+use janua_http::request::input::Json;
 use janua_http::request::query::Query;
-use janua_http::response::output::{Data, Output, Redirect, Response};
+use janua_http::response::output::{Data, DataOrRedirect, Redirect};
 use janua_http::response::serialize;
 use janua_http::types::fields::{self, Email, FieldValue, Token};
 use janua_identity::magic_links::{
@@ -159,7 +159,10 @@ async fn send(
     Ok(Counted(Data(SentLink { link_id, expires_at }), sent.level))
 }
 
-async fn follow(call: Call, Query(query): Query<VerifyLinkQuery>) -> Result<Verified, Error> {
+async fn follow(
+    call: Call,
+    Query(query): Query<VerifyLinkQuery>,
+) -> Result<DataOrRedirect<LinkLogIn>, Error> {
     let (challenge, method) = (query.code_challenge, query.code_challenge_method);
     let challenge = pkce::challenge(challenge.as_deref(), method.as_deref())?;
     let token = query.token.value()?;
@@ -169,11 +172,11 @@ async fn follow(call: Call, Query(query): Query<VerifyLinkQuery>) -> Result<Veri
         Some(url) => {
             let location =
                 MagicLinks::of(&tenant).redirect(&context, &token, &url, challenge).await?;
-            Ok(Verified::Redirected(Redirect { location, cookies: Vec::new() }))
+            Ok(DataOrRedirect::Redirect(Redirect { location, cookies: Vec::new() }))
         }
         None => {
             let login_result = MagicLinks::of(&tenant).log_in(&context, &token).await?;
-            Ok(Verified::LoggedIn(Box::new(Data(login_result.into()))))
+            Ok(DataOrRedirect::Data(Box::new(login_result.into())))
         }
     }
 }
@@ -258,26 +261,5 @@ impl From<LoginResult> for LinkLogIn {
     fn from(login_result: LoginResult) -> Self {
         let (profile, session, progress) = LoginProgress::split(login_result);
         Self { user: Some(profile.into()), session, progress, redirect_to: None }
-    }
-}
-
-/// Response to a program that redeems a magic link.
-pub enum Verified {
-    /// 200, with the session or the token for the second factor.
-    LoggedIn(Box<Data<LinkLogIn>>),
-    /// 302, with a single-use code.
-    Redirected(Redirect),
-}
-
-impl Output for Verified {
-    fn respond(self) -> Result<Response, Error> {
-        match self {
-            Self::LoggedIn(data) => (*data).respond(),
-            Self::Redirected(redirect) => redirect.respond(),
-        }
-    }
-
-    fn describe(schemas: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
-        Data::<LinkLogIn>::describe(schemas)
     }
 }

@@ -2,10 +2,9 @@
 
 use janua_http::call::Call;
 use janua_http::error::Error;
-use janua_http::request::input::{FORM, Input, Schemas};
+use janua_http::request::input::{FORM, Input};
 use janua_openid_actors::{ErrorCode, OAuthError};
 use janua_openid_state::same_identifier;
-use utoipa::openapi::request_body::RequestBody;
 
 use crate::protocol::oauth_error;
 
@@ -105,9 +104,5 @@ impl Input for Parameters {
 
     fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
         Self::parse(body).map_err(oauth_error)
-    }
-
-    fn describe(_: &mut Schemas) -> Option<RequestBody> {
-        None
     }
 }

@@ -4,11 +4,10 @@ use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::Error;
-use janua_http::request::input::{Input, Schemas};
+use janua_http::request::input::Input;
 use janua_http::response::output::Raw;
 use janua_openid_actors::{ClientMetadata, OAuthError};
 use serde::Serialize;
-use utoipa::openapi::request_body::RequestBody;
 
 use crate::protocol::{self, oauth_error};
 
@@ -27,10 +26,6 @@ impl Input for Metadata {
 
     fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
         Ok(Self(ClientMetadata::parse(body)))
-    }
-
-    fn describe(_: &mut Schemas) -> Option<RequestBody> {
-        None
     }
 }
 

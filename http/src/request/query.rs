@@ -10,7 +10,6 @@ use serde::de::{
     DeserializeOwned, Deserializer, Error as _, IntoDeserializer, Unexpected, Visitor,
 };
 use utoipa::ToSchema;
-use utoipa::openapi::request_body::RequestBody;
 use utoipa::openapi::schema::Object;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -32,10 +31,6 @@ where
         let value: T = decode(&call.query)?;
         input::validate(&value)?;
         Ok(Self(value))
-    }
-
-    fn describe(_: &mut Schemas) -> Option<RequestBody> {
-        None
     }
 
     fn query(schemas: &mut Schemas) -> Option<Object> {

@@ -62,6 +62,12 @@ pub struct Redirect {
     pub cookies: Vec<HeaderValue>,
 }
 
+/// 200 with data, or 302.
+pub enum DataOrRedirect<T> {
+    Data(Box<T>),
+    Redirect(Redirect),
+}
+
 /// The same response with additional cookies.
 pub struct WithCookies<O>(pub O, pub Vec<HeaderValue>);
 
@@ -173,6 +179,19 @@ impl Output for Redirect {
 
     fn describe(_: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
         (StatusCode::FOUND, ResponseBuilder::new().description("Redirect").build())
+    }
+}
+
+impl<T: Serialize + ToSchema + Send + 'static> Output for DataOrRedirect<T> {
+    fn respond(self) -> Result<Response, Error> {
+        match self {
+            Self::Data(data) => Data(*data).respond(),
+            Self::Redirect(redirect) => redirect.respond(),
+        }
+    }
+
+    fn describe(schemas: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
+        Data::<T>::describe(schemas)
     }
 }
 

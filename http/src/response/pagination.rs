@@ -7,7 +7,6 @@ use janua_state::frame::pagination::{self, Cursor, PageRequest};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
-use utoipa::openapi::request_body::RequestBody;
 use utoipa::openapi::schema::Object;
 
 use crate::call::Call;
@@ -95,10 +94,6 @@ where
         let Query(filter) = Query::<F>::decode(call, body)?;
         let Query(page) = Query::<PageQuery>::decode(call, body)?;
         Ok(Self(filter, page))
-    }
-
-    fn describe(_: &mut Schemas) -> Option<RequestBody> {
-        None
     }
 
     fn query(schemas: &mut Schemas) -> Option<Object> {

@@ -18,7 +18,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error, SIGN_UP};
 use janua_http::request::input::{Empty, Schemas};
 use janua_http::request::query::Query;
-use janua_http::response::output::{Data, Output, Redirect, Response, WithCookies};
+use janua_http::response::output::{Data, DataOrRedirect, Output, Redirect, Response, WithCookies};
 use janua_http::types::fields::{self, FieldValue, Token};
 use janua_identity::upstream::{
     CallbackParams, CallbackRedirect, FLOW_SECONDS, FlowOwner, FlowParams, Outcome, PostedName,
@@ -27,7 +27,7 @@ use janua_identity::upstream::{
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use self::posted::{CallbackResponse, PostedCallback};
+use self::posted::PostedCallback;
 
 /// Error codes of a login through an identity provider.
 const LOGIN_ERRORS: &[Code] = &[
@@ -249,7 +249,10 @@ pub(crate) async fn start_login(
     Ok(WithCookies(ToProvider(started), cookies))
 }
 
-async fn end(call: Call, callback: PostedCallback) -> Result<CallbackResponse, Error> {
+async fn end(
+    call: Call,
+    callback: PostedCallback,
+) -> Result<DataOrRedirect<answers::FederatedLogIn>, Error> {
     let provider: String = call.parameter("provider")?;
     let body = match callback {
         PostedCallback::Json(body) => body,
@@ -260,7 +263,7 @@ async fn end(call: Call, callback: PostedCallback) -> Result<CallbackResponse, E
         PostedCallback::Form(query, cookie) => {
             let location = format!("/auth/oauth/{provider}/callback?{query}");
             let cookies = cookie.into_iter().collect();
-            return Ok(CallbackResponse::Redirect(Redirect { location, cookies }));
+            return Ok(DataOrRedirect::Redirect(Redirect { location, cookies }));
         }
     };
     let returned = CallbackParams {
@@ -277,7 +280,7 @@ async fn end(call: Call, callback: PostedCallback) -> Result<CallbackResponse, E
     let login = UpstreamLogins::of(&tenant)
         .complete(&call.login_context(body.device_token.as_deref()), &provider, &returned, &by)
         .await?;
-    Ok(CallbackResponse::LoggedIn(Box::new(Data(login.into()))))
+    Ok(DataOrRedirect::Data(Box::new(login.into())))
 }
 
 async fn redirect_callback(

@@ -7,13 +7,12 @@
 //! Decision: the name of the user passes this redirect in a cookie. A URL would appear in logs and
 //! in the history, and a record would need a write before the browser is verified.
 
-use http::{HeaderValue, StatusCode};
+use http::HeaderValue;
 use janua_http::browser::cookies;
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::request::body::has_media_type;
 use janua_http::request::input::{FORM, Input, JSON, Json, Schemas};
-use janua_http::response::output::{Data, Output, Redirect, Response};
 use janua_identity::upstream::PostedName;
 use janua_services::upstream::{self, APPLE};
 use serde_json::Value;
@@ -21,7 +20,6 @@ use url::form_urlencoded::{Serializer, parse};
 use utoipa::openapi::request_body::RequestBody;
 
 use super::CallbackRequest;
-use super::answers::FederatedLogIn;
 
 /// Parameters of the form that the redirect keeps. Others, such as the name of the user, must not
 /// appear in an address.
@@ -85,25 +83,4 @@ pub fn read_name(call: &Call, provider: &str, state: &str) -> PostedName {
 
 fn field(form: &[u8], name: &str) -> Option<String> {
     parse(form).find(|(known, _)| known == name).map(|(_, value)| value.into_owned())
-}
-
-/// Response to a callback.
-pub enum CallbackResponse {
-    /// 200, with the login.
-    LoggedIn(Box<Data<FederatedLogIn>>),
-    /// 302, for a form.
-    Redirect(Redirect),
-}
-
-impl Output for CallbackResponse {
-    fn respond(self) -> Result<Response, Error> {
-        match self {
-            Self::LoggedIn(data) => data.respond(),
-            Self::Redirect(redirect) => redirect.respond(),
-        }
-    }
-
-    fn describe(schemas: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
-        Data::<FederatedLogIn>::describe(schemas)
-    }
 }

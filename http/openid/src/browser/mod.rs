@@ -22,7 +22,7 @@ use janua_http::capability::Capability;
 use janua_http::endpoint::Endpoint;
 use janua_http::error::Error;
 use janua_http::protocol::Protocol;
-use janua_http::request::input::{FORM, Input, Schemas};
+use janua_http::request::input::{FORM, Input};
 use janua_http::request::request_head::RequestHead;
 use janua_http::response::output::Response;
 use janua_pages::PageProtocol;
@@ -30,7 +30,6 @@ use janua_pages::hosted_flow::{HostedFlow, parameter};
 use janua_pages::page::Page;
 use serde::Deserialize;
 use utoipa::ToSchema;
-use utoipa::openapi::request_body::RequestBody;
 
 use crate::protocol;
 
@@ -123,10 +122,6 @@ impl Input for FormText {
 
     fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
         Ok(Self(String::from_utf8_lossy(body).into_owned()))
-    }
-
-    fn describe(_: &mut Schemas) -> Option<RequestBody> {
-        None
     }
 }
 

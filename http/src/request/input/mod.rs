@@ -47,7 +47,9 @@ pub trait Input: Sized + Send + 'static {
     fn decode(call: &Call, body: &[u8]) -> Result<Self, Error>;
 
     /// Describes the body; see [`Describe`].
-    fn describe(schemas: &mut Schemas) -> Option<RequestBody>;
+    fn describe(_: &mut Schemas) -> Option<RequestBody> {
+        None
+    }
 
     /// Returns the query parameters as the properties of an object, and adds the schemas that they reference.
     fn query(_: &mut Schemas) -> Option<Object> {
@@ -63,10 +65,6 @@ impl Input for Empty {
 
     fn decode(_: &Call, _: &[u8]) -> Result<Self, Error> {
         Ok(Self)
-    }
-
-    fn describe(_: &mut Schemas) -> Option<RequestBody> {
-        None
     }
 }
 
