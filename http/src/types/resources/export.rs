@@ -25,7 +25,7 @@ pub struct Exported {
     /// Active sessions of the user.
     sessions: Vec<Session>,
     /// Devices that the user has signed in from.
-    devices: Vec<KnownDevice>,
+    devices: Vec<ExportedDevice>,
     /// Accounts at identity providers that are login methods of the user.
     identities: Vec<ExportedIdentity>,
     /// Passkeys that the user has registered.
@@ -67,7 +67,7 @@ impl Exported {
         Ok(Self {
             user: ManagedUser(export.user),
             sessions: sessions.collect::<Result<_, _>>()?,
-            devices: export.devices.iter().map(KnownDevice::from).collect(),
+            devices: export.devices.iter().map(ExportedDevice::from).collect(),
             identities: export.identities.into_iter().map(ExportedIdentity::from).collect(),
             passkeys: export.passkeys.into_iter().map(Passkey::from).collect(),
             mfa: export.factors.into(),
@@ -94,7 +94,7 @@ impl Exported {
 /// A device that a user has signed in from.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct KnownDevice {
+pub struct ExportedDevice {
     /// Unique id of the device.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
@@ -153,7 +153,7 @@ impl From<Identity> for ExportedIdentity {
     }
 }
 
-impl From<&Device> for KnownDevice {
+impl From<&Device> for ExportedDevice {
     fn from(device: &Device) -> Self {
         Self { id: device.id, last_seen_at: device.last_seen }
     }
