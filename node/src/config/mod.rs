@@ -20,6 +20,7 @@ use ipnet::IpNet;
 use janua_base::rate::Rate;
 use janua_base::version;
 use janua_state::frame::feature_set::Feature;
+use janua_state::identity::tenants::Algorithm;
 use janua_state::space::MAX_QUOTA;
 use serde::Serialize;
 
@@ -28,7 +29,7 @@ use self::layers::Layers;
 use self::memory::CacheBytes;
 pub use self::oauth::{MailOauth, OauthProvider};
 pub use self::problem::{Problem, Source};
-pub use self::values::{LogFormat, Number, Secret, SigningAlgorithm, Span, SpanOrZero, WebUrl};
+pub use self::values::{LogFormat, Number, Secret, Span, SpanOrZero, WebUrl};
 
 /// A size in bytes: 1 KiB to 1 TiB.
 pub type Bytes = Number<1024, { 1 << 40 }>;
@@ -175,7 +176,7 @@ sections! {
     tokens: Tokens {
         access_ttl: Span,
         session_ttl: Span,
-        signing_algorithm: SigningAlgorithm,
+        signing_algorithm: Algorithm,
     }
     /// Session limits.
     sessions: Sessions {

@@ -76,7 +76,7 @@ fn the_defaults_are_the_promised_ones() {
     assert_eq!(config.http.request_timeout.0.as_secs(), 15);
     assert_eq!(config.tokens.access_ttl.0.as_secs(), 3600);
     assert_eq!(config.tokens.session_ttl.0.as_secs(), 7 * 86400);
-    assert_eq!(config.tokens.signing_algorithm, SigningAlgorithm::Es256);
+    assert_eq!(config.tokens.signing_algorithm, Algorithm::ES256);
     let argon2 = &config.passwords;
     assert_eq!((argon2.memory_kib.0, argon2.iterations.0, argon2.parallelism.0), (19456, 2, 1));
     assert_eq!(config.sessions.per_user.0, 200);

@@ -9,7 +9,8 @@ use std::time::Duration;
 use ipnet::IpNet;
 use janua_base::rate::Rate;
 use janua_state::frame::feature_set::Feature;
-use serde::{Serialize, Serializer};
+use janua_state::identity::tenants::Algorithm;
+use serde::{Deserialize, Serialize, Serializer};
 use toml::Value;
 
 /// A type that a configuration value can have.
@@ -314,47 +315,30 @@ impl Setting for Pem {
     }
 }
 
-/// Declares enumerations of named values.
-macro_rules! names {
-    ($($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident = $text:literal,)* })*) => {$(
-        $(#[$doc])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-        pub enum $name {
-            $($(#[$variant_doc])* #[serde(rename = $text)] $variant,)*
-        }
+impl Setting for Algorithm {
+    fn allowed() -> String {
+        "one of ES256, EdDSA, RS256, HS256".into()
+    }
 
-        impl Setting for $name {
-            fn allowed() -> String {
-                format!("one of {}", [$($text),*].join(", "))
-            }
-
-            fn read(value: &Value) -> Option<Self> {
-                match value.as_str()? {
-                    $($text => Some(Self::$variant),)*
-                    _ => None,
-                }
-            }
-        }
-    )*};
+    fn read(value: &Value) -> Option<Self> {
+        serde_json::from_value(value.as_str()?.into()).ok()
+    }
 }
 
-names! {
-    /// Signing algorithm of access tokens.
-    SigningAlgorithm {
-        /// ECDSA on P-256.
-        Es256 = "ES256",
-        /// Ed25519.
-        EdDsa = "EdDSA",
-        /// RSA, PKCS #1 v1.5.
-        Rs256 = "RS256",
-        /// A shared secret; its keys appear in no JWKS.
-        Hs256 = "HS256",
+/// Log format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum LogFormat {
+    Text,
+    Json,
+}
+
+impl Setting for LogFormat {
+    fn allowed() -> String {
+        "one of text, json".into()
     }
-    /// Log format.
-    LogFormat {
-        /// Plain text.
-        Text = "text",
-        /// JSON.
-        Json = "json",
+
+    fn read(value: &Value) -> Option<Self> {
+        serde_json::from_value(value.as_str()?.into()).ok()
     }
 }

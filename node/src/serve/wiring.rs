@@ -30,14 +30,13 @@ use janua_state::cluster::FOUNDER;
 use janua_state::frame::level::Bucket;
 use janua_state::frame::limits::ActionLimit;
 use janua_state::identity::organizations::InvitationLimits;
-use janua_state::identity::tenants::Algorithm;
 use janua_storage::membership::node_identity::NodeIdentity;
 use janua_webhooks_actors::DeliveryOptions;
 
 pub use super::wrapping::wrapping_keys;
 use crate::ExtensionOptions;
 use crate::config::files::authority;
-use crate::config::{self, Config, Number, SigningAlgorithm, WebUrl};
+use crate::config::{self, Config, Number, WebUrl};
 use crate::error::{Error, failed};
 
 /// Returns the storage options. Without a `node_identity`, the node founds a cluster.
@@ -83,7 +82,7 @@ pub fn actor_options(config: &Config, hooks: Handlers) -> Result<Actors, Error> 
             session_ttl: tokens.session_ttl.0.as_secs(),
             idle_ttl: None,
             sliding_session: false,
-            signing_algorithm: algorithm(tokens.signing_algorithm),
+            signing_algorithm: tokens.signing_algorithm,
             audience: String::new(),
             claims: Vec::new(),
         },
@@ -399,15 +398,6 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
 /// Converts a configured secret.
 pub fn secret(configured: Option<&config::Secret>) -> Option<Secret> {
     configured.map(|secret| Secret::given(secret.expose()))
-}
-
-const fn algorithm(name: SigningAlgorithm) -> Algorithm {
-    match name {
-        SigningAlgorithm::Es256 => Algorithm::ES256,
-        SigningAlgorithm::EdDsa => Algorithm::EdDSA,
-        SigningAlgorithm::Rs256 => Algorithm::RS256,
-        SigningAlgorithm::Hs256 => Algorithm::HS256,
-    }
 }
 
 /// Converts a number whose bounds are already checked; a larger value becomes the maximum.
