@@ -2,6 +2,7 @@
 //! balancer would, at a limited rate. A request without a response is retried at the other nodes.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
 use reqwest::{Method, RequestBuilder, StatusCode};
@@ -9,7 +10,7 @@ use serde_json::Value;
 use tokio::sync::Mutex;
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
-use super::statistics::Statistics;
+use super::statistics::Counts;
 use crate::failure::{Failure, failed};
 
 /// Timeout of a request; leader elections take less time.
@@ -61,7 +62,7 @@ pub struct Client {
     keys: AtomicU64,
     limiter: Mutex<Interval>,
     /// Request and write counters.
-    pub statistics: Statistics,
+    counts: std::sync::Mutex<Counts>,
 }
 
 impl Client {
@@ -80,8 +81,13 @@ impl Client {
             turn: AtomicUsize::new(0),
             keys: AtomicU64::new(0),
             limiter: Mutex::new(limiter),
-            statistics: Statistics::default(),
+            counts: Default::default(),
         })
+    }
+
+    /// Locks the counters.
+    pub fn counts(&self) -> MutexGuard<'_, Counts> {
+        self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the number of nodes.
@@ -111,14 +117,17 @@ impl Client {
         let mut last = (0, Outcome::Unknown);
         for (attempt, node) in self.candidates(excluded).into_iter().enumerate() {
             if attempt == 1 {
-                self.statistics.retried();
+                self.counts().retried += 1;
             }
             last = (node, self.send_to(node, request, &key).await);
             if !matches!(last.1, Outcome::Unknown) {
                 break;
             }
         }
-        self.statistics.record_request(!matches!(last.1, Outcome::Unknown));
+        match last.1 {
+            Outcome::Unknown => self.counts().failed += 1,
+            _ => self.counts().answered += 1,
+        }
         last
     }
 

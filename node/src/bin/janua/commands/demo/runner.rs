@@ -108,7 +108,7 @@ impl Runner {
 
     /// Ends the nodes, removes their directory, and returns the final state.
     pub fn finish(mut self) -> Result<State, Failure> {
-        self.state.counts = self.workload.client.statistics.counts();
+        self.state.counts = self.workload.client.counts().clone();
         self.state.phase = Phase::Ended;
         self.tasks.abort_all();
         self.nodes.close()?;
@@ -233,7 +233,7 @@ impl Runner {
     /// Updates the counters once per second.
     fn update_counts(&mut self) -> Result<(), Failure> {
         let checked = self.state.counts.checked;
-        self.state.update_counts(self.workload.client.statistics.counts());
+        self.state.update_counts(self.workload.client.counts().clone());
         match self.state.phase {
             Phase::Working => self.state.seconds = self.since.elapsed().as_secs(),
             Phase::Checking => {

@@ -207,14 +207,12 @@ impl Account<'_> {
         let request = Request { method: Method::POST, path, credential, body };
         match workload.client.send(&request, None).await {
             (node, Outcome::Success(data)) => {
-                workload.client.statistics.acknowledged();
+                workload.client.counts().acknowledged += 1;
                 Some((node, data))
             }
             (_, Outcome::Rejection(status, code)) => {
-                workload
-                    .client
-                    .statistics
-                    .lost(format!("{path} of {}: {status} {code}", self.email));
+                let what = format!("{path} of {}: {status} {code}", self.email);
+                workload.client.counts().add_loss(what);
                 None
             }
             (_, Outcome::Unknown) => None,
@@ -233,11 +231,11 @@ impl Account<'_> {
                     break is_confirmed;
                 }
             };
-            let statistics = &workload.client.statistics;
             if is_confirmed {
-                statistics.checked();
+                workload.client.counts().checked += 1;
             } else {
-                statistics.lost(format!("{} ({})", fact.description(), self.email));
+                let what = format!("{} ({})", fact.description(), self.email);
+                workload.client.counts().add_loss(what);
             }
         }
     }
