@@ -1,8 +1,9 @@
 //! `janua audit verify`: checks that an export of the audit log is complete and unchanged.
 
 use std::fs::File;
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, IsTerminal, Write};
 use std::path::PathBuf;
+use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use janua_state::identity::audit::{ExportProblem, ExportVerifier, HeadLine};
@@ -10,6 +11,9 @@ use serde_json::{Value, json};
 
 use crate::failure::{Failure, failed};
 use crate::output::print;
+
+/// Interval between two reports of the progress.
+const INTERVAL: Duration = Duration::from_millis(500);
 
 /// `janua audit …`
 #[derive(Debug, Subcommand)]
@@ -82,6 +86,7 @@ impl Verify {
 
     fn verify(&self, verifier: &mut ExportVerifier) -> Result<HeadLine, VerifyError> {
         let file = File::open(&self.file)?;
+        let mut progress = Progress::new(file.metadata().map_or(0, |metadata| metadata.len()));
         let mut file = BufReader::with_capacity(1 << 20, file);
         let mut line = Vec::new();
         for number in 1_u64.. {
@@ -93,6 +98,7 @@ impl Verify {
             if let Err(problem) = take(verifier, &line) {
                 return Err(VerifyError::Invalid(format!("line {number}: {problem}")));
             }
+            progress.advance(length as u64);
         }
         verifier.finish().cloned().map_err(|problem| VerifyError::Invalid(problem.to_string()))
     }
@@ -117,4 +123,35 @@ fn take(verifier: &mut ExportVerifier, line: &[u8]) -> Result<(), ExportProblem>
     let line =
         line.strip_suffix(b"\n").ok_or_else(|| malformed("the end of the line is missing"))?;
     verifier.take(std::str::from_utf8(line).map_err(|_| malformed("not UTF-8"))?)
+}
+
+/// Progress on standard error, if that is a terminal.
+struct Progress {
+    total: u64,
+    read: u64,
+    next: Option<Instant>,
+}
+
+impl Progress {
+    fn new(total: u64) -> Self {
+        let next = std::io::stderr().is_terminal().then(|| Instant::now() + INTERVAL);
+        Self { total, read: 0, next }
+    }
+
+    fn advance(&mut self, length: u64) {
+        self.read += length;
+        if self.next.is_some_and(|next| Instant::now() >= next) {
+            self.next = Some(Instant::now() + INTERVAL);
+            // The verification does not depend on its display.
+            write!(std::io::stderr(), "\r{} %", self.read * 100 / self.total.max(1)).ok();
+        }
+    }
+}
+
+impl Drop for Progress {
+    fn drop(&mut self) {
+        if self.next.is_some() {
+            write!(std::io::stderr(), "\r     \r").ok();
+        }
+    }
 }
