@@ -10,26 +10,19 @@
 //! Decision: an import writes to the shard's leader, on any node. Its body arrives once, so the
 //! request cannot be repeated when leadership moves.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::time::Instant;
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{FirstAttempt, IdempotencyCheck, PreparedCommand};
 use janua_actors::tenant::TenantRef;
-use janua_base::email::EmailAddress;
 use janua_base::encryption::mac;
-use janua_base::ids::{CredentialId, OrganizationId, UserId};
+use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::{Secret, SecretHash};
-use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
-use janua_base::username::Username;
-use janua_services::hashing;
-use janua_state::features::accounts as storage;
-use janua_state::features::accounts::{Import, ImportOutcome, ImportResult};
+use janua_state::features::accounts::{Import, ImportOutcome, ImportResult, ImportedUser};
 use janua_state::frame::command::Rejection;
-use janua_state::identity::groups::GroupId;
-use janua_state::identity::users::{Changes, RequiredAction};
 
 use super::Users;
 use crate::mfa::{Mfa, Seed};
@@ -42,61 +35,18 @@ pub const BATCH: usize = 100;
 /// Number of users in a command while the shard is busy.
 const MIN_STEP: usize = 50;
 
-/// User from another system. An absent value removes nothing.
-pub struct ImportedUser {
+/// User from another system.
+pub struct ForeignUser {
     /// Line number in the import.
     pub line: u64,
-    pub email: Option<EmailAddress>,
-    pub username: Option<Username>,
-    pub email_verified: Option<bool>,
-    /// Names, phone number, picture and metadata.
-    pub profile: Changes,
-    pub phone_verified: Option<bool>,
-    /// Metadata that only servers change: a JSON object, as text.
-    pub app_metadata: Option<String>,
-    pub password: Option<ForeignHash>,
-    /// Id of the LDAP entry to which a new account belongs.
-    pub ldap_id: Option<String>,
+    /// The account. The import sets its id, and converts the following values for it.
+    pub account: ImportedUser,
     /// Seed of an authenticator app.
     pub totp_seed: Option<Seed>,
-    /// Passkeys with distinct credentials. They replace those of an earlier import.
+    /// Passkeys with distinct credentials.
     pub passkeys: Option<Vec<ForeignPasskey>>,
     /// Subjects by the names of their providers.
     pub identities: Vec<(String, String)>,
-    /// Organizations in which the user becomes a member.
-    pub organizations: Vec<OrganizationId>,
-    /// Groups of the tenant that the user joins.
-    pub groups: Vec<GroupId>,
-    pub suspended: Option<bool>,
-    /// True if the suspension is not repeated for an account that has changed since its import, as by a release.
-    pub suspends_once: bool,
-    pub required_actions: Option<BTreeSet<RequiredAction>>,
-    /// Id that the user keeps, unless another user has it.
-    pub kept_id: Option<UserId>,
-    /// Id in the other system, if it has another form.
-    pub former_id: Option<String>,
-    /// External id of a new account.
-    pub external_id: Option<String>,
-    /// Time of creation in the other system.
-    pub created: Option<Timestamp>,
-}
-
-/// Password hash of another system that this server can verify.
-#[derive(Clone)]
-pub struct ForeignHash(String);
-
-impl std::fmt::Debug for ForeignHash {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("ForeignHash(…)")
-    }
-}
-
-impl std::str::FromStr for ForeignHash {
-    type Err = hashing::UnsupportedHash;
-
-    fn from_str(text: &str) -> Result<Self, hashing::UnsupportedHash> {
-        hashing::check(text).map(|()| Self(text.into()))
-    }
 }
 
 /// Import that has started.
@@ -158,7 +108,7 @@ impl RunningImport {
     pub async fn import_batch(
         &mut self,
         context: &Context,
-        batch: Vec<ImportedUser>,
+        batch: Vec<ForeignUser>,
     ) -> Result<Vec<ImportOutcome>, RequestError> {
         let (mut users, mut unknown_providers) = (Vec::new(), Vec::new());
         for user in batch {
@@ -188,7 +138,7 @@ impl RunningImport {
     async fn run(
         &mut self,
         context: &Context,
-        users: &[storage::ImportedUser],
+        users: &[ImportedUser],
     ) -> Result<Vec<ImportOutcome>, RequestError> {
         let (node, tenant) = (self.tenant.node(), self.tenant.number());
         let Mode::DryRun(created) = &mut self.mode else {
@@ -233,56 +183,37 @@ impl RunningImport {
     /// Converts a user for the command. `unknown` receives the names that are not providers of the tenant.
     async fn convert(
         &mut self,
-        user: ImportedUser,
+        user: ForeignUser,
         unknown: &mut Vec<String>,
-    ) -> Result<storage::ImportedUser, RequestError> {
-        let mut identities = Vec::new();
+    ) -> Result<ImportedUser, RequestError> {
+        let mut account = user.account;
         for (provider, subject) in user.identities {
             match self.issuer(&provider).await? {
-                Some(issuer) => {
-                    identities.push(Account { provider, issuer, subject, ..Account::default() })
-                }
+                Some(issuer) => account.identities.push(Account {
+                    provider,
+                    issuer,
+                    subject,
+                    ..Account::default()
+                }),
                 None => unknown.push(provider),
             }
         }
-        let (email, username) =
-            (user.email.map(|email| email.to_string()), user.username.map(String::from));
-        let name = email.as_ref().or(username.as_ref()).ok_or(Rejection::InvalidInput)?;
-        let totp_seed = match &user.totp_seed {
-            Some(seed) => Some(Mfa::of(&self.tenant).encrypt_imported_seed(name, seed).await?),
-            None => None,
-        };
+        let name =
+            account.email.as_ref().or(account.username.as_ref()).ok_or(Rejection::InvalidInput)?;
+        if let Some(seed) = &user.totp_seed {
+            account.totp_seed =
+                Some(Mfa::of(&self.tenant).encrypt_imported_seed(name, seed).await?);
+        }
         let bits = mac(&self.key, format!("{} {name}", user.line).as_bytes());
         let random = bits[..10].iter().fold(0_u128, |bits, byte| bits << 8 | u128::from(*byte));
         // Ids are in the order of creation, which searches rely on.
-        let created = user.created.unwrap_or_else(|| self.tenant.node().clock.now());
+        let created = account.created.unwrap_or_else(|| self.tenant.node().clock.now());
         let (id, clock) = (UserId::new(created.unix_ms(), random), &self.tenant.node().clock);
         let to_record = |passkey: ForeignPasskey| {
             passkey.into_record(clock.new_id(CredentialId::new), id, clock.now())
         };
-        Ok(storage::ImportedUser {
-            id,
-            kept_id: user.kept_id,
-            former_id: user.former_id,
-            external_id: user.external_id,
-            created: user.created,
-            email,
-            username,
-            email_verified: user.email_verified,
-            profile: user.profile,
-            phone_verified: user.phone_verified,
-            app_metadata: user.app_metadata,
-            password: user.password.map(|ForeignHash(text)| text),
-            ldap_id: user.ldap_id,
-            totp_seed,
-            passkeys: user.passkeys.map(|all| all.into_iter().map(to_record).collect()),
-            identities,
-            organizations: user.organizations,
-            groups: user.groups,
-            suspended: user.suspended,
-            suspends_once: user.suspends_once,
-            required_actions: user.required_actions,
-        })
+        let passkeys = user.passkeys.map(|all| all.into_iter().map(to_record).collect());
+        Ok(ImportedUser { id, passkeys, ..account })
     }
 
     async fn issuer(&mut self, provider: &str) -> Result<Option<String>, RequestError> {

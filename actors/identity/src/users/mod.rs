@@ -9,7 +9,7 @@ mod support;
 
 pub use credentials::ExportedUser;
 pub use export::{EventsPage, MAX_EVENTS};
-pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
+pub use import::{BATCH, ForeignUser, ImportStart, RunningImport};
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;

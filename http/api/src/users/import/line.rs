@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use garde::Validate;
-use janua_base::ids::OrganizationId;
+use janua_base::ids::{OrganizationId, UserId};
 use janua_http::error::{Detail, Error};
 use janua_http::request::lines::Line;
 use janua_http::request::{input, json};
@@ -14,7 +14,9 @@ use janua_http::types::fields::{
 };
 use janua_identity::mfa::Seed;
 use janua_identity::passkeys::ForeignPasskey;
-use janua_identity::users::{ForeignHash, ImportedUser};
+use janua_identity::users::ForeignUser;
+use janua_services::hashing;
+use janua_state::features::accounts::ImportedUser;
 use janua_state::identity::groups::{GroupId, MAX_GROUPS_OF_USER};
 use janua_state::identity::users::{Changes, MAX_PASSKEYS, RequiredAction, User};
 use serde::Deserialize;
@@ -36,7 +38,7 @@ const ESSENTIAL_FIELDS: [&str; 7] =
     ["email", "formerId", "ldapId", "passkeys", "requiredActions", "suspended", "totpSecret"];
 
 /// Parses the user on a line. Invalid fields are left out and returned, unless they are essential.
-pub fn read(line: &Line) -> Result<(ImportedUser, Vec<Detail>), Error> {
+pub fn read(line: &Line) -> Result<(ForeignUser, Vec<Detail>), Error> {
     let mut fields: Map<String, Value> = json::decode_fields(line.content()?)?;
     reject_unknown(&fields)?;
     convert_numeric_ids(&mut fields);
@@ -92,7 +94,7 @@ fn convert_numeric_ids(fields: &mut Map<String, Value>) {
     }
 }
 
-fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
+fn parse(line: u64, fields: Map<String, Value>) -> Result<ForeignUser, Error> {
     let body: ImportLine =
         serde_path_to_error::deserialize(Value::Object(fields)).map_err(json::explain)?;
     input::validate(&body)?;
@@ -117,10 +119,10 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
     // A user of Janua's own export keeps the id, and must not receive another `sub`.
     let former_id = body.former_id.or_else(|| external_id.clone().filter(|_| kept_id.is_none()));
     let identities = body.identities.into_iter().flatten();
-    Ok(ImportedUser {
-        line,
-        email: body.email.value()?,
-        username: body.username.value()?,
+    let account = ImportedUser {
+        id: UserId::new(0, 0),
+        email: body.email.value()?.map(|email| email.to_string()),
+        username: body.username.value()?.map(String::from),
         email_verified: body.email_verified,
         profile: Changes {
             first_name: body.first_name.value()?.map(Some),
@@ -134,9 +136,9 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
         app_metadata: body.app_metadata.value()?,
         password: body.password_hash.value()?,
         ldap_id: body.ldap_id,
-        totp_seed: body.totp_secret.value()?,
-        passkeys: body.passkeys.as_deref().map(parse_passkeys).transpose()?,
-        identities: identities.map(|identity| (identity.provider, identity.subject)).collect(),
+        totp_seed: None,
+        passkeys: None,
+        identities: Vec::new(),
         organizations: body.organization_ids.value()?.unwrap_or_default(),
         groups: body.group_ids.value()?.unwrap_or_default(),
         suspended: body.suspended,
@@ -146,7 +148,10 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
         external_id: external_id.filter(|id| !id.is_empty()),
         kept_id,
         created: body.created_at.value()?,
-    })
+    };
+    let passkeys = body.passkeys.as_deref().map(parse_passkeys).transpose()?;
+    let identities = identities.map(|identity| (identity.provider, identity.subject)).collect();
+    Ok(ForeignUser { line, account, totp_seed: body.totp_secret.value()?, passkeys, identities })
 }
 
 fn parse_passkeys(sent: &[ImportedPasskey]) -> Result<Vec<ForeignPasskey>, Error> {
@@ -330,13 +335,13 @@ struct PasswordHashRule;
 
 impl Rule for PasswordHashRule {
     type Sent = String;
-    type Value = ForeignHash;
+    type Value = String;
 
-    fn parse(text: &String) -> Result<ForeignHash, Violation> {
+    fn parse(text: &String) -> Result<String, Violation> {
         if text.len() > MAX_HASH_LENGTH {
             return Err(Violation::new("must have at most 1024 characters"));
         }
-        text.parse().map_err(Violation::new)
+        hashing::check(text).map(|()| text.clone()).map_err(Violation::new)
     }
 
     fn schema() -> impl Into<Schema> {

@@ -11,7 +11,7 @@ use janua_http::request::input::{Input, Schemas};
 use janua_http::request::lines::{Line, Lines};
 use janua_http::request::query::Query;
 use janua_http::response::output::Data;
-use janua_identity::users::{BATCH, ImportStart, ImportedUser, RunningImport, Users};
+use janua_identity::users::{BATCH, ForeignUser, ImportStart, RunningImport, Users};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
@@ -132,7 +132,7 @@ async fn import_lines(
 async fn import_batch(
     context: &Context,
     import: &mut RunningImport,
-    batch: Vec<(ImportedUser, Vec<Detail>)>,
+    batch: Vec<(ForeignUser, Vec<Detail>)>,
     summary: &mut Imported,
 ) -> Result<(), Error> {
     let (users, losses): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
