@@ -6,7 +6,7 @@ use janua_base::ids::{CredentialId, MagicLinkId, MessageId};
 use janua_base::rate::Rate;
 
 use super::*;
-use crate::features::accounts::Update;
+use crate::features::accounts::{ImportedUser, Update};
 use crate::features::mfa::{Enable, Enroll};
 use crate::features::passkeys::{AllowedUser, Ceremony, CeremonyPurpose};
 use crate::features::phones::SendCode;
@@ -230,5 +230,34 @@ impl World {
         world.must(request(acting(1), &send));
         world.must_all([register_passkey(), link(), enroll(), enable(100)]);
         world
+    }
+}
+
+impl ImportedUser {
+    /// An account with only an address.
+    pub fn with_email(id: UserId, email: String) -> Self {
+        Self {
+            id,
+            kept_id: None,
+            former_id: None,
+            external_id: None,
+            created: None,
+            email: Some(email),
+            username: None,
+            email_verified: None,
+            profile: Default::default(),
+            phone_verified: None,
+            app_metadata: None,
+            password: None,
+            ldap_id: None,
+            totp_seed: None,
+            passkeys: None,
+            identities: Vec::new(),
+            organizations: Vec::new(),
+            groups: Vec::new(),
+            suspended: None,
+            suspends_once: false,
+            required_actions: None,
+        }
     }
 }

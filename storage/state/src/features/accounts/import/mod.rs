@@ -179,33 +179,6 @@ impl Import {
 }
 
 impl ImportedUser {
-    /// An account with only an address.
-    pub fn with_email(id: UserId, email: String) -> Self {
-        Self {
-            id,
-            kept_id: None,
-            former_id: None,
-            external_id: None,
-            created: None,
-            email: Some(email),
-            username: None,
-            email_verified: None,
-            profile: Changes::default(),
-            phone_verified: None,
-            app_metadata: None,
-            password: None,
-            ldap_id: None,
-            totp_seed: None,
-            passkeys: None,
-            identities: Vec::new(),
-            organizations: Vec::new(),
-            groups: Vec::new(),
-            suspended: None,
-            suspends_once: false,
-            required_actions: None,
-        }
-    }
-
     fn import(self, context: &mut ApplyContext<'_, '_>) -> Result<ImportOutcome, ApplyError> {
         let view = context.view();
         let by_email = self.email.as_ref().map_or(Ok(None), |email| view.user_by_email(email))?;
