@@ -20,21 +20,13 @@ use crate::sessions::Sessions;
 /// Maximum number of events in one response.
 pub const MAX_EVENTS: u32 = 1000;
 
-/// Page of events. There may be more events than one response can contain.
-#[derive(Debug, Clone, Copy)]
-pub struct EventsPage {
-    /// Sequence number after which the page starts.
-    pub after: u64,
-    /// Maximum number of events; at least one.
-    pub limit: usize,
-}
-
 impl Users<'_> {
-    /// Exports all data about the caller, with one page of events.
+    /// Exports all data about the caller, with at most `limit` events after a sequence number.
     pub async fn export_own(
         self,
         caller: &SessionCaller,
-        page: EventsPage,
+        after: u64,
+        limit: u32,
     ) -> Result<Export, RequestError> {
         let (tenant, id) = (self.tenant.clone(), caller.user());
         let sessions = Sessions::of(self.tenant).list(id, &PageRequest::all()).await?.items;
@@ -49,8 +41,8 @@ impl Users<'_> {
             .tenant
             .scan(Payer::of_user(self.tenant.number(), id), move || {
                 let (mut found, mut next) = (Vec::new(), None);
-                tenant.view(&records).events_of(id, page.after, |event| {
-                    if found.len() == page.limit {
+                tenant.view(&records).events_of(id, after, |event| {
+                    if found.len() == limit as usize {
                         next = found.last().map(|last: &Event| last.sequence);
                         return ControlFlow::Break(());
                     }

@@ -8,7 +8,7 @@ mod search;
 mod support;
 
 pub use credentials::ExportedUser;
-pub use export::{EventsPage, MAX_EVENTS};
+pub use export::MAX_EVENTS;
 pub use import::{BATCH, ForeignUser, ImportStart, RunningImport};
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;

@@ -6,7 +6,7 @@ use janua_http::error::Error;
 use janua_http::request::query::Query;
 use janua_http::response::output::Data;
 use janua_http::types::resources::Exported;
-use janua_identity::users::{EventsPage, MAX_EVENTS, Users};
+use janua_identity::users::{MAX_EVENTS, Users};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -26,11 +26,8 @@ pub struct ExportQuery {
 
 /// Handles `GET /users/me/export`.
 pub async fn export(call: Call, Query(query): Query<ExportQuery>) -> Result<Data<Exported>, Error> {
-    let page = EventsPage {
-        after: query.after.unwrap_or_default(),
-        limit: query.limit.unwrap_or(MAX_EVENTS) as usize,
-    };
+    let (after, limit) = (query.after.unwrap_or_default(), query.limit.unwrap_or(MAX_EVENTS));
     let caller = call.session()?;
-    let export = Users::of(&caller.tenant).export_own(caller, page).await?;
+    let export = Users::of(&caller.tenant).export_own(caller, after, limit).await?;
     Ok(Data(Exported::of(&call, export).await?))
 }

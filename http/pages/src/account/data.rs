@@ -10,7 +10,7 @@ use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Raw, json};
 use janua_http::types::fields::{Confirmation, FieldValue, Password};
 use janua_http::types::resources::Exported;
-use janua_identity::users::{EventsPage, MAX_EVENTS, Users};
+use janua_identity::users::{MAX_EVENTS, Users};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -63,12 +63,11 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn export(call: Call, _: Empty) -> Result<Raw, Error> {
     let caller = call.session()?;
     let users = Users::of(&caller.tenant);
-    let mut page = EventsPage { after: 0, limit: MAX_EVENTS as usize };
-    let mut export = Exported::of(&call, users.export_own(caller, page).await?).await?;
+    let mut export = Exported::of(&call, users.export_own(caller, 0, MAX_EVENTS).await?).await?;
     for _ in 1..MAX_PARTS {
         let Some(after) = export.next() else { break };
-        page.after = after;
-        export.append(Exported::of(&call, users.export_own(caller, page).await?).await?);
+        export
+            .append(Exported::of(&call, users.export_own(caller, after, MAX_EVENTS).await?).await?);
     }
     let mut response = json(&export)?;
     let file = HeaderValue::from_static("attachment; filename=\"account.json\"");
