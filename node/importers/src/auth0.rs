@@ -6,7 +6,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::error::Error;
-use crate::export::{Sink, Source};
+use crate::export::{Sink, Source, TenantData};
 use crate::input::{FileError, Input, Item, read_file, read_json};
 use crate::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, has_elements,
@@ -107,11 +107,11 @@ impl Source for Auth0 {
         })
     }
 
-    fn finish(&mut self) -> Result<(), &'static str> {
+    fn finish(&mut self) -> Result<TenantData, &'static str> {
         if self.has_users && self.has_hashes_as_users {
             return Err("beside the bulk export, name the export of hashes with --passwords");
         }
-        Ok(())
+        Ok(TenantData::default())
     }
 }
 

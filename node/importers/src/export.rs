@@ -24,58 +24,40 @@ pub trait Source {
     fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError>;
 
     /// Checks that the files belong together, after the last one.
-    fn finish(&mut self) -> Result<(), &'static str> {
-        Ok(())
-    }
-
-    /// A warning about the files as a whole, after the last one.
-    fn warning(&self) -> Option<&'static str> {
-        None
-    }
-
-    /// True if the import turns on `usernames.emailOptional`.
-    fn needs_optional_email(&self) -> bool {
-        false
-    }
-
-    /// The domain of the passkeys, unless it is the host of the source.
-    fn relying_party(&self) -> Option<String> {
-        None
-    }
-
-    /// The `privateKey` and the `certificate` that the SAML applications of the source trust.
-    fn saml_key(&self) -> Option<&Value> {
-        None
+    fn finish(&mut self) -> Result<TenantData, &'static str> {
+        Ok(TenantData::default())
     }
 
     /// Adds the values that other parts of the export have for a user.
     fn complete(&self, _: &mut ExportedUser) {}
 
-    /// The organizations of the export.
-    fn organizations(&self) -> &[ExportedOrganization] {
-        &[]
-    }
-
-    /// The names of the groups of the export, each with those in its `memberOf`.
-    fn groups(&self) -> BTreeMap<&str, BTreeSet<String>> {
-        BTreeMap::new()
-    }
-
-    /// Descriptions of the parts of the export that are not imported, and belong to no user.
-    fn omissions(&self) -> Notes {
-        Notes::default()
-    }
-
-    /// Translates the configuration in the export. The omissions then describe what the result lacks.
+    /// Translates the configuration in the export, and adds notes about the parts that the result lacks.
     ///
-    /// The argument has the enabled providers of the tenant, by their names in the source.
-    fn translate_configuration(&mut self, _: &BTreeMap<String, String>) -> Option<Configuration> {
+    /// The map has the enabled providers of the tenant, by their names in the source.
+    fn configuration(&self, _: &BTreeMap<String, String>, _: &mut Notes) -> Option<Configuration> {
         None
     }
 }
 
+/// The parts of an export that belong to no user.
+#[derive(Default)]
+pub struct TenantData {
+    /// A warning about the files as a whole.
+    pub warning: Option<&'static str>,
+    /// True if the import turns on `usernames.emailOptional`.
+    pub needs_optional_email: bool,
+    /// The domain of the passkeys, unless it is the host of the source.
+    pub relying_party: Option<String>,
+    /// The `privateKey` and the `certificate` that the SAML applications of the source trust.
+    pub saml_key: Option<Value>,
+    pub organizations: Vec<ExportedOrganization>,
+    /// The names of the groups, each with those in its `memberOf`.
+    pub groups: BTreeMap<String, BTreeSet<String>>,
+    pub notes: Notes,
+}
+
 /// Descriptions of the parts of an export that are not imported.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub struct Notes {
     /// The parts that stay closed or broken until the operator acts.
     pub decisions: Vec<String>,
@@ -119,6 +101,7 @@ pub struct Configuration {
 /// A complete export.
 pub struct Export {
     pub source: Box<dyn Source>,
+    pub tenant: TenantData,
     /// Number of users.
     pub total: u64,
     spool: File,
@@ -139,12 +122,12 @@ impl Export {
         for path in files {
             read_file(path, |input| source.read(input, &mut sink))?;
         }
-        source.finish().map_err(|problem| Error::Input(problem.into()))?;
+        let tenant = source.finish().map_err(|problem| Error::Input(problem.into()))?;
         written.map_err(spool_error)?;
         spool.flush().map_err(spool_error)?;
         let (mut spool, _) = spool.into_parts();
         spool.rewind().map_err(spool_error)?;
-        Ok(Self { source, total, spool })
+        Ok(Self { source, tenant, total, spool })
     }
 
     /// Returns the users in the order of the files.

@@ -6,7 +6,7 @@ use janua_base::timestamp::Timestamp;
 use janua_services::clock::{Clock, SystemClock};
 use serde_json::Value;
 
-use crate::export::{Sink, Source};
+use crate::export::{Sink, Source, TenantData};
 use crate::input::{FileError, Input, peek_line, read_csv};
 use crate::pg_dump;
 use crate::user::{
@@ -56,16 +56,13 @@ impl Source for Supabase {
         Ok(())
     }
 
-    fn finish(&mut self) -> Result<(), &'static str> {
+    fn finish(&mut self) -> Result<TenantData, &'static str> {
         if !self.tables.contains(USERS) {
             return Err("no file has the table auth.users");
         }
-        Ok(())
-    }
-
-    fn warning(&self) -> Option<&'static str> {
-        let lacks_factors = !self.tables.contains(FACTORS);
-        lacks_factors.then_some("no file has auth.mfa_factors, so no user keeps a second factor")
+        let warning = (!self.tables.contains(FACTORS))
+            .then_some("no file has auth.mfa_factors, so no user keeps a second factor");
+        Ok(TenantData { warning, ..TenantData::default() })
     }
 
     fn complete(&self, user: &mut ExportedUser) {

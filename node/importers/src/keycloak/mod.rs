@@ -23,7 +23,7 @@ use serde_json::{Value, json};
 
 use self::flows::Flow;
 use self::realm::{Realm, is_role_group, is_true, omissions, texts};
-use crate::export::{Configuration, ExportedOrganization, Notes, Sink, Source};
+use crate::export::{Configuration, ExportedOrganization, Notes, Sink, Source, TenantData};
 use crate::input::{FileError, Input, Item, read_json};
 use crate::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag,
@@ -43,17 +43,15 @@ const NO_USERS: &str = "no file has `users`; add the files …-users-N.json of `
 pub struct Keycloak {
     needs_users: bool,
     realm: Realm,
-    organizations: Vec<ExportedOrganization>,
+    tenant: TenantData,
     /// Ids of organizations, by their members.
     memberships: HashMap<Member, Vec<String>>,
-    notes: Notes,
     /// The email addresses of all users, and their usernames without `@` as they are written.
     login_names: HashSet<String>,
     /// The credential ids of all passkeys.
     passkey_ids: HashSet<Vec<u8>>,
     /// True if a flow demands a passkey only of the users who have one. Janua has no such rule.
     has_optional_passkey_factor: bool,
-    saml_key: Option<Value>,
 }
 
 /// Reference to a member. A user can choose a username that equals the id of another user.
@@ -75,9 +73,10 @@ impl Source for Keycloak {
         })
     }
 
-    fn finish(&mut self) -> Result<(), &'static str> {
-        self.realm.resolve(&mut self.notes);
-        let fields = &self.realm.fields;
+    fn finish(&mut self) -> Result<TenantData, &'static str> {
+        let mut tenant = std::mem::take(&mut self.tenant);
+        self.realm.resolve(&mut tenant.notes);
+        let Realm { fields, users, groups, invalid_groups, nesting, .. } = &self.realm;
         if self.realm.issuer_name.as_ref().is_some_and(|name| fields["realm"] != *name) {
             return Err("--issuer must end with the name of the exported realm");
         }
@@ -85,29 +84,21 @@ impl Source for Keycloak {
         self.has_optional_passkey_factor =
             clients.any(|client| Flow::of_login(fields, client).has_optional_passkey_factor);
         if elements(&fields["clients"]).iter().any(saml::is_saml) {
-            self.saml_key = saml::signing_key(fields);
-            if self.saml_key.is_none() {
-                self.notes.decide("the export has no usable RSA key; give Janua's certificate to each SAML application");
+            tenant.saml_key = saml::signing_key(fields);
+            if tenant.saml_key.is_none() {
+                tenant.notes.decide("the export has no usable RSA key; give Janua's certificate to each SAML application");
             }
         }
         if self.needs_users {
-            self.notes.extend(omissions(&self.realm.fields));
+            tenant.notes.extend(omissions(fields));
         }
-        if self.realm.users.has_records || !self.needs_users { Ok(()) } else { Err(NO_USERS) }
-    }
-
-    fn needs_optional_email(&self) -> bool {
         // The configuration has the setting, but is applied after the import.
-        let users = &self.realm.users;
-        users.has_invalid_email || (users.has_missing_email && !self.needs_users)
-    }
-
-    fn relying_party(&self) -> Option<String> {
-        text(&self.realm.fields["webAuthnPolicyPasswordlessRpId"])
-    }
-
-    fn saml_key(&self) -> Option<&Value> {
-        self.saml_key.as_ref()
+        tenant.needs_optional_email =
+            users.has_invalid_email || (users.has_missing_email && !self.needs_users);
+        tenant.relying_party = text(&fields["webAuthnPolicyPasswordlessRpId"]);
+        let given = |name: &str| nesting.member_of.get(name).cloned().unwrap_or_default();
+        tenant.groups = groups.union(invalid_groups).map(|it| (it.clone(), given(it))).collect();
+        if users.has_records || !self.needs_users { Ok(tenant) } else { Err(NO_USERS) }
     }
 
     fn complete(&self, user: &mut ExportedUser) {
@@ -152,28 +143,15 @@ impl Source for Keycloak {
         }
     }
 
-    fn organizations(&self) -> &[ExportedOrganization] {
-        &self.organizations
-    }
-
-    fn groups(&self) -> BTreeMap<&str, BTreeSet<String>> {
-        let Realm { groups, invalid_groups, nesting, .. } = &self.realm;
-        let given = |name: &str| nesting.member_of.get(name).cloned().unwrap_or_default();
-        groups.union(invalid_groups).map(|name| (name.as_str(), given(name))).collect()
-    }
-
-    fn omissions(&self) -> Notes {
-        self.notes.clone()
-    }
-
-    fn translate_configuration(
-        &mut self,
+    fn configuration(
+        &self,
         providers: &BTreeMap<String, String>,
+        notes: &mut Notes,
     ) -> Option<Configuration> {
         if !self.realm.users.has_records {
-            self.notes.decide(NO_USERS);
+            notes.decide(NO_USERS);
         }
-        Some(realm::translate(&self.realm, providers, &mut self.notes))
+        Some(realm::translate(&self.realm, providers, notes))
     }
 }
 
@@ -270,7 +248,7 @@ impl Keycloak {
                     self.memberships.entry(key).or_default().push(id.clone());
                 }
             }
-            self.organizations.push(ExportedOrganization { id, name, slug });
+            self.tenant.organizations.push(ExportedOrganization { id, name, slug });
         }
         Ok(())
     }

@@ -14,7 +14,7 @@ use crate::output::print_error;
 
 /// Finds or creates each group in the tenant, and sets its `memberOf`.
 pub async fn import<'a>(
-    groups: &BTreeMap<&'a str, BTreeSet<String>>,
+    groups: &'a BTreeMap<String, BTreeSet<String>>,
     upload: &Upload,
 ) -> Result<HashMap<&'a str, Target>, Failure> {
     let mut targets = HashMap::new();
@@ -24,7 +24,7 @@ pub async fn import<'a>(
     let present = upload.node.list("/groups", &[], None).await?.items.into_iter();
     let mut present: HashMap<_, _> =
         present.filter_map(|group| Some((group["name"].as_str()?.to_lowercase(), group))).collect();
-    for &name in groups.keys() {
+    for name in groups.keys().map(String::as_str) {
         let impossible = |reason| Target::Impossible(format!("The group {name} {reason}"));
         let body = json!({ "name": name });
         let target = match present.get(&name.to_lowercase()) {
@@ -54,7 +54,7 @@ pub async fn import<'a>(
 
 /// Replaces the entries of `memberOf` that name a role or a group of the export.
 async fn nest(
-    groups: &BTreeMap<&str, BTreeSet<String>>,
+    groups: &BTreeMap<String, BTreeSet<String>>,
     targets: &HashMap<&str, Target>,
     present: &HashMap<String, Value>,
     upload: &Upload,

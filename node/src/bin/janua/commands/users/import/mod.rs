@@ -78,7 +78,7 @@ enum SourceName {
 pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
     let node = target.node()?;
     let mut export = Export::read(command.source()?, &command.files)?;
-    if let Some(warning) = export.source.warning() {
+    if let Some(warning) = export.tenant.warning {
         print_error(&format!("Warning: {warning}"));
     }
     if let Some(expected) = command.expect_users.filter(|expected| *expected != export.total) {
@@ -98,11 +98,12 @@ pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
     block_on(async {
         let tenant = upload.read_tenant().await?;
         if let Some(issuer) = &command.issuer {
-            upload.set_issuer(&tenant, issuer, export.source.relying_party()).await?;
+            upload.set_issuer(&tenant, issuer, export.tenant.relying_party.take()).await?;
         }
+        let providers = upload.enabled_providers(&tenant);
         if let Some(path) = &command.configuration
             && let Some(configuration) =
-                export.source.translate_configuration(&upload.enabled_providers(&tenant))
+                export.source.configuration(&providers, &mut export.tenant.notes)
         {
             configuration::write(&configuration, &tenant["slug"], path)?;
         }

@@ -62,27 +62,26 @@ impl Upload {
     pub async fn run(
         &self,
         tenant: &Value,
-        export: Export,
+        mut export: Export,
         summary: &mut Summary,
     ) -> Result<(), Failure> {
         let was_email_optional = tenant["settings"]["usernames"]["emailOptional"] == true;
-        let is_email_optional = was_email_optional || export.source.needs_optional_email();
+        let is_email_optional = was_email_optional || export.tenant.needs_optional_email;
         if is_email_optional != was_email_optional {
             self.allow_missing_email().await?;
         }
         let needs_placeholder = self.is_dry_run && !was_email_optional;
-        let mut notes = export.source.omissions();
-        if let Some(key) = export.source.saml_key()
+        if let Some(key) = &export.tenant.saml_key
             && !self.add_saml_key(key).await?
         {
             let note =
                 "the realm's SAML certificate is not active, because the tenant has SAML clients";
-            notes.decisions.push(note.into());
+            export.tenant.notes.decisions.push(note.into());
         }
-        summary.add_omissions(&notes);
-        let groups = groups::import(&export.source.groups(), self).await?;
+        summary.add_omissions(&export.tenant.notes);
+        let groups = groups::import(&export.tenant.groups, self).await?;
         let mut organizations = HashMap::new();
-        for organization in export.source.organizations() {
+        for organization in &export.tenant.organizations {
             let target = organizations::import(organization, self).await?;
             organizations.insert(organization.id.as_str(), target);
         }
