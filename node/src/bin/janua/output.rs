@@ -29,59 +29,44 @@ pub struct GeneratedKeys {
 /// Output of `janua serve`.
 #[derive(Debug, Clone)]
 pub struct Output {
-    format: Format,
+    /// True for one JSON object per line.
+    as_json: bool,
     /// Receives keys and setup links instead of standard output.
     secrets_file: Option<PathBuf>,
     config_file: Option<PathBuf>,
 }
 
-#[derive(Debug, Clone, Copy)]
-enum Format {
-    Text,
-    /// One JSON object per line.
-    Json,
-}
-
 impl Output {
     /// Returns the output that the flags select.
     pub fn of(command: &Serve, config_file: Option<PathBuf>) -> Self {
-        let format = if command.json { Format::Json } else { Format::Text };
-        Self { format, secrets_file: command.secrets_file.clone(), config_file }
+        Self { as_json: command.json, secrets_file: command.secrets_file.clone(), config_file }
     }
 
-    fn write_secret(&self, text: &str) -> io::Result<()> {
-        let Some(path) = &self.secrets_file else { return write(text) };
+    /// Prints a result with secrets, as one JSON object or as text. The error names the destination.
+    pub fn print_secrets(&self, object: &Value, text: &str) -> Result<(), String> {
+        let text = if self.as_json { line(object) } else { text.into() };
+        let Some(path) = &self.secrets_file else { return write(&text) };
         let file = File::options().create(true).append(true).mode(0o600).open(path);
-        file.and_then(|mut file| file.write_all(text.as_bytes()))?;
+        file.and_then(|mut file| file.write_all(text.as_bytes()))
+            .map_err(|error| format!("{} cannot be written: {error}", path.display()))?;
         tracing::info!(file = %path.display(), "new keys or a setup link were written");
         Ok(())
-    }
-
-    fn secrets_destination(&self) -> String {
-        self.secrets_file
-            .as_ref()
-            .map_or("standard output".into(), |path| path.display().to_string())
     }
 
     /// Prints the keys of a new cluster. Keys that cannot be printed are lost, which is a failure.
     pub fn print_keys(&self, keys: &GeneratedKeys) -> Result<(), Failure> {
         let drawn = [&keys.publishable_key, &keys.secret_key, &keys.operator_token];
-        let shown = self.write_secret(&match self.format {
-            Format::Text => keys_text(keys),
-            Format::Json => line(&json!({
-                "event": "founded",
-                "tenant": "default",
-                "publishableKey": keys.publishable_key,
-                "secretKey": keys.secret_key,
-                "operatorToken": keys.operator_token,
-            })),
+        let object = json!({
+            "event": "founded",
+            "tenant": "default",
+            "publishableKey": keys.publishable_key,
+            "secretKey": keys.secret_key,
+            "operatorToken": keys.operator_token,
         });
-        match shown {
+        match self.print_secrets(&object, &keys_text(keys)) {
             Err(error) if drawn.iter().any(|key| key.is_some()) => Err(failed(format!(
-                "the cluster was created, but {} cannot be written, and its keys are \
-                     lost: {error}. Create new keys with `janua operator-token reset`, and with that \
-                     token `janua key create --tenant default`",
-                self.secrets_destination()
+                "the cluster was created, but its keys are lost: {error}. Create new keys with \
+                 `janua operator-token reset`, and with that token `janua key create --tenant default`"
             ))),
             _ => Ok(()),
         }
@@ -90,30 +75,14 @@ impl Output {
     /// Prints the link that creates the first operator account. A write error is only logged, because
     /// `janua admin link` prints another one.
     pub fn print_setup_link(&self, link: &SetupLink) {
-        let url = link.url.expose();
-        let shown = self.write_secret(&match self.format {
-            Format::Text => format!(
-                "Open this link to create your account for the console. It works once, for 30 minutes:\n\n  {url}\n\n"
-            ),
-            Format::Json => {
-                let expires = link.expires.to_string();
-                line(&json!({ "event": "setupLink", "url": url, "expiresAt": expires }))
-            }
-        });
-        if let Err(error) = shown {
-            tracing::warn!(%error, "the setup link cannot be written to {}", self.secrets_destination());
+        let (url, expires) = (link.url.expose(), link.expires.to_string());
+        let object = json!({ "event": "setupLink", "url": url, "expiresAt": expires });
+        let text = format!(
+            "Open this link to create your account for the console. It works once, for 30 minutes:\n\n  {url}\n\n"
+        );
+        if let Err(error) = self.print_secrets(&object, &text) {
+            tracing::warn!(%error, "the setup link cannot be written");
         }
-    }
-
-    /// Prints a result with secrets, as one JSON object or as text.
-    pub fn print_secrets(&self, object: &Value, text: &str) -> Result<(), Failure> {
-        let shown = match self.format {
-            Format::Text => self.write_secret(text),
-            Format::Json => self.write_secret(&line(object)),
-        };
-        shown.map_err(|error| {
-            failed(format!("{} cannot be written: {error}", self.secrets_destination()))
-        })
     }
 
     /// Prints the public URL and the listening addresses. A write error is only logged, because the node can serve.
@@ -127,30 +96,24 @@ impl Output {
     ) {
         let file = self.config_file.as_deref().map(Path::to_string_lossy);
         let scheme = if tls { "https" } else { "http" };
-        let shown = write(&match self.format {
-            Format::Text => {
-                let scheme = if console_url.starts_with("http:") { "http" } else { scheme };
-                let admin = admin.map(|admin| format!("admin and metrics at {scheme}://{admin}\n"));
-                let admin = admin.unwrap_or_default();
-                let file =
-                    file.map(|file| format!("configuration from {file}\n")).unwrap_or_default();
-                format!(
-                    "janua serves {public_url} (listening on {api})\nconsole at {console_url}/console/\n\
-                     sign-in page at {public_url}/ui/sign-in\ndocumentation at {console_url}/console/docs/\n\
-                     API documentation at {public_url}/docs\n{admin}{file}"
-                )
-            }
-            Format::Json => line(&json!({
-                "event": "listening",
-                "address": api,
-                "adminAddress": admin,
-                "scheme": scheme,
-                "publicUrl": public_url,
-                "configFile": file,
-            })),
+        let object = json!({
+            "event": "listening",
+            "address": api,
+            "adminAddress": admin,
+            "scheme": scheme,
+            "publicUrl": public_url,
+            "configFile": file,
         });
-        if let Err(error) = shown {
-            tracing::warn!(%api, %error, "standard output cannot be written");
+        let scheme = if console_url.starts_with("http:") { "http" } else { scheme };
+        let mut text = format!(
+            "janua serves {public_url} (listening on {api})\nconsole at {console_url}/console/\n\
+             sign-in page at {public_url}/ui/sign-in\ndocumentation at {console_url}/console/docs/\n\
+             API documentation at {public_url}/docs\n"
+        );
+        text.extend(admin.map(|admin| format!("admin and metrics at {scheme}://{admin}\n")));
+        text.extend(file.map(|file| format!("configuration from {file}\n")));
+        if let Err(error) = write(&if self.as_json { line(&object) } else { text }) {
+            tracing::warn!(%api, "{error}");
         }
     }
 }
@@ -194,12 +157,13 @@ pub fn print_result(as_json: bool, object: &Value, text: &str) -> Result<(), Fai
 
 /// Writes text to standard output, and flushes it.
 pub fn print(text: &str) -> Result<(), Failure> {
-    write(text).map_err(|error| failed(format!("standard output cannot be written: {error}")))
+    write(text).map_err(failed)
 }
 
-fn write(text: &str) -> io::Result<()> {
+fn write(text: &str) -> Result<(), String> {
     let mut out = io::stdout().lock();
-    out.write_all(text.as_bytes()).and_then(|()| out.flush())
+    let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+    written.map_err(|error| format!("standard output cannot be written: {error}"))
 }
 
 #[cfg(test)]

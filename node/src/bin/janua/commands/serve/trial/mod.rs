@@ -127,7 +127,9 @@ impl Trial {
             "sampleEmail": stored.sample_password.as_ref().map(|_| sample::EMAIL),
             "samplePassword": stored.sample_password,
         });
-        output.print_secrets(&object, &self.text(&link, config.http.public_url.as_str()))
+        output
+            .print_secrets(&object, &self.text(&link, config.http.public_url.as_str()))
+            .map_err(failed)
     }
 
     fn text(&self, link: &str, public_url: &str) -> String {
