@@ -169,14 +169,18 @@ pub struct Serve {
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
     /// Check file, environment and flags, and list every invalid key
-    Check {
-        /// Sources of the configuration.
-        #[command(flatten)]
-        settings: Settings,
-        /// Print one JSON object: valid, file, problems, warnings, settings
-        #[arg(long)]
-        json: bool,
-    },
+    #[command(after_help = "With --json, it prints valid, file, problems, warnings and settings.")]
+    Check(LocalOptions),
+}
+
+/// Configuration and output of a command for a node on this machine.
+#[derive(Debug, Args)]
+pub struct LocalOptions {
+    #[command(flatten)]
+    pub settings: Settings,
+    /// Print JSON instead of text
+    #[arg(long)]
+    pub json: bool,
 }
 
 /// Sources of the configuration: flags override JANUA_SECTION__KEY, which overrides the file.

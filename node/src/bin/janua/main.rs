@@ -68,8 +68,8 @@ fn main() -> ExitCode {
         Command::OperatorToken(token) => commands::operator_token::run(&token),
         Command::Audit(audit) => commands::audit_verify::run(&audit),
         Command::Cluster(command) => commands::cluster::run(&command),
-        Command::Config(ConfigCommand::Check { settings, json }) => {
-            commands::config_check::run(&settings, json)
+        Command::Config(ConfigCommand::Check(it)) => {
+            commands::config_check::run(&it.settings, it.json)
         }
         Command::Health(remote) => commands::health::run(&remote),
         Command::Docs { directory } => commands::docs::run(&directory),

@@ -7,9 +7,8 @@ use serde_json::{Value, json};
 use url::form_urlencoded::byte_serialize;
 
 use crate::failure::Failure;
-use crate::offline::block_on;
-use crate::output::print_result;
-use crate::remote::{OperatorClient, Remote, tenant_name};
+use crate::remote::{OperatorClient, Options, tenant_name};
+use crate::table::text;
 
 const PATH: &str = "/admin/administrators";
 
@@ -31,27 +30,20 @@ pub struct Link {
     /// Slug or id of the tenant of every role but operator [default: default]
     #[arg(long, value_parser = tenant_name)]
     tenant: Option<TenantId>,
-    /// The node to contact.
     #[command(flatten)]
-    remote: Remote,
-    /// Print one JSON object instead of text
-    #[arg(long)]
-    json: bool,
+    options: Options,
 }
 
 /// `janua admin …`
 pub fn run(command: &AdminCommand) -> Result<(), Failure> {
     let AdminCommand::Link(command) = command;
     let grant = command.grant()?;
-    let link = block_on(command.request(&command.remote.node()?, grant))?;
-    let field = |name: &str| link[name].as_str().unwrap_or_default();
-    let text = format!(
-        "Open this link to choose how {} signs in. It works once, until {}:\n\n  {}\n\n",
-        command.email,
-        field("expiresAt"),
-        field("url")
-    );
-    print_result(command.json, &link, &text)
+    command.options.run(async |node| {
+        let link = command.request(node, grant).await?;
+        let (email, end, url) = (&command.email, text(&link["expiresAt"]), text(&link["url"]));
+        let advice = format!("Open this link to choose how {email} signs in.");
+        Ok((link, format!("{advice} It works once, until {end}:\n\n  {url}\n\n")))
+    })
 }
 
 impl Link {

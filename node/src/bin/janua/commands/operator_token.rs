@@ -2,7 +2,7 @@
 //! directory. The directory of a stopped single node is changed directly. Otherwise a running node
 //! of the cluster makes the change.
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use janua::config::Config;
 use janua::serve::membership::{NO_SECRET, known_secrets};
 use janua::serve::wiring;
@@ -18,7 +18,7 @@ use janua_storage::secret_file::WrappingKeys;
 use serde_json::json;
 use zeroize::Zeroizing;
 
-use crate::cli::Settings;
+use crate::cli::LocalOptions;
 use crate::failure::{Failure, failed};
 use crate::offline::{OfflineNode, block_on};
 use crate::output::print_result;
@@ -29,18 +29,7 @@ use crate::ownership::become_owner;
 pub enum OperatorTokenCommand {
     /// Replace the operator token and print the new one, which is shown only once; needs the data
     /// directory of any node, running or stopped
-    Reset(Reset),
-}
-
-/// `janua operator-token reset`
-#[derive(Debug, Args)]
-pub struct Reset {
-    /// Sources of the configuration.
-    #[command(flatten)]
-    settings: Settings,
-    /// Print one JSON object instead of text
-    #[arg(long)]
-    json: bool,
+    Reset(LocalOptions),
 }
 
 /// `janua operator-token …`

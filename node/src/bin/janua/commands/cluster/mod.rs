@@ -23,7 +23,7 @@ use self::recover::Recover;
 use self::removal::Removal;
 use self::repair::Repair;
 use self::verdict::{lost_quorum, verdict};
-use crate::cli::Settings;
+use crate::cli::{LocalOptions, Settings};
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::print_result;
@@ -72,32 +72,11 @@ pub enum ClusterCommand {
         options: Options,
     },
     /// Allow this node to create a new cluster, once; needed unless cluster.listen is on loopback
-    Init {
-        /// Sources of the configuration.
-        #[command(flatten)]
-        settings: Settings,
-        /// Print the result as JSON
-        #[arg(long)]
-        json: bool,
-    },
+    Init(LocalOptions),
     /// Print the command that configures a further node; it contains secrets
-    Invite {
-        /// Sources of the configuration.
-        #[command(flatten)]
-        settings: Settings,
-        /// Print one JSON object instead of the bare command
-        #[arg(long)]
-        json: bool,
-    },
+    Invite(LocalOptions),
     /// Print the secret that a new node needs to join, from the data directory of a member
-    Secret {
-        /// Sources of the configuration.
-        #[command(flatten)]
-        settings: Settings,
-        /// Print one JSON object instead of the bare secret
-        #[arg(long)]
-        json: bool,
-    },
+    Secret(LocalOptions),
     /// Reset the time of all shards to the clocks of the nodes, after these were wrong
     SetTime(Options),
     /// Resume webhooks, mail and other deliveries, which are paused after a restore
@@ -135,9 +114,9 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
         ClusterCommand::LeaderZones { zones, options } => {
             change_placement(options, json!({ "leaderZones": zones }))
         }
-        ClusterCommand::Init { settings, json } => founding::run(settings, *json),
-        ClusterCommand::Invite { settings, json } => invite::run(settings, *json),
-        ClusterCommand::Secret { settings, json } => print_secret(settings, *json),
+        ClusterCommand::Init(it) => founding::run(&it.settings, it.json),
+        ClusterCommand::Invite(it) => invite::run(&it.settings, it.json),
+        ClusterCommand::Secret(it) => print_secret(&it.settings, it.json),
         ClusterCommand::SetTime(options) => post(options, "/admin/cluster/time"),
         ClusterCommand::Recover(command) => recover::run(command),
         ClusterCommand::Repair(command) => repair::run(command),

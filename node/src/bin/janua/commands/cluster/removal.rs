@@ -12,7 +12,7 @@ use super::{call, node_id, print_message};
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::{print_error, print_result};
-use crate::remote::Remote;
+use crate::remote::{Options, Remote};
 
 /// Interval at which the progress is checked.
 const CHECK: Duration = Duration::from_millis(500);
@@ -35,18 +35,14 @@ pub struct Removal {
     /// End the removal of the node; it receives replicas again
     #[arg(long, conflicts_with_all = ["force", "no_wait"])]
     cancel: bool,
-    /// The node to contact.
     #[command(flatten)]
-    remote: Remote,
-    /// Print the response as JSON
-    #[arg(long)]
-    json: bool,
+    options: Options,
 }
 
 /// Removes a node. By default it returns after the node has left, since a further node must not be stopped or removed
 /// earlier.
 pub fn run(command: &Removal) -> Result<(), Failure> {
-    let Removal { node, remote, .. } = command;
+    let Removal { node, options: Options { remote, json }, .. } = command;
     let id = node_id(remote, node)?;
     let suffix = match command {
         Removal { cancel: true, .. } => "/removal",
@@ -55,7 +51,7 @@ pub fn run(command: &Removal) -> Result<(), Failure> {
     };
     let response = call(remote, Method::DELETE, &format!("/admin/cluster/nodes/{id}{suffix}"))?;
     if command.no_wait || command.cancel {
-        return print_message(&response, command.json);
+        return print_message(&response, *json);
     }
     let started = Instant::now();
     let (mut shown, mut answered) = (String::new(), Instant::now());
@@ -84,7 +80,7 @@ pub fn run(command: &Removal) -> Result<(), Failure> {
         sleep(CHECK);
     }
     let text = format!("Node {node} has left the cluster. Stop it now.\n");
-    print_result(command.json, &json!({ "event": "nodeRemoved", "node": id }), &text)
+    print_result(*json, &json!({ "event": "nodeRemoved", "node": id }), &text)
 }
 
 fn is_member(status: &Value, node: u64) -> bool {

@@ -9,7 +9,7 @@ use janua_engine::{is_in_use, reject_obsolete};
 use janua_state::cluster::copies::Setback;
 use serde_json::{Value, json};
 
-use crate::cli::Settings;
+use crate::cli::LocalOptions;
 use crate::failure::{Failure, failed};
 use crate::ownership::become_owner;
 
@@ -34,18 +34,14 @@ pub struct Recover {
     /// Recover a stopped node although other nodes respond and could form a quorum with it
     #[arg(long, conflicts_with = "lost")]
     force: bool,
-    /// Sources of the configuration.
     #[command(flatten)]
-    settings: Settings,
-    /// Print JSON instead of text
-    #[arg(long)]
-    json: bool,
+    local: LocalOptions,
 }
 
 impl Recover {
     /// Returns the result of a run without `--yes`, after its report.
     fn not_confirmed(&self) -> Failure {
-        if self.json {
+        if self.local.json {
             Failure::Usage("nothing was changed: --yes is missing".into())
         } else {
             Failure::ConfigurationReported
@@ -55,7 +51,7 @@ impl Recover {
 
 /// Reports the possible losses and, with `--yes`, recovers.
 pub fn run(command: &Recover) -> Result<(), Failure> {
-    let config = command.settings.load()?;
+    let config = command.local.settings.load()?;
     let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);
     become_owner(directory)?;
     reject_obsolete(directory).map_err(failed)?;

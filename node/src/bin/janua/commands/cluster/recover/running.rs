@@ -68,12 +68,12 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
     let coordinator = Coordinator::new(config, wrapping, PATIENCE)?;
     block_on(async {
         let report = coordinator.request(None).await.map_err(failed)?;
-        print_result(command.json, &report_as_json(&report), &report_as_text(&report))?;
+        print_result(command.local.json, &report_as_json(&report), &report_as_text(&report))?;
         if !command.yes {
             if report.unreachable.is_empty() && report.shards.is_empty() {
                 return Ok(());
             }
-            if !command.json {
+            if !command.local.json {
                 print(&next_command(&report))?;
             }
             return Err(command.not_confirmed());
@@ -89,7 +89,7 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
              directories, and take a new backup. `janua cluster status` names any lost tenants.\n"
         };
         print_result(
-            command.json,
+            command.local.json,
             &json!({ "event": "recovered", "lost": lost, "shards": shards }),
             text,
         )

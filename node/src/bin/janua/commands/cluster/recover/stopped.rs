@@ -46,7 +46,7 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
     if before.exists() && directory.join(INCOMPLETE).exists() {
         // An earlier run was interrupted at this point, after the new cluster was complete.
         replace_files(directory)?;
-        return print(&summary(directory, None, command.json));
+        return print(&summary(directory, None, command.local.json));
     }
     if before.exists() {
         return Err(failed(format!("{} is in the way: move it elsewhere", before.display())));
@@ -73,7 +73,7 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
             ensure_quorum_lost(me, &survived, &living)?;
         }
         let recovered = recover(config, wrapping, &options, source).await?;
-        print(&summary(directory, Some(&recovered), command.json))
+        print(&summary(directory, Some(&recovered), command.local.json))
     })
 }
 
@@ -191,7 +191,7 @@ fn report(
     living: &[LiveMember],
     command: &Recover,
 ) -> String {
-    if command.json {
+    if command.local.json {
         let shards: Vec<Value> = survived.iter().map(|one| shard_as_json(one, me)).collect();
         let living: Vec<Value> = living
             .iter()
