@@ -40,12 +40,10 @@ pub fn run(command: &AuditCommand) -> Result<(), Failure> {
     let AuditCommand::Verify(command) = command;
     let mut verifier = ExportVerifier::trusting(command.trusted_keys()?);
     let file = command.file.display();
-    let result = match command.verify(&mut verifier) {
-        Ok(head) => Ok(head),
-        Err(VerifyError::Invalid(problem)) => Err(problem),
-        Err(VerifyError::Unreadable(error)) => {
-            return Err(failed(format!("{file} cannot be read: {error}")));
-        }
+    let problem = command.first_problem(&mut verifier);
+    let result = match problem.map_err(|error| failed(format!("{file} cannot be read: {error}")))? {
+        Some(problem) => Err(problem),
+        None => verifier.finish().cloned().map_err(|problem| problem.to_string()),
     };
     if command.json {
         let (head, problem) = (result.as_ref().ok(), result.as_ref().err());
@@ -84,36 +82,20 @@ impl Verify {
         if keys.is_empty() { Err(unusable(&"not a key set")) } else { Ok(keys) }
     }
 
-    fn verify(&self, verifier: &mut ExportVerifier) -> Result<HeadLine, VerifyError> {
-        let file = File::open(&self.file)?;
-        let mut progress = Progress::new(file.metadata().map_or(0, |metadata| metadata.len()));
-        let mut file = BufReader::with_capacity(1 << 20, file);
-        let mut line = Vec::new();
-        for number in 1_u64.. {
-            line.clear();
-            let length = file.read_until(b'\n', &mut line)?;
-            if length == 0 {
-                break;
-            }
+    /// Verifies all lines, and describes the first invalid one.
+    fn first_problem(&self, verifier: &mut ExportVerifier) -> std::io::Result<Option<String>> {
+        let mut file = BufReader::with_capacity(1 << 20, File::open(&self.file)?);
+        let mut progress = Progress::new(file.get_ref().metadata()?.len());
+        let (mut line, mut number) = (Vec::new(), 1_u64);
+        while file.read_until(b'\n', &mut line)? > 0 {
             if let Err(problem) = take(verifier, &line) {
-                return Err(VerifyError::Invalid(format!("line {number}: {problem}")));
+                return Ok(Some(format!("line {number}: {problem}")));
             }
-            progress.advance(length as u64);
+            progress.advance(line.len() as u64);
+            line.clear();
+            number += 1;
         }
-        verifier.finish().cloned().map_err(|problem| VerifyError::Invalid(problem.to_string()))
-    }
-}
-
-/// Reason why a file does not verify.
-enum VerifyError {
-    Unreadable(std::io::Error),
-    /// The first problem, with its line.
-    Invalid(String),
-}
-
-impl From<std::io::Error> for VerifyError {
-    fn from(error: std::io::Error) -> Self {
-        Self::Unreadable(error)
+        Ok(None)
     }
 }
 
