@@ -47,51 +47,31 @@ impl Failure {
     /// Prints the failure to standard error, one line per problem, and returns the exit code. With
     /// `--json`, standard output also gets a JSON object, so that scripts never parse text.
     pub fn report(&self, as_json: bool) -> ExitCode {
-        if as_json && let Some(error) = self.to_json() {
-            // If standard output is closed, standard error still gets the lines below.
-            drop(print(&format!("{error}\n")));
-        }
-        match self {
-            Self::Configuration(problems) => {
-                for problem in problems {
-                    print_error(&format!("janua: {problem}"));
-                }
-                ExitCode::from(2)
-            }
-            Self::Document(faults) => {
-                for fault in faults {
-                    print_error(&printable(&format!("janua: {fault}")));
-                }
-                ExitCode::FAILURE
-            }
-            Self::Operation(line) => {
-                print_error(&format!("janua: {line}"));
-                ExitCode::FAILURE
-            }
-            Self::Usage(line) => {
-                print_error(&format!("janua: {line}"));
-                ExitCode::from(2)
-            }
-            Self::ConfigurationReported => ExitCode::from(2),
-            Self::CheckReported => ExitCode::FAILURE,
-            Self::Unhealthy => ExitCode::from(3),
-        }
-    }
-
-    fn to_json(&self) -> Option<Value> {
-        let error = match self {
-            Self::Configuration(problems) => {
-                let lines: Vec<_> = problems.iter().map(ToString::to_string).collect();
-                json!({ "code": "configuration", "message": lines.join("; "), "problems": problems })
-            }
-            Self::Document(faults) => {
-                let lines: Vec<_> = faults.iter().map(ToString::to_string).collect();
-                json!({ "code": "failed", "message": lines.join("; "), "problems": faults })
-            }
-            Self::Operation(line) => json!({ "code": "failed", "message": line }),
-            Self::Usage(line) => json!({ "code": "usage", "message": line }),
-            Self::ConfigurationReported | Self::CheckReported | Self::Unhealthy => return None,
+        let (exit_code, code, lines, problems) = match self {
+            Self::Configuration(all) => (2, "configuration", lines_of(all), json!(all)),
+            Self::Document(all) => (1, "failed", lines_of(all), json!(all)),
+            Self::Operation(line) => (1, "failed", vec![line.clone()], Value::Null),
+            Self::Usage(line) => (2, "usage", vec![line.clone()], Value::Null),
+            Self::ConfigurationReported => return ExitCode::from(2),
+            Self::CheckReported => return ExitCode::FAILURE,
+            Self::Unhealthy => return ExitCode::from(3),
         };
-        Some(json!({ "error": error }))
+        if as_json {
+            let mut object = json!({ "error": { "code": code, "message": lines.join("; ") } });
+            if !problems.is_null() {
+                object["error"]["problems"] = problems;
+            }
+            // If standard output is closed, standard error still gets the lines below.
+            drop(print(&format!("{object}\n")));
+        }
+        for line in lines {
+            let line = if matches!(self, Self::Document(_)) { printable(&line) } else { line };
+            print_error(&format!("janua: {line}"));
+        }
+        ExitCode::from(exit_code)
     }
+}
+
+fn lines_of(problems: &[impl ToString]) -> Vec<String> {
+    problems.iter().map(ToString::to_string).collect()
 }
