@@ -99,6 +99,8 @@ struct BackupSummary {
     bytes: u64,
     sha256: String,
     signer: String,
+    /// Fingerprint of the recovery key.
+    fingerprint: String,
     /// Shards whose replicas differ.
     disputed: Vec<u16>,
 }
@@ -117,13 +119,14 @@ pub fn run(command: &Backup) -> Result<(), Failure> {
     let given = command.key.read()?;
     let node = command.remote.node()?;
     block_on(async {
-        let (to, summary) = if command.is_piped() {
-            pipe_backup(&node, given, command).await?
+        let request = request_backup(&node, given, command);
+        let summary = if command.is_piped() {
+            let unwritable = |error| failed(format!("standard output cannot be written: {error}"));
+            download(&node, request.await?, &mut std::io::stdout(), unwritable).await?
         } else {
-            write_backup(&node, file, request_backup(&node, given, command)).await?
+            write_backup(&node, file, request).await?
         };
-        let fingerprint = to.fingerprint();
-        let BackupSummary { bytes, sha256, signer, disputed } = summary;
+        let BackupSummary { bytes, sha256, signer, fingerprint, disputed } = summary;
         let object = json!({
             "event": "backup",
             "file": file,
@@ -167,18 +170,18 @@ async fn request_backup(
     let (key, to) = create_recovery_key()?;
     let response = request_tenant_backup(node, tenant, &to).await?;
     print_recovery_key(command, &key, "this backup. Store it apart from the file")?;
-    Ok((to.public, response))
+    Ok(response)
 }
 
 async fn request_tenant_backup(
     node: &OperatorClient,
     tenant: &TenantId,
     to: &Recipient,
-) -> Result<Response, Failure> {
+) -> Result<(RecoveryPublicKey, Response), Failure> {
     let body = json!({ "publicKey": to.public.to_string(), "authenticationKey": *to.authentication_text() });
     let path = format!("/admin/tenants/{tenant}/backup");
     let response = node.send_with_retries(|| node.request(Method::POST, &path).json(&body)).await?;
-    node.require_success(response).await
+    Ok((to.public, node.require_success(response).await?))
 }
 
 /// Writes the backup of a tenant to a new file, under a given recovery key.
@@ -190,10 +193,7 @@ pub async fn save_tenant(
 ) -> Result<(), Failure> {
     require_new(file)?;
     let to = key.recipient().map_err(failed)?;
-    let request = async {
-        request_tenant_backup(node, tenant, &to).await.map(|response| (to.public, response))
-    };
-    write_backup(node, file, request).await.map(drop)
+    write_backup(node, file, request_tenant_backup(node, tenant, &to)).await.map(drop)
 }
 
 fn require_new(file: &Path) -> Result<(), Failure> {
@@ -258,16 +258,6 @@ fn print_recovery_key(command: &Backup, key: &RecoveryKey, purpose: &str) -> Res
     command.report(&object, &text)
 }
 
-async fn pipe_backup(
-    node: &OperatorClient,
-    given: Option<RecoveryKey>,
-    command: &Backup,
-) -> Result<(RecoveryPublicKey, BackupSummary), Failure> {
-    let write_failure = |error| failed(format!("standard output cannot be written: {error}"));
-    let (to, response) = request_backup(node, given, command).await?;
-    Ok((to, download(node, response, &mut std::io::stdout(), write_failure).await?))
-}
-
 /// Downloads into a temporary file, and renames it when it is complete.
 ///
 /// The file is created first: a backup that cannot be written does not change the recovery key.
@@ -275,7 +265,7 @@ async fn write_backup(
     node: &OperatorClient,
     file: &Path,
     request: impl Future<Output = Result<(RecoveryPublicKey, Response), Failure>>,
-) -> Result<(RecoveryPublicKey, BackupSummary), Failure> {
+) -> Result<BackupSummary, Failure> {
     let mut partial = file.as_os_str().to_owned();
     partial.push(".partial");
     let partial = PathBuf::from(partial);
@@ -285,30 +275,20 @@ async fn write_backup(
     let out = options.write(true).create(true).truncate(true).mode(0o600).open(&partial);
     let mut out = out.map_err(write_failure)?;
     let written = async {
-        let (to, response) = request.await?;
-        let summary = download(node, response, &mut out, write_failure).await?;
-        out.sync_all().map_err(write_failure)?;
-        Ok::<_, Failure>((to, summary))
+        let summary = download(node, request.await?, &mut out, write_failure).await?;
+        out.sync_all().map_err(write_failure).map(|()| summary)
     };
-    match written.await {
-        Ok(written) => {
-            fs::rename(&partial, file).map_err(write_failure)?;
-            let directory = file.parent().filter(|directory| !directory.as_os_str().is_empty());
-            let directory = File::open(directory.unwrap_or(Path::new(".")));
-            directory.and_then(|directory| directory.sync_all()).map_err(write_failure)?;
-            Ok(written)
-        }
-        Err(failure) => {
-            // An incomplete backup is useless.
-            drop(fs::remove_file(&partial));
-            Err(failure)
-        }
-    }
+    // An incomplete backup is useless.
+    let summary = written.await.inspect_err(|_| drop(fs::remove_file(&partial)))?;
+    fs::rename(&partial, file).map_err(write_failure)?;
+    let directory = File::open(file.with_file_name("."));
+    directory.and_then(|directory| directory.sync_all()).map_err(write_failure)?;
+    Ok(summary)
 }
 
 async fn download(
     node: &OperatorClient,
-    mut response: Response,
+    (to, mut response): (RecoveryPublicKey, Response),
     out: &mut impl Write,
     write_failure: impl Fn(std::io::Error) -> Failure,
 ) -> Result<BackupSummary, Failure> {
@@ -333,6 +313,7 @@ async fn download(
         bytes,
         disputed,
         sha256: checksum.hex(),
+        fingerprint: to.fingerprint(),
         signer: signer.unwrap_or_default().into(),
     })
 }
