@@ -370,11 +370,11 @@ impl OperatorClient {
         }
     }
 
-    /// Returns the text of the node's readiness, whatever its status is.
-    pub async fn readiness(&self) -> Result<String, Failure> {
+    /// Returns the status and the text of the node's readiness.
+    pub async fn readiness(&self) -> Result<(StatusCode, String), Failure> {
         let sent = self.request(Method::GET, "/health/ready").send().await;
         let response = sent.map_err(|error| self.failure(&error))?;
-        response.text().await.map_err(|error| self.failure(&error))
+        Ok((response.status(), response.text().await.map_err(|error| self.failure(&error))?))
     }
 
     /// Converts an error of a request or its response.

@@ -1,10 +1,10 @@
 //! `janua cluster remove`: moves all replicas away from a node, and waits until it has left.
 
-use std::collections::BTreeSet;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use janua_importers::user::elements;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -90,25 +90,20 @@ fn is_member(status: &Value, node: u64) -> bool {
 
 /// Returns the remaining work, or `None` if the node has left.
 fn progress(status: &Value, node: u64) -> Option<String> {
-    let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
-    if !list(&status["nodes"]).iter().any(|known| known["id"] == node) {
+    if !elements(&status["nodes"]).iter().any(|known| known["id"] == node) {
         return None;
     }
-    let holds = |shard: &Value| list(&shard["replicas"]).iter().any(|one| one["node"] == node);
-    let shards = list(&status["shards"]);
-    let held: BTreeSet<u64> = shards
-        .iter()
-        .filter(|shard| holds(shard))
-        .filter_map(|shard| shard["id"].as_u64())
-        .collect();
+    let holds = |shard: &Value| elements(&shard["replicas"]).iter().any(|one| one["node"] == node);
+    let shards = elements(&status["shards"]);
+    let held = shards.iter().filter(|shard| holds(shard)).count();
     let leaderless = shards.iter().filter(|shard| shard["leader"].is_null()).count();
     let is_absent = |other: &Value| other["id"] != node && other["reachable"] == false;
-    let hint = if list(&status["nodes"]).iter().any(is_absent) {
+    let hint = if elements(&status["nodes"]).iter().any(is_absent) {
         "; if this lasts, start or remove the unreachable nodes, or end the removal with --cancel"
     } else {
         ""
     };
-    Some(match (held.len(), leaderless) {
+    Some(match (held, leaderless) {
         (_, 1..) => format!(
             "{leaderless} of {} shards have no leader; start the unreachable nodes, or run `janua cluster recover` if they are lost for good",
             shards.len()
@@ -123,7 +118,7 @@ fn progress(status: &Value, node: u64) -> Option<String> {
 /// Checks whether the contacted node is the removed one.
 fn was_removed(remote: &Remote) -> bool {
     let reasons = block_on(async { remote.node()?.readiness().await });
-    reasons.is_ok_and(|reasons| reasons.contains("removed from the cluster"))
+    reasons.is_ok_and(|(_, reasons)| reasons.contains("removed from the cluster"))
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use janua_base::secret::Secret;
+use janua_importers::user::elements;
 use reqwest::Method;
 use serde_json::Value;
 use tokio::sync::watch;
@@ -88,16 +89,19 @@ async fn request_status(client: &Client, operator: &Secret, node: usize) -> Opti
 impl ClusterState {
     /// Converts the response of `GET /admin/cluster` for nodes `node-1`, `node-2` and so on.
     fn of(cluster: &Value, nodes: usize) -> Self {
-        let known = list(&cluster["nodes"]);
+        let known = elements(&cluster["nodes"]);
         let place = |id: &Value| {
             let node = known.iter().find(|node| node["id"] == *id)?;
             let number = node["name"].as_str()?.strip_prefix("node-")?;
             number.parse::<usize>().ok()?.checked_sub(1).filter(|place| *place < nodes)
         };
-        let shards = list(&cluster["shards"]);
+        let shards = elements(&cluster["shards"]);
         let members = known.iter().filter(|node| node["state"] == "member").count();
         let voters = |shard: &Value| {
-            list(&shard["replicas"]).iter().filter(|replica| replica["role"] != "learner").count()
+            elements(&shard["replicas"])
+                .iter()
+                .filter(|replica| replica["role"] != "learner")
+                .count()
         };
         let leaders: Vec<_> = shards.iter().map(|shard| place(&shard["leader"])).collect();
         let is_complete = members == nodes
@@ -105,10 +109,6 @@ impl ClusterState {
             && shards.iter().all(|shard| voters(shard) == replicas(nodes));
         Self { leaders, is_complete }
     }
-}
-
-fn list(value: &Value) -> &[Value] {
-    value.as_array().map(Vec::as_slice).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -13,6 +13,7 @@ use tokio::task::JoinSet;
 use super::client::{Client, Credential, Outcome, Request};
 use super::facts::Fact;
 use crate::failure::{Failure, failed};
+use crate::table::text;
 
 /// Number of tenants, so that the load spreads over several shards.
 const TENANTS: usize = 6;
@@ -88,8 +89,8 @@ async fn create_tenants(
         };
         match workload.client.send(&request, None).await.1 {
             Outcome::Success(data) => tenants.push(Arc::new(Tenant {
-                publishable_key: text(&data, "publishableKey"),
-                secret_key: text(&data, "secretKey"),
+                publishable_key: text(&data["publishableKey"]),
+                secret_key: text(&data["secretKey"]),
             })),
             Outcome::Rejection(status, code) => {
                 return Err(failed(format!("a tenant was refused: {status} {code}")));
@@ -151,7 +152,7 @@ impl Account<'_> {
 
     async fn register(&mut self) -> Option<()> {
         let (node, data) = self.send_password("/auth/register").await?;
-        let fact = Fact::Account { id: text(&data["user"], "id"), email: self.email.clone() };
+        let fact = Fact::Account { id: text(&data["user"]["id"]), email: self.email.clone() };
         self.facts.push((node, fact));
         Some(())
     }
@@ -180,9 +181,9 @@ impl Account<'_> {
     }
 
     fn record_session(&mut self, node: usize, tokens: &Value) -> Tokens {
-        let access = text(tokens, "accessToken");
+        let access = text(&tokens["accessToken"]);
         self.facts.push((node, Fact::ActiveSession { token: access.clone() }));
-        Tokens { access, refresh: text(tokens, "refreshToken") }
+        Tokens { access, refresh: text(&tokens["refreshToken"]) }
     }
 
     async fn read(&self, session: &Tokens) {
@@ -239,8 +240,4 @@ impl Account<'_> {
             }
         }
     }
-}
-
-fn text(value: &Value, name: &str) -> String {
-    value[name].as_str().unwrap_or_default().to_owned()
 }
