@@ -3,9 +3,7 @@
 use std::future::pending;
 use std::io::{self, IsTerminal};
 
-use crossterm::event::{
-    Event as TerminalEvent, EventStream, KeyCode, KeyEvent, KeyEventKind, KeyModifiers,
-};
+use crossterm::event::{Event as TerminalEvent, EventStream, KeyCode, KeyEventKind, KeyModifiers};
 use futures::StreamExt;
 use ratatui::DefaultTerminal;
 use serde::Serialize;
@@ -14,23 +12,6 @@ use super::state::{Phase, State};
 use super::view;
 use crate::failure::{Failure, failed};
 use crate::output::print;
-
-/// An action that a key triggers.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Action {
-    /// Select this node.
-    Choose(usize),
-    /// Select the previous node.
-    ChoosePrevious,
-    /// Select the next node.
-    ChooseNext,
-    /// Kill the selected node, or restart it.
-    KillOrRestart,
-    /// Suspend the selected node, or resume it.
-    StopOrContinue,
-    /// End the demo.
-    Quit,
-}
 
 /// The output of the demo.
 pub enum Display {
@@ -98,29 +79,22 @@ impl Display {
         }
     }
 
-    /// Waits for the next key that triggers an action.
-    pub async fn next_action(&mut self) -> Action {
-        match self {
-            Self::Screen(screen) => screen.next_action().await,
-            Self::Lines => pending().await,
-        }
-    }
-}
-
-impl Screen {
-    async fn next_action(&mut self) -> Action {
-        loop {
-            match self.keys.next().await {
-                Some(Ok(TerminalEvent::Key(key))) if key.kind == KeyEventKind::Press => {
-                    if let Some(action) = action_for(key) {
-                        return action;
-                    }
+    /// Waits for the next key. Ctrl-C and a closed terminal count as Escape.
+    pub async fn next_key(&mut self) -> KeyCode {
+        let Self::Screen(screen) = self else { return pending().await };
+        while let Some(Ok(event)) = screen.keys.next().await {
+            if let TerminalEvent::Key(key) = event
+                && key.kind == KeyEventKind::Press
+            {
+                if !key.modifiers.contains(KeyModifiers::CONTROL) {
+                    return key.code;
+                } else if key.code == KeyCode::Char('c') {
+                    // In raw mode, Ctrl-C is a key event instead of a signal.
+                    break;
                 }
-                Some(Ok(_)) => {}
-                // The terminal was closed.
-                Some(Err(_)) | None => return Action::Quit,
             }
         }
+        KeyCode::Esc
     }
 }
 
@@ -130,43 +104,6 @@ impl Drop for Screen {
     }
 }
 
-fn action_for(key: KeyEvent) -> Option<Action> {
-    if key.modifiers.contains(KeyModifiers::CONTROL) {
-        // In raw mode, Ctrl-C is a key event instead of a signal.
-        return (key.code == KeyCode::Char('c')).then_some(Action::Quit);
-    }
-    match key.code {
-        KeyCode::Char('q') | KeyCode::Esc => Some(Action::Quit),
-        KeyCode::Char('k') => Some(Action::KillOrRestart),
-        KeyCode::Char('s') => Some(Action::StopOrContinue),
-        KeyCode::Up | KeyCode::Left => Some(Action::ChoosePrevious),
-        KeyCode::Down | KeyCode::Right => Some(Action::ChooseNext),
-        KeyCode::Char(digit) => {
-            let number = digit.to_digit(10)?.checked_sub(1)?;
-            usize::try_from(number).ok().map(Action::Choose)
-        }
-        _ => None,
-    }
-}
-
 fn unusable(error: io::Error) -> Failure {
     failed(format!("the terminal cannot be used: {error} (--json needs none)"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_key_triggers_its_action() {
-        let plain = |code| action_for(KeyEvent::new(code, KeyModifiers::NONE));
-        assert_eq!(plain(KeyCode::Char('1')), Some(Action::Choose(0)));
-        assert_eq!(plain(KeyCode::Char('k')), Some(Action::KillOrRestart));
-        assert_eq!(plain(KeyCode::Char('s')), Some(Action::StopOrContinue));
-        assert_eq!(plain(KeyCode::Char('q')), Some(Action::Quit));
-        assert_eq!(plain(KeyCode::Char('0')), None);
-        let control = |code| action_for(KeyEvent::new(code, KeyModifiers::CONTROL));
-        assert_eq!(control(KeyCode::Char('c')), Some(Action::Quit));
-        assert_eq!(control(KeyCode::Char('k')), None);
-    }
 }

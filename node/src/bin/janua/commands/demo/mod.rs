@@ -4,7 +4,6 @@
 mod client;
 mod display;
 mod facts;
-mod faults;
 mod monitor;
 mod nodes;
 mod runner;

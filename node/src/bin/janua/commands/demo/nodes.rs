@@ -4,7 +4,7 @@
 //! Invariant: dropping `Nodes` ends all node processes and removes their directory. Each node also
 //! exits when its standard input closes, even if the demo was killed with signal 9.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::os::unix::fs::OpenOptionsExt;
@@ -21,37 +21,21 @@ use tempfile::TempDir;
 use toml::Table;
 use zeroize::Zeroizing;
 
+use super::state::{Condition, NodeState};
 use crate::failure::{Failure, failed};
-
-/// State of a node's process.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ProcessState {
-    /// Killed, or not started yet.
-    Killed,
-    Running,
-    /// Suspended with SIGSTOP.
-    Stopped,
-    /// Exited by itself.
-    Exited,
-}
 
 /// A node and its process, which is killed on drop.
 pub struct NodeProcess {
-    /// The value of `node.name`.
-    pub name: String,
-    /// Address of the API.
-    pub address: SocketAddr,
-    pub state: ProcessState,
+    pub state: NodeState,
+    program: PathBuf,
     config: PathBuf,
-    log: PathBuf,
     child: Option<Child>,
 }
 
 /// All nodes of the demo.
 pub struct Nodes {
-    program: PathBuf,
     // Declared, and so dropped, before the directory that they write to.
-    nodes: Vec<NodeProcess>,
+    pub all: Vec<NodeProcess>,
     directory: TempDir,
     /// The operator token of the cluster.
     pub operator_token: Secret,
@@ -89,109 +73,87 @@ impl Nodes {
             let settings = Table::try_from(settings).map_err(unusable)?;
             let config = directory.path().join(format!("{name}.toml"));
             write_private(&config, &settings).map_err(unusable)?;
-            let log = directory.path().join(format!("{name}.log"));
-            let (address, state, child) = (http[number], ProcessState::Killed, None);
-            nodes.push(NodeProcess { name, address, state, config, log, child });
+            let state = NodeState { name, address: http[number], condition: Condition::Killed };
+            nodes.push(NodeProcess { state, program: program.clone(), config, child: None });
         }
-        Ok(Self { program, nodes, directory, operator_token })
-    }
-
-    /// Returns all nodes.
-    pub fn all(&self) -> &[NodeProcess] {
-        &self.nodes
-    }
-
-    /// Detects processes that have exited.
-    pub fn reap(&mut self) {
-        for node in &mut self.nodes {
-            node.reap();
-        }
-    }
-
-    /// Starts a node that has no process.
-    pub fn start(&mut self, node: usize) -> Result<(), Failure> {
-        self.nodes[node].start(&self.program, self.directory.path()).map_err(unusable)
-    }
-
-    /// Kills a node with signal 9.
-    pub fn kill(&mut self, node: usize) {
-        self.nodes[node].kill();
-    }
-
-    /// Suspends a running node, or resumes a suspended one.
-    pub fn stop_or_continue(&mut self, node: usize) -> Result<(), Failure> {
-        self.nodes[node].stop_or_continue().map_err(unusable)
+        Ok(Self { all: nodes, directory, operator_token })
     }
 
     /// Starts or resumes every node that does not run.
     pub fn start_all(&mut self) -> Result<(), Failure> {
-        for number in 0..self.nodes.len() {
-            match self.nodes[number].state {
-                ProcessState::Running => {}
-                ProcessState::Stopped => self.stop_or_continue(number)?,
-                ProcessState::Killed | ProcessState::Exited => self.start(number)?,
-            }
-        }
-        Ok(())
+        self.all.iter_mut().try_for_each(|node| match node.state.condition {
+            Condition::Unready | Condition::Serving => Ok(()),
+            Condition::Stopped => node.stop_or_continue(),
+            Condition::Killed | Condition::Ended => node.start(),
+        })
     }
 
     /// Ends all nodes and removes their directory.
     pub fn close(self) -> Result<(), Failure> {
-        let Self { nodes, directory, .. } = self;
-        drop(nodes);
-        directory.close().map_err(unusable)
+        drop(self.all);
+        self.directory.close().map_err(unusable)
     }
 }
 
 impl NodeProcess {
-    fn reap(&mut self) {
-        let ended = self.child.as_mut().and_then(|child| child.try_wait().ok().flatten());
-        if ended.is_some() {
-            self.child = None;
-            self.state = ProcessState::Exited;
+    /// Updates the condition from the process, and from the last readiness check.
+    pub fn update(&mut self, is_ready: bool) {
+        if self.child.take_if(|child| matches!(child.try_wait(), Ok(Some(_)))).is_some() {
+            self.state.condition = Condition::Ended;
+        } else if matches!(self.state.condition, Condition::Unready | Condition::Serving) {
+            self.state.condition = if is_ready { Condition::Serving } else { Condition::Unready };
         }
     }
 
-    fn start(&mut self, program: &Path, directory: &Path) -> io::Result<()> {
-        let log = private(OpenOptions::new().append(true).create(true)).open(&self.log)?;
-        let mut command = Command::new(program);
+    /// True if the node has no process.
+    pub fn is_down(&self) -> bool {
+        self.child.is_none()
+    }
+
+    /// Starts a node that has no process.
+    pub fn start(&mut self) -> Result<(), Failure> {
+        let (log, directory) = (self.config.with_extension("log"), self.config.with_file_name(""));
+        let log = File::options().append(true).create(true).mode(0o600).open(log);
+        let mut command = Command::new(&self.program);
         command.args(["serve", "--attached", "--config"]).arg(&self.config).current_dir(directory);
         for (name, _) in std::env::vars_os() {
             if name.to_string_lossy().starts_with("JANUA_") {
                 command.env_remove(name);
             }
         }
-        command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log);
+        command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log.map_err(unusable)?);
         // A process group of its own: Ctrl-C reaches only the demo, which ends the nodes itself.
-        self.child = Some(command.process_group(0).spawn()?);
-        self.state = ProcessState::Running;
+        self.child = Some(command.process_group(0).spawn().map_err(unusable)?);
+        self.state.condition = Condition::Unready;
         Ok(())
     }
 
-    fn kill(&mut self) {
+    /// Kills the node with signal 9.
+    pub fn kill(&mut self) {
         if let Some(mut child) = self.child.take() {
             // An error means that the process has already exited.
             let _ = child.kill();
             let _ = child.wait();
         }
-        self.state = ProcessState::Killed;
+        self.state.condition = Condition::Killed;
     }
 
-    fn stop_or_continue(&mut self) -> io::Result<()> {
+    /// Suspends a running node, or resumes a suspended one.
+    pub fn stop_or_continue(&mut self) -> Result<(), Failure> {
         let Some(child) = &self.child else { return Ok(()) };
-        let (signal, state) = match self.state {
-            ProcessState::Stopped => (Signal::CONT, ProcessState::Running),
-            _ => (Signal::STOP, ProcessState::Stopped),
+        let (signal, condition) = match self.state.condition {
+            Condition::Stopped => (Signal::CONT, Condition::Unready),
+            _ => (Signal::STOP, Condition::Stopped),
         };
         // The child has not been waited for, so its process id is still valid.
-        kill_process(Pid::from_child(child), signal)?;
-        self.state = state;
+        kill_process(Pid::from_child(child), signal).map_err(unusable)?;
+        self.state.condition = condition;
         Ok(())
     }
 
     /// Returns the last line of the log.
     pub fn last_log_line(&self) -> String {
-        let log = std::fs::read_to_string(&self.log).unwrap_or_default();
+        let log = std::fs::read_to_string(self.config.with_extension("log")).unwrap_or_default();
         log.lines().next_back().unwrap_or("its log is empty").to_owned()
     }
 }
@@ -207,14 +169,9 @@ pub fn replicas(nodes: usize) -> usize {
     if nodes < 5 { 3 } else { 5 }
 }
 
-/// Restricts a file to its owner.
-fn private(options: &mut OpenOptions) -> &mut OpenOptions {
-    options.mode(0o600)
-}
-
 fn write_private(path: &Path, settings: &Table) -> io::Result<()> {
     let text = Zeroizing::new(settings.to_string());
-    let mut file: File = private(OpenOptions::new().write(true).create_new(true)).open(path)?;
+    let mut file = File::options().write(true).create_new(true).mode(0o600).open(path)?;
     file.write_all(text.as_bytes())
 }
 
@@ -247,12 +204,13 @@ mod tests {
     fn nodes_and_their_directory_are_gone_after_a_panic() {
         let mut nodes = Nodes::prepare(3).unwrap();
         let directory = nodes.directory.path().to_owned();
-        nodes.program = directory.join("program");
-        fs::write(&nodes.program, "#!/bin/sh\nexec sleep 600\n").unwrap();
-        fs::set_permissions(&nodes.program, Permissions::from_mode(0o700)).unwrap();
+        let program = directory.join("program");
+        nodes.all.iter_mut().for_each(|node| node.program.clone_from(&program));
+        fs::write(&program, "#!/bin/sh\nexec sleep 600\n").unwrap();
+        fs::set_permissions(&program, Permissions::from_mode(0o700)).unwrap();
         nodes.start_all().unwrap();
-        nodes.stop_or_continue(1).unwrap();
-        let ids = nodes.all().iter().map(|node| node.child.as_ref().unwrap().id());
+        nodes.all[1].stop_or_continue().unwrap();
+        let ids = nodes.all.iter().map(|node| node.child.as_ref().unwrap().id());
         let processes: Vec<_> = ids.map(|id| PathBuf::from(format!("/proc/{id}"))).collect();
         assert!(processes.iter().all(|process| process.exists()));
         let ended = catch_unwind(AssertUnwindSafe(move || {

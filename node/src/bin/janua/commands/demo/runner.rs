@@ -4,18 +4,17 @@ use std::panic::resume_unwind;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use janua_base::secret::Secret;
+use crossterm::event::KeyCode;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::Demo;
 use super::client::Client;
-use super::display::{Action, Display};
-use super::faults::{Fault, FaultSchedule};
+use super::display::Display;
 use super::monitor::{self, ClusterState};
-use super::nodes::{NodeProcess, Nodes, ProcessState};
-use super::state::{Condition, NodeState, Phase, State};
+use super::nodes::{NodeProcess, Nodes};
+use super::state::{Condition, Phase, State};
 use super::workload::{self, Workload};
 use crate::failure::{Failure, failed};
 
@@ -32,50 +31,38 @@ const VERIFICATION_TIMEOUT: Duration = Duration::from_secs(30);
 const USERS: (usize, usize) = (8, 128);
 
 /// The running demo.
-pub struct Runner {
+pub struct Runner<'a> {
+    command: &'a Demo,
     state: State,
     nodes: Nodes,
     workload: Arc<Workload>,
     seen: watch::Receiver<ClusterState>,
     // Ended, and so aborted, when dropped.
     tasks: JoinSet<Result<(), Failure>>,
-    operator: Secret,
-    people: usize,
-    length: Option<Duration>,
-    kill_every: Option<Duration>,
-    faults: Option<FaultSchedule>,
+    /// Time of the last step of `--kill-every`.
+    last_fault: Instant,
     /// Start of the current phase, or its last progress.
     since: Instant,
 }
 
-impl Runner {
+impl<'a> Runner<'a> {
     /// Starts the nodes and the monitoring.
-    pub fn start(command: &Demo) -> Result<Self, Failure> {
+    pub fn start(command: &'a Demo) -> Result<Self, Failure> {
         let mut nodes = Nodes::prepare(command.nodes.into())?;
-        let bases = nodes.all().iter().map(|node| format!("http://{}", node.address));
+        let bases = nodes.all.iter().map(|node| format!("http://{}", node.state.address));
         let workload = Arc::new(Workload::new(Client::new(bases, command.rate)?));
         nodes.start_all()?;
         let operator = nodes.operator_token.clone();
         let (sender, seen) = watch::channel(ClusterState::default());
         let mut tasks = JoinSet::new();
-        let monitoring = monitor::run(workload.clone(), operator.clone(), sender);
+        let monitoring = monitor::run(workload.clone(), operator, sender);
         tasks.spawn(async {
             monitoring.await;
             Ok(())
         });
-        Ok(Self {
-            state: State::new(nodes.all().iter().map(node_state).collect()),
-            nodes,
-            workload,
-            seen,
-            tasks,
-            operator,
-            people: usize::try_from(command.rate).unwrap_or(USERS.1).clamp(USERS.0, USERS.1),
-            length: command.length,
-            kill_every: command.kill_every,
-            faults: None,
-            since: Instant::now(),
-        })
+        let states = nodes.all.iter().map(|node| node.state.clone()).collect();
+        let (state, now) = (State { nodes: states, ..State::default() }, Instant::now());
+        Ok(Self { command, state, nodes, workload, seen, tasks, last_fault: now, since: now })
     }
 
     /// Runs until the user quits, or until the time is over and all writes are verified.
@@ -85,9 +72,9 @@ impl Runner {
         second.set_missed_tick_behavior(MissedTickBehavior::Skip);
         loop {
             tokio::select! {
-                action = display.next_action() => match action {
-                    Action::Quit => return Ok(()),
-                    action => self.perform(action)?,
+                key = display.next_key() => match key {
+                    KeyCode::Char('q') | KeyCode::Esc => return Ok(()),
+                    key => self.handle_key(key)?,
                 },
                 _ = frame.tick() => {
                     self.update()?;
@@ -115,30 +102,32 @@ impl Runner {
         Ok(self.state)
     }
 
-    fn perform(&mut self, action: Action) -> Result<(), Failure> {
+    fn handle_key(&mut self, key: KeyCode) -> Result<(), Failure> {
         let (selected, count) = (self.state.selected, self.state.nodes.len());
-        match action {
-            Action::Choose(place) if place < count => self.state.selected = place,
-            Action::ChoosePrevious => self.state.selected = (selected + count - 1) % count,
-            Action::ChooseNext => self.state.selected = (selected + 1) % count,
-            Action::KillOrRestart => match self.nodes.all()[selected].state {
-                ProcessState::Running | ProcessState::Stopped => self.kill(selected),
-                ProcessState::Killed | ProcessState::Exited => self.nodes.start(selected)?,
-            },
-            Action::StopOrContinue => self.nodes.stop_or_continue(selected)?,
-            Action::Choose(_) | Action::Quit => {}
+        match key {
+            KeyCode::Up | KeyCode::Left => self.state.selected = (selected + count - 1) % count,
+            KeyCode::Down | KeyCode::Right => self.state.selected = (selected + 1) % count,
+            KeyCode::Char('k') if self.nodes.all[selected].is_down() => {
+                self.nodes.all[selected].start()?
+            }
+            KeyCode::Char('k') => self.kill(selected),
+            KeyCode::Char('s') => self.nodes.all[selected].stop_or_continue()?,
+            KeyCode::Char(digit) => {
+                let place = ('1'..='9').take(count).position(|number| number == digit);
+                self.state.selected = place.unwrap_or(selected);
+            }
+            _ => {}
         }
         Ok(())
     }
 
     fn kill(&mut self, node: usize) {
-        self.nodes.kill(node);
+        self.nodes.all[node].kill();
         self.state.kills += 1;
     }
 
     /// Updates the state, and performs the steps that are due.
     fn update(&mut self) -> Result<(), Failure> {
-        self.nodes.reap();
         let is_complete = self.refresh_state();
         let now = Instant::now();
         match self.state.phase {
@@ -146,7 +135,7 @@ impl Runner {
             Phase::Starting => self.check_start(now)?,
             Phase::Working => {
                 self.inject_fault(now)?;
-                if self.length.is_some_and(|length| now - self.since >= length) {
+                if self.command.length.is_some_and(|length| now - self.since >= length) {
                     self.end_work(now)?;
                 }
             }
@@ -158,40 +147,31 @@ impl Runner {
 
     /// Copies the last observed state; returns true if the cluster is complete.
     fn refresh_state(&mut self) -> bool {
-        let client = &self.workload.client;
-        let nodes = self.nodes.all().iter().enumerate();
-        let nodes = nodes.map(|(place, node)| match node_state(node) {
-            node if node.condition == Condition::Unready && client.is_ready(place) => {
-                NodeState { condition: Condition::Serving, ..node }
-            }
-            node => node,
-        });
-        self.state.nodes = nodes.collect();
+        for (place, node) in self.nodes.all.iter_mut().enumerate() {
+            node.update(self.workload.client.is_ready(place));
+            self.state.nodes[place].condition = node.state.condition;
+        }
         let seen = self.seen.borrow();
         self.state.leaders.clone_from(&seen.leaders);
         seen.is_complete && self.state.all_serve()
     }
 
     fn begin(&mut self, now: Instant) {
-        self.tasks.spawn(workload::run(self.workload.clone(), self.operator.clone(), self.people));
-        self.faults = self.kill_every.map(|every| FaultSchedule::new(every, now));
+        let users = (self.command.rate as usize).clamp(USERS.0, USERS.1);
+        let operator = self.nodes.operator_token.clone();
+        self.tasks.spawn(workload::run(self.workload.clone(), operator, users));
+        self.last_fault = now;
         self.state.phase = Phase::Working;
         self.since = now;
     }
 
     fn check_start(&self, now: Instant) -> Result<(), Failure> {
-        if let Some(node) = self.nodes.all().iter().find(|node| node.state == ProcessState::Exited)
-        {
-            return Err(failed(format!("{} exited: {}", node.name, node.last_log_line())));
+        let nodes = &self.nodes.all;
+        if let Some(node) = nodes.iter().find(|node| node.state.condition == Condition::Ended) {
+            return Err(failed(format!("{} exited: {}", node.state.name, node.last_log_line())));
         }
         if now - self.since > START_TIMEOUT {
-            let logs = self
-                .nodes
-                .all()
-                .iter()
-                .map(NodeProcess::last_log_line)
-                .collect::<Vec<_>>()
-                .join("; ");
+            let logs = nodes.iter().map(NodeProcess::last_log_line).collect::<Vec<_>>().join("; ");
             return Err(failed(format!(
                 "the nodes did not form a cluster within {START_TIMEOUT:?}; last log lines: {logs}"
             )));
@@ -199,16 +179,16 @@ impl Runner {
         Ok(())
     }
 
+    /// Kills each node in turn, and restarts it halfway to the next kill. At most one is down, so a quorum remains.
     fn inject_fault(&mut self, now: Instant) -> Result<(), Failure> {
-        let Some(faults) = &mut self.faults else { return Ok(()) };
-        let nodes = self.nodes.all();
-        let gone =
-            |node: &NodeProcess| matches!(node.state, ProcessState::Killed | ProcessState::Exited);
-        let down = nodes.iter().position(gone);
-        match faults.due(now, nodes.len(), down, self.state.all_serve()) {
-            Some(Fault::Kill(node)) => self.kill(node),
-            Some(Fault::Restart(node)) => self.nodes.start(node)?,
-            None => {}
+        if self.command.kill_every.is_none_or(|every| now - self.last_fault < every / 2) {
+            return Ok(());
+        }
+        self.last_fault = now;
+        if let Some(node) = self.nodes.all.iter_mut().find(|node| node.is_down()) {
+            node.start()?;
+        } else if self.state.all_serve() {
+            self.kill(self.state.kills as usize % self.nodes.all.len());
         }
         Ok(())
     }
@@ -246,15 +226,4 @@ impl Runner {
         }
         Ok(())
     }
-}
-
-/// Converts the state of a process, without a readiness check.
-fn node_state(node: &NodeProcess) -> NodeState {
-    let condition = match node.state {
-        ProcessState::Running => Condition::Unready,
-        ProcessState::Stopped => Condition::Stopped,
-        ProcessState::Killed => Condition::Killed,
-        ProcessState::Exited => Condition::Ended,
-    };
-    NodeState { name: node.name.clone(), address: node.address, condition }
 }

@@ -11,7 +11,7 @@ use super::statistics::Counts;
 pub const HISTORY_SECONDS: usize = 120;
 
 /// The complete state.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct State {
     /// Current phase.
@@ -40,10 +40,11 @@ pub struct State {
 }
 
 /// Phase of the demo.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Phase {
     /// The nodes form a cluster.
+    #[default]
     Starting,
     /// The simulated users send requests.
     Working,
@@ -74,27 +75,13 @@ pub enum Condition {
     Serving,
     /// Suspended; the other nodes cannot distinguish it from a slow one.
     Stopped,
+    /// Killed, or not started yet.
     Killed,
     /// Exited by itself, which is an error.
     Ended,
 }
 
 impl State {
-    /// Creates the initial state.
-    pub fn new(nodes: Vec<NodeState>) -> Self {
-        Self {
-            phase: Phase::Starting,
-            seconds: 0,
-            nodes,
-            leaders: Vec::new(),
-            requests_per_second: 0,
-            history: VecDeque::new(),
-            kills: 0,
-            counts: Counts::default(),
-            selected: 0,
-        }
-    }
-
     /// Updates the counters once per second.
     pub fn update_counts(&mut self, counts: Counts) {
         self.requests_per_second = counts.answered - self.counts.answered;
@@ -137,7 +124,7 @@ mod tests {
 
     #[test]
     fn the_request_rate_is_the_difference_of_the_counters() {
-        let mut state = State::new(Vec::new());
+        let mut state = State::default();
         for answered in [5, 12] {
             state.update_counts(Counts { answered, ..Counts::default() });
         }

@@ -152,12 +152,15 @@ mod tests {
             node(2, Condition::Killed),
             node(3, Condition::Stopped),
         ];
-        let mut state = State::new(nodes);
-        state.phase = Phase::Working;
-        state.seconds = 83;
-        state.leaders = vec![Some(0), None, Some(2), Some(0)];
-        state.kills = 4;
-        state.selected = 1;
+        let mut state = State {
+            nodes,
+            phase: Phase::Working,
+            seconds: 83,
+            leaders: vec![Some(0), None, Some(2), Some(0)],
+            kills: 4,
+            selected: 1,
+            ..State::default()
+        };
         let counts = Counts { answered: 57, acknowledged: 20, checked: 18, ..Counts::default() };
         state.update_counts(counts);
         state
