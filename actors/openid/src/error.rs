@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use janua_actors::error::RequestError;
 use janua_base::error::StorageError;
+use janua_base::named_enum;
 use janua_openid_state::Denial;
 use janua_state::frame::command::Rejection;
 
@@ -17,62 +18,32 @@ pub fn shorten(text: &mut String) {
     }
 }
 
-/// The value of the parameter `error`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ErrorCode {
-    InvalidRequest,
-    InvalidClient,
-    InvalidGrant,
-    UnauthorizedClient,
-    UnsupportedGrantType,
-    UnsupportedResponseType,
-    InvalidScope,
-    InvalidTarget,
-    AccessDenied,
-    AuthorizationPending,
-    SlowDown,
-    ExpiredToken,
-    InvalidDpopProof,
-    InvalidToken,
-    InsufficientScope,
-    InvalidRedirectUri,
-    InvalidClientMetadata,
-    RequestNotSupported,
-    RequestUriNotSupported,
-    InvalidRequestUri,
-    LoginRequired,
-    ConsentRequired,
-    InteractionRequired,
-}
-
-impl ErrorCode {
-    /// The text form.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::InvalidRequest => "invalid_request",
-            Self::InvalidClient => "invalid_client",
-            Self::InvalidGrant => "invalid_grant",
-            Self::UnauthorizedClient => "unauthorized_client",
-            Self::UnsupportedGrantType => "unsupported_grant_type",
-            Self::UnsupportedResponseType => "unsupported_response_type",
-            Self::InvalidScope => "invalid_scope",
-            Self::InvalidTarget => "invalid_target",
-            Self::AccessDenied => "access_denied",
-            Self::AuthorizationPending => "authorization_pending",
-            Self::SlowDown => "slow_down",
-            Self::ExpiredToken => "expired_token",
-            Self::InvalidDpopProof => "invalid_dpop_proof",
-            Self::InvalidToken => "invalid_token",
-            Self::InsufficientScope => "insufficient_scope",
-            Self::InvalidRedirectUri => "invalid_redirect_uri",
-            Self::InvalidClientMetadata => "invalid_client_metadata",
-            Self::RequestNotSupported => "request_not_supported",
-            Self::RequestUriNotSupported => "request_uri_not_supported",
-            Self::InvalidRequestUri => "invalid_request_uri",
-            Self::LoginRequired => "login_required",
-            Self::ConsentRequired => "consent_required",
-            Self::InteractionRequired => "interaction_required",
-        }
+named_enum! {
+    /// The value of the parameter `error`.
+    ErrorCode {
+        InvalidRequest = "invalid_request",
+        InvalidClient = "invalid_client",
+        InvalidGrant = "invalid_grant",
+        UnauthorizedClient = "unauthorized_client",
+        UnsupportedGrantType = "unsupported_grant_type",
+        UnsupportedResponseType = "unsupported_response_type",
+        InvalidScope = "invalid_scope",
+        InvalidTarget = "invalid_target",
+        AccessDenied = "access_denied",
+        AuthorizationPending = "authorization_pending",
+        SlowDown = "slow_down",
+        ExpiredToken = "expired_token",
+        InvalidDpopProof = "invalid_dpop_proof",
+        InvalidToken = "invalid_token",
+        InsufficientScope = "insufficient_scope",
+        InvalidRedirectUri = "invalid_redirect_uri",
+        InvalidClientMetadata = "invalid_client_metadata",
+        RequestNotSupported = "request_not_supported",
+        RequestUriNotSupported = "request_uri_not_supported",
+        InvalidRequestUri = "invalid_request_uri",
+        LoginRequired = "login_required",
+        ConsentRequired = "consent_required",
+        InteractionRequired = "interaction_required",
     }
 }
 

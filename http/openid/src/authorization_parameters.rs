@@ -62,7 +62,7 @@ pub(crate) fn callback(
         [object.as_deref().and_then(claimed_response_mode), parameter(text, "response_mode")];
     let mode = modes.iter().flatten().find_map(|name| ResponseMode::parse(name));
     let state = parameter(text, "state").filter(|state| check_length("state", state).is_ok());
-    Ok(Callback { redirect_uri, state, mode: mode.unwrap_or_default() })
+    Ok(Callback { redirect_uri, state, mode: mode.unwrap_or(ResponseMode::Query) })
 }
 
 /// Validates a request. `pushed` is its secret, if it comes from `/par`.

@@ -55,7 +55,7 @@ async fn metadata(call: Call, _: Empty) -> Result<Raw, Error> {
         "scopes_supported": scopes::STANDARD,
         "claims_supported": CLAIMS.split(' ').collect::<Vec<_>>(),
         "response_types_supported": ["code"],
-        "response_modes_supported": ResponseMode::NAMES,
+        "response_modes_supported": ResponseMode::ALL.map(ResponseMode::name),
         "grant_types_supported": GrantType::ALL.map(GrantType::name),
         "subject_types_supported": ["public"],
         "acr_values_supported": [ACR_SINGLE, ACR_MFA],

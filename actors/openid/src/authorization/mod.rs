@@ -11,6 +11,7 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_base::named_enum;
 use janua_base::pkce::Challenge;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
@@ -92,23 +93,12 @@ pub struct Callback {
     pub mode: ResponseMode,
 }
 
-/// The place of the parameters of a response (OAuth 2.0 Multiple Response Type Encoding Practices §2.1).
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ResponseMode {
-    #[default]
-    Query,
-    Fragment,
-    FormPost,
-}
-
-impl ResponseMode {
-    /// The values of the parameter `response_mode`.
-    pub const NAMES: [&str; 3] = ["query", "fragment", "form_post"];
-
-    /// Finds the mode with this name.
-    pub fn parse(name: &str) -> Option<Self> {
-        let mut modes = Self::NAMES.into_iter().zip([Self::Query, Self::Fragment, Self::FormPost]);
-        modes.find_map(|(known, mode)| (known == name).then_some(mode))
+named_enum! {
+    /// The place of the parameters of a response (OAuth 2.0 Multiple Response Type Encoding Practices §2.1).
+    ResponseMode {
+        Query = "query",
+        Fragment = "fragment",
+        FormPost = "form_post",
     }
 }
 

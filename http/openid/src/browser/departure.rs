@@ -114,7 +114,7 @@ impl Departure {
         let first = match &result {
             Ok(code) => vec![("code", code.expose())],
             Err(OAuthError::Rejected(code, reason)) => {
-                vec![("error", code.as_str()), ("error_description", reason.as_ref())]
+                vec![("error", code.name()), ("error_description", reason.as_ref())]
             }
             Err(OAuthError::Request(error)) => return Err(error.clone().into()),
         };

@@ -160,7 +160,7 @@ pub(super) fn problem(page: &Page, mut subject: Subject, error: OAuthError) -> R
     for text in [&mut subject.client_id, &mut subject.redirect_uri].into_iter().flatten() {
         shorten(text);
     }
-    let template = Problem { page: frame, t, subject, code: code.as_str(), reason: &reason };
+    let template = Problem { page: frame, t, subject, code: code.name(), reason: &reason };
     show_without_form(page, StatusCode::BAD_REQUEST, &template)
 }
 

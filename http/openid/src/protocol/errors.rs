@@ -30,9 +30,9 @@ pub(crate) const NO_TOKEN: Code = Code::Extension(&row(
 macro_rules! rows {
     ($code:expr; $($own:ident = $status:ident),*; $($other:ident)*) => {
         match $code {
-            $(ErrorCode::$own => const { &row(StatusCode::$status, ErrorCode::$own.as_str(), "") },)*
+            $(ErrorCode::$own => const { &row(StatusCode::$status, ErrorCode::$own.name(), "") },)*
             $(ErrorCode::$other => {
-                const { &row(StatusCode::BAD_REQUEST, ErrorCode::$other.as_str(), "") }
+                const { &row(StatusCode::BAD_REQUEST, ErrorCode::$other.name(), "") }
             })*
         }
     };
@@ -66,16 +66,14 @@ pub(super) fn response(
         (Code::Extension(_), _) => code.as_str(),
         (Code::QuotaExceeded, _) | (_, 429 | 503 | 507) => "temporarily_unavailable",
         (_, 500..) => "server_error",
-        _ => ErrorCode::InvalidRequest.as_str(),
+        _ => ErrorCode::InvalidRequest.name(),
     };
     let is_allowed = |letter: &char| matches!(letter, ' '..='~') && !matches!(letter, '"' | '\\');
     let description: String = error.in_one_line().chars().filter(is_allowed).collect();
     let is_userinfo = endpoint.is_some_and(userinfo::takes_access_token);
     let status = match code {
         Code::UnsupportedMediaType => StatusCode::BAD_REQUEST,
-        _ if is_userinfo && name == ErrorCode::InvalidDpopProof.as_str() => {
-            StatusCode::UNAUTHORIZED
-        }
+        _ if is_userinfo && name == ErrorCode::InvalidDpopProof.name() => StatusCode::UNAUTHORIZED,
         _ => code.status(),
     };
     let has_scheme = |scheme| authorization(&request.headers, scheme).is_some();
