@@ -159,7 +159,7 @@ impl Provider {
                 Verdict::Accepted(found) => found,
                 Verdict::Denied(Denial::Unknown) => return Ok(None),
                 Verdict::Denied(_) => {
-                    let end = EndRejectedFamily { key };
+                    let end = EndRejectedFamily { key, address: None };
                     if Box::pin(self.tenant.propose(&Context::system(), end)).await? {
                         return Ok(None);
                     }

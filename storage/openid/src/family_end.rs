@@ -3,6 +3,7 @@
 //! Invariant: such an end is committed before a response reports it. The family then stays ended, whatever changes later.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{SessionId, UserId};
@@ -20,6 +21,8 @@ use crate::{Client, ClientId, Failure, Family, FamilyKey, Logout};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndRejectedFamily {
     pub key: FamilyKey,
+    /// The present IP address of a browser, if a trusted proxy has reported it.
+    pub address: Option<IpAddr>,
 }
 
 impl Command for EndRejectedFamily {
@@ -29,12 +32,18 @@ impl Command for EndRejectedFamily {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
         let found = context.get::<Family>(self.key)?.filter(|family| !family.is_refused);
-        let Some(family) = found else { return Ok(true) };
-        match family.live(&context.view(), context.now) {
+        let Some(mut family) = found else { return Ok(true) };
+        match family.live_at(&context.view(), None, self.address, context.now) {
             Ok(_) => return Ok(false),
-            Err(Failure::Denied(_)) => family.end_rejected(context)?,
+            Err(Failure::Denied(_)) => {}
             Err(Failure::Storage(error)) => return Err(error.into()),
         }
+        if self.address.is_some() {
+            // The following steps judge the stored families.
+            family.authorization.address = self.address;
+            context.put::<Family>(self.key, &family)?;
+        }
+        family.end_rejected(context)?;
         Ok(true)
     }
 }

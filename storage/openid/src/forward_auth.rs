@@ -8,15 +8,13 @@ use janua_base::error::StorageError;
 use janua_base::ids::SessionId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::command::{ApplyError, Class, Command};
-use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::claim_value;
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
-use crate::{Authorization, Client, Denial, Failure, Family, FamilyKey, LiveFamily, UserClaims};
+use crate::{Authorization, Client, Denial, Failure, Family, LiveFamily, UserClaims};
 
 /// The field `forwardAuth` of a client.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,34 +115,5 @@ impl Family {
     ) -> Result<bool, StorageError> {
         Ok(view.contains::<Session>(self.session_key())?
             && self.authorization_at(address).refusal(view, client, None)?.is_some())
-    }
-}
-
-/// Ends a family whose cookie a check has rejected. The reply is false if the family is alive.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EndRejectedCookie {
-    pub key: FamilyKey,
-    /// The IP address that a trusted proxy has reported.
-    pub address: Option<IpAddr>,
-}
-
-impl Command for EndRejectedCookie {
-    const NAME: &'static str = "openid.end_rejected_cookie";
-    const CLASS: Class = Class::Logout;
-    type Reply = bool;
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let found = context.get::<Family>(self.key)?.filter(|family| !family.is_refused);
-        let Some(mut family) = found else { return Ok(true) };
-        match family.live_at(&context.view(), None, self.address, context.now) {
-            Ok(_) => return Ok(false),
-            Err(Failure::Denied(_)) => {}
-            Err(Failure::Storage(error)) => return Err(error.into()),
-        }
-        // The following steps judge the stored families.
-        family.authorization = family.authorization_at(self.address);
-        context.put::<Family>(self.key, &family)?;
-        family.end_rejected(context)?;
-        Ok(true)
     }
 }

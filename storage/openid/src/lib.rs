@@ -64,7 +64,7 @@ pub use self::diagnosis::Diagnosis;
 pub use self::exchange::{Exchange, ExchangeRule, LiveExchange};
 pub use self::family::{Family, FamilyKey, Issuance, Lifetimes, NewFamily, RevokeFamily};
 pub use self::family_end::EndRejectedFamily;
-pub use self::forward_auth::{EndRejectedCookie, ForwardAuth};
+pub use self::forward_auth::ForwardAuth;
 pub use self::grant::{Grant, GrantInfo, RevokeGrant};
 pub use self::groups::{GroupLimits, Groups};
 pub use self::keys::{AddKeys, IssuerKeys};
@@ -123,7 +123,6 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<Refresh>(),
         CommandType::of::<RevokeFamily>(),
         CommandType::of::<EndRejectedFamily>(),
-        CommandType::of::<EndRejectedCookie>(),
         CommandType::of::<RevokeGrant>(),
         CommandType::of::<Spend>(),
         CommandType::of::<SpendInLogin>(),

@@ -15,7 +15,7 @@ use janua_actors::session::Usage;
 use janua_base::refresh_token::RefreshToken;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_openid_state::{
-    Client, Denial, EndRejectedCookie, Family, ForwardAuth, GroupLimits, Verdict, scopes,
+    Client, Denial, EndRejectedFamily, Family, ForwardAuth, GroupLimits, Verdict, scopes,
 };
 use janua_state::identity::organizations::Timeouts;
 use janua_state::identity::sessions::{RecordVisit, Session};
@@ -99,7 +99,7 @@ impl ProxiedSite {
                     Err(error) => Err(error),
                 };
             }
-            let end = EndRejectedCookie { key: family.key(), address };
+            let end = EndRejectedFamily { key: family.key(), address };
             if family.is_refused || provider.tenant.propose(&Context::system(), end).await? {
                 let is_denied =
                     provider.read(|view| family.is_denied_at(view, &self.client, address));

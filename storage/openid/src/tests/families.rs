@@ -213,7 +213,7 @@ fn a_rule_of_an_organization_ends_the_tokens_of_its_client_for_good() {
         scene.authorize(3, within("openid offline_access"));
         scene.authorize(4, within("openid"));
         scene.propose_as(acting(1), issue_code(5, within("openid"))).unwrap();
-        let end = EndRejectedFamily { key: (user(1), (APP, session(4))) };
+        let end = EndRejectedFamily { key: (user(1), (APP, session(4))), address: None };
         assert_eq!(scene.propose(end.clone()), Ok(false));
         set_rule(&mut scene, true);
         assert_eq!(scene.issue(refresh(3, 3, 6)), Err(Denial::Ended));
@@ -250,7 +250,7 @@ fn an_idle_timeout_ends_the_session_and_notifies_its_clients() {
         |scene| {
             scene.configure(|settings| settings.session_timeout = Some(None));
             let key = (user(1), (APP, session(3)));
-            assert_eq!(scene.propose(EndRejectedFamily { key }), Ok(true));
+            assert_eq!(scene.propose(EndRejectedFamily { key, address: None }), Ok(true));
         },
     ];
     for end in ends {

@@ -28,7 +28,7 @@ fn a_cookie_is_no_token_and_ends_outside_its_network_and_its_origin() {
 
     let key = (user(1), (APP, session(2)));
     for (address, has_ended) in [(None, false), (inside, false), (outside, true), (inside, true)] {
-        assert_eq!(scene.propose(EndRejectedCookie { key, address }), Ok(has_ended));
+        assert_eq!(scene.propose(EndRejectedFamily { key, address }), Ok(has_ended));
     }
     scene.change_client(|client| client.access = AccessRule::OPEN);
     assert!(!scene.is_alive(2) && scene.is_alive(3));
