@@ -3,28 +3,17 @@
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_base::ids::{OrganizationId, SessionId, UserId};
+use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_openid_state::{
-    Access, Approval, Client, ClientId, CodeBinding, Grant, GrantId, IssueCode, OpenPushed, Push,
+    Access, Approval, Client, ClientId, CodeBinding, Grant, IssueCode, OpenPushed, Push,
     PushedRequest, SubjectSource,
 };
 use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 
 use crate::token::ID_TOKEN;
-use crate::{OAuthError, Provider, jwt};
-
-/// The decision of the current user to authorize a client.
-#[derive(Debug, Clone)]
-pub struct Decision<'a> {
-    pub client: &'a Client,
-    pub access: Access,
-    /// The organization of the request.
-    pub organization: Option<OrganizationId>,
-    /// True if the user has consented in this request.
-    pub has_consented: bool,
-}
+use crate::{CodeRequest, OAuthError, Provider, jwt};
 
 /// The content of an ID token of this provider, which may have expired.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -59,33 +48,22 @@ impl Provider {
     }
 
     /// Issues a code in the session of the context, and records the grant. The code uses up a pushed request.
-    pub async fn issue_code(
+    pub(crate) async fn issue_code(
         &self,
         context: &Context,
-        decision: Decision<'_>,
-        binding: CodeBinding,
-        pushed: Option<&Secret>,
+        approval: Approval,
+        request: &CodeRequest,
     ) -> Result<Secret, RequestError> {
         let issued = self.tenant.propose_with(context, async {
             let code = self.tenant.new_secret(Purpose::ClientCode);
-            let (approval, pushed) = (self.approval(context, decision), pushed.map(Secret::hash));
+            let CodeRequest { callback, challenge, nonce, dpop_key, pushed } = request.clone();
+            let binding =
+                CodeBinding { redirect_uri: callback.redirect_uri, challenge, nonce, dpop_key };
+            let pushed = pushed.map(|reference| Secret::given(&reference).hash());
             let issue = IssueCode { code: code.hash(), approval, binding, pushed };
             Ok(PreparedCommand::new(&issue)?.with_secrets(code))
         });
         Ok(issued.await?.with_secrets()?.1)
-    }
-
-    pub(crate) fn approval(&self, context: &Context, decision: Decision<'_>) -> Approval {
-        let Decision { client, access, organization, has_consented } = decision;
-        Approval {
-            client: client.into(),
-            access,
-            organization,
-            has_consented,
-            address: context.ip,
-            grant: self.tenant.new_id(GrantId::new),
-            max_grants: self.shared.options.grants_per_user,
-        }
     }
 
     /// Stores the parameters of an authorization request, and returns its reference.

@@ -63,11 +63,11 @@ use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
 use serde::Deserialize;
 
 pub use self::access_token::{PresentedAccessToken, claimed_client};
-pub use self::approvals::{Decision, IdTokenHint};
+pub use self::approvals::IdTokenHint;
 pub use self::authentication::{ASSERTION_TYPES, Credentials, claimed_subject};
 pub use self::authorization::{
-    AuthorizationRequest, Callback, CodeRequest, Completion, LoginRequirements, Pending, Prompt,
-    ResponseMode, Step, Target,
+    AuthorizationRequest, Callback, CodeRequest, LoginRequirements, Pending, Prompt, ResponseMode,
+    Step, Target,
 };
 pub use self::claims::{ACR_MFA, ACR_SINGLE, CLAIMS};
 pub use self::client_metadata::ClientMetadata;

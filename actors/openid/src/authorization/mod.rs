@@ -15,13 +15,13 @@ use janua_base::named_enum;
 use janua_base::pkce::Challenge;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
-use janua_openid_state::{Access, Client, CodeBinding};
+use janua_openid_state::{Access, Approval, Client, GrantId};
 use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
 
 pub use self::pending::Pending;
 pub use self::steps::Step;
-use crate::{Decision, ErrorCode, OAuthError, Provider, SamlTarget};
+use crate::{ErrorCode, OAuthError, Provider, SamlTarget};
 
 /// A validated request of a client for a user's authorization.
 #[derive(Clone, Serialize, Deserialize)]
@@ -117,45 +117,36 @@ impl AuthorizationRequest {
     }
 }
 
-/// A request whose conditions the session meets.
-pub struct Completion<'a> {
-    pub request: &'a AuthorizationRequest,
-    pub client: &'a Client,
-    pub organization: Option<OrganizationId>,
-    /// True if the user has just pressed the button of the consent page.
-    pub has_consented: bool,
-}
-
 impl Provider {
     /// Completes a request. Returns the code or the `SAMLResponse`; `None` for a device, and without a NameID.
+    /// `has_consented` is true if the user has just pressed the button of the consent page.
     pub async fn authorize(
         &self,
         context: &Context,
         caller: &SessionCaller,
-        completion: Completion<'_>,
+        request: &AuthorizationRequest,
+        client: &Client,
+        organization: Option<OrganizationId>,
+        has_consented: bool,
     ) -> Result<Option<Secret>, OAuthError> {
-        let Completion { request, client, organization, has_consented } = completion;
         let context = &context.by(caller);
-        let decision =
-            Decision { client, access: request.access.clone(), organization, has_consented };
+        let approval = Approval {
+            client: client.into(),
+            access: request.access.clone(),
+            organization,
+            has_consented,
+            address: context.ip,
+            grant: self.tenant.new_id(GrantId::new),
+            max_grants: self.shared.options.grants_per_user,
+        };
         let result = match &request.target {
-            Target::Code(code) => {
-                let binding = CodeBinding {
-                    redirect_uri: code.callback.redirect_uri.clone(),
-                    challenge: code.challenge,
-                    nonce: code.nonce.clone(),
-                    dpop_key: code.dpop_key.clone(),
-                };
-                let pushed = code.pushed.as_deref().map(Secret::given);
-                self.issue_code(context, decision, binding, pushed.as_ref()).await.map(Some)
-            }
+            Target::Code(code) => self.issue_code(context, approval, code).await.map(Some),
             Target::Saml(target) => {
                 let issued =
-                    self.issue_assertion(context, decision, &caller.active.session, target);
+                    self.issue_assertion(context, client, approval, &caller.active.session, target);
                 Box::pin(issued).await.map(|response| response.as_deref().map(Secret::given))
             }
             Target::Device { user_code } => {
-                let approval = self.approval(context, decision);
                 self.decide_device(context, user_code, Some(approval)).await.map(|()| None)
             }
         };

@@ -4,7 +4,9 @@ use janua_actors::context::Context;
 use janua_actors::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
 use janua_actors::error::RequestError;
 use janua_base::ids::SessionId;
-use janua_openid_state::{AttributeFormat, Client, IssueAssertion, MfaRule, NameIdFormat, Saml};
+use janua_openid_state::{
+    Approval, AttributeFormat, Client, IssueAssertion, MfaRule, NameIdFormat, Saml,
+};
 use janua_saml::identity_provider::{self, Assertion, Attribute};
 use janua_saml::{Certificate, is_xml_text};
 use janua_state::frame::command::Rejection;
@@ -14,9 +16,9 @@ use janua_state::identity::users::User;
 use serde_json::Value;
 
 use super::SamlTarget;
+use crate::Provider;
 use crate::custom_claims::to_text;
 use crate::saml_certificates::{unavailable, unreadable};
-use crate::{Decision, Provider};
 
 /// Maximum size of all attributes, as JSON.
 const MAX_ATTRIBUTE_BYTES: usize = 64 * 1024;
@@ -28,11 +30,11 @@ impl Provider {
     pub(crate) async fn issue_assertion(
         &self,
         context: &Context,
-        decision: Decision<'_>,
+        client: &Client,
+        approval: Approval,
         session: &Session,
         target: &SamlTarget,
     ) -> Result<Option<String>, RequestError> {
-        let client = decision.client;
         let saml = client.settings.saml.as_ref().ok_or(Rejection::NotFound)?;
         let organization = client.settings.organization;
         let grants = self.grants_in(organization, session.user).await?;
@@ -59,7 +61,6 @@ impl Provider {
         let recipient = saml.encryption_certificate.as_deref().map(Certificate::from_pem);
         let recipient = recipient.map(|parsed| parsed.ok_or_else(unreadable)).transpose()?;
         let signer = self.saml_signer().await?;
-        let approval = self.approval(context, decision);
         self.tenant.propose(&context.for_step(), IssueAssertion { approval }).await?;
         let response = self.response_to(target);
         let sign = move || response.login_field(&assertion, &signer, recipient.as_ref());

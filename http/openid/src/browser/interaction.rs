@@ -10,9 +10,7 @@ use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::organizations::steps::OrganizationStep;
-use janua_openid_actors::{
-    AuthorizationRequest, Completion, ErrorCode, OAuthError, Provider, Step, Target,
-};
+use janua_openid_actors::{AuthorizationRequest, ErrorCode, OAuthError, Provider, Step, Target};
 use janua_openid_state::Client;
 use janua_pages::hosted_flow::{MAX_PENDING_LENGTH, receiver_of};
 use janua_pages::page::{Page, see_other};
@@ -231,16 +229,20 @@ impl Interaction<'_> {
         }
     }
 
+    /// The browser's session, in a step that follows the login.
+    pub fn signed_in(&self) -> Result<&SessionCaller, Error> {
+        self.caller
+            .as_ref()
+            .ok_or_else(|| Error::internal("a step of an authorization has no user"))
+    }
+
     async fn next_step(&self) -> Result<Step, OAuthError> {
         let Some(caller) = &self.caller else { return Ok(Step::Login) };
         self.provider.next_step(&self.request, &self.client, caller, self.call.client).await
     }
 
     async fn send_verification(mut self) -> Result<Raw, Error> {
-        let caller = self
-            .caller
-            .as_ref()
-            .ok_or_else(|| Error::internal("an email verification has no user"))?;
+        let caller = self.signed_in()?;
         match self.page.send_verification(self.call, caller, PATH).await {
             Err(error) => {
                 self.page.add_error(error)?;
@@ -255,22 +257,20 @@ impl Interaction<'_> {
         organization: Option<OrganizationId>,
         has_consented: bool,
     ) -> Result<Raw, Error> {
-        let caller = self
-            .caller
-            .as_ref()
-            .ok_or_else(|| Error::internal("a completed authorization has no user"))?;
+        let caller = self.signed_in()?;
         let (request, client) = (&self.request, &self.client);
-        let completion = Completion { request, client, organization, has_consented };
-        let code = match self.provider.authorize(&self.call.context(), caller, completion).await {
-            Ok(code) => code,
-            Err(error) => return self.fail(error).await,
-        };
+        let context = self.call.context();
+        let code = self
+            .provider
+            .authorize(&context, caller, request, client, organization, has_consented)
+            .await;
         match code {
-            Some(code) => self.respond(Ok(code)).await,
-            None if matches!(self.request.target, Target::Saml(_)) => {
+            Err(error) => self.fail(error).await,
+            Ok(Some(code)) => self.respond(Ok(code)).await,
+            Ok(None) if matches!(self.request.target, Target::Saml(_)) => {
                 self.show_step(Step::MissingNameId).await
             }
-            None => {
+            Ok(None) => {
                 let t = &self.page.frame.t.openid;
                 views::result(&self.page, "check", &t.device_done_title, &t.device_done_lead)
             }

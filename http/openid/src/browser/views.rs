@@ -143,11 +143,7 @@ fn describe<'a>(
 }
 
 fn visitor_of(interaction: &Interaction<'_>) -> Result<Visitor, Error> {
-    let caller = interaction
-        .caller
-        .as_ref()
-        .ok_or_else(|| Error::internal("a step of an authorization has no user"))?;
-    Ok(Visitor::of(&interaction.page.frame, &caller.active.user.profile))
+    Ok(Visitor::of(&interaction.page.frame, &interaction.signed_in()?.active.user.profile))
 }
 
 /// Shows the error of a request that has no trusted redirect URI.
