@@ -82,7 +82,6 @@ pub use self::forward_auth::{IdentityHeaders, LoginState, ProxiedSite, VisitorCh
 pub use self::jwt::{CLIENT_ALGORITHMS, claimed_response_mode};
 use self::logout::{LogoutMessage, LogoutSender};
 pub use self::realm::REALM_PATHS;
-pub use self::resources::NewResourceServer;
 pub use self::saml_certificates::encrypt_saml_key;
 pub use self::saml_messages::SamlTarget;
 pub use self::sdk_rules::require_same_kind;

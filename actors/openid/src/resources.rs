@@ -9,31 +9,17 @@ use janua_actors::error::RequestError;
 use janua_actors::settings::Settings;
 use janua_base::error::StorageError;
 use janua_openid_state::{
-    CreateResourceServer, ResourceServer, ResourceServerId, RightsHistory, Scope,
-    UpdateResourceServer, same_identifier, scopes,
+    CreateResourceServer, ResourceServer, ResourceServerId, Scope, UpdateResourceServer,
+    same_identifier, scopes,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::Algorithm;
-use janua_state::identity::tenants::claims::ClaimDefinition;
 
 use crate::Provider;
 use crate::client_rules::absolute_uri;
 
 const MAX_SCOPE_BYTES: usize = 128;
-
-/// A resource server to create.
-#[derive(Debug, Clone)]
-pub struct NewResourceServer {
-    pub name: String,
-    pub identifier: String,
-    pub scopes: Vec<Scope>,
-    pub claims: Vec<ClaimDefinition>,
-    pub access_ttl: Option<u32>,
-    pub algorithm: Option<Algorithm>,
-    pub allows_self_registered: bool,
-}
 
 /// Checks the names of scopes (RFC 6749 §3.3).
 fn check_scopes(all: &[Scope]) -> Result<(), RequestError> {
@@ -86,42 +72,29 @@ impl Provider {
     pub async fn create_resource_server(
         &self,
         context: &Context,
-        new: NewResourceServer,
+        mut server: ResourceServer,
     ) -> Result<ResourceServer, RequestError> {
         let settings = self.tenant.settings().await?;
-        let mut server = self.prepare_resource_server(&settings, new)?;
+        self.check_resource_server(&settings, &mut server)?;
         self.check_scope_groups(&mut server.scopes).await?;
         self.tenant.propose(context, CreateResourceServer(server)).await
     }
 
     /// Checks a new resource server for a tenant with these settings.
-    pub fn prepare_resource_server(
+    pub fn check_resource_server(
         &self,
         settings: &Settings,
-        new: NewResourceServer,
-    ) -> Result<ResourceServer, RequestError> {
-        let NewResourceServer { name, identifier, scopes, mut claims, .. } = new;
-        absolute_uri(&identifier).map_err(|rule| RequestError::field("identifier", rule))?;
+        ResourceServer { identifier, scopes, claims, .. }: &mut ResourceServer,
+    ) -> Result<(), RequestError> {
+        absolute_uri(identifier).map_err(|rule| RequestError::field("identifier", rule))?;
         let urls = self.tenant.urls();
         let reserved = [&urls.issuer, &urls.base, &settings.tokens.audience];
-        if reserved.iter().any(|audience| same_identifier(audience, &identifier)) {
+        if reserved.iter().any(|audience| same_identifier(audience, identifier)) {
             let rule = "must differ from the issuer and from the audience of session tokens";
             return Err(RequestError::field("identifier", rule));
         }
-        check_scopes(&scopes)?;
-        custom_claims::validate(&mut claims, TokenKind::Provider)?;
-        Ok(ResourceServer {
-            id: self.tenant.new_id(ResourceServerId::new),
-            name,
-            identifier,
-            scopes,
-            claims,
-            access_ttl: new.access_ttl,
-            algorithm: new.algorithm,
-            allows_self_registered: new.allows_self_registered,
-            history: RightsHistory::default(),
-            created: self.now(),
-        })
+        check_scopes(scopes)?;
+        custom_claims::validate(claims, TokenKind::Provider)
     }
 
     /// Changes a resource server.

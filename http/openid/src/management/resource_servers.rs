@@ -11,7 +11,7 @@ use janua_http::request::{json, validation};
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::types::fields::{CustomClaim, FieldValue, RequiredName};
-use janua_openid_actors::{NewResourceServer, Provider};
+use janua_openid_actors::Provider;
 use janua_openid_state::{
     self as records, CreateResourceServer, DeleteResourceServer, Scope, UpdateResourceServer,
 };
@@ -219,8 +219,12 @@ fn stored(scopes: Vec<ResourceScope>) -> Result<Vec<Scope>, Error> {
     Ok(all)
 }
 
-fn new_server(body: CreateResourceServerRequest) -> Result<NewResourceServer, Error> {
-    Ok(NewResourceServer {
+fn new_server(
+    provider: &Provider,
+    body: CreateResourceServerRequest,
+) -> Result<records::ResourceServer, Error> {
+    Ok(records::ResourceServer {
+        id: provider.tenant().new_id(records::ResourceServerId::new),
         name: body.name.value()?,
         identifier: body.identifier,
         scopes: stored(body.scopes.unwrap_or_default())?,
@@ -228,6 +232,8 @@ fn new_server(body: CreateResourceServerRequest) -> Result<NewResourceServer, Er
         access_ttl: body.access_ttl,
         algorithm: body.access_token_algorithm.map(Into::into),
         allows_self_registered: body.allows_self_registered.unwrap_or_default(),
+        history: records::RightsHistory::default(),
+        created: provider.now(),
     })
 }
 
@@ -252,7 +258,7 @@ async fn create(
     call: Call,
     StrictJson(body, _): StrictJson<CreateResourceServerRequest, ResourceServer>,
 ) -> Result<Created<ResourceServer>, Error> {
-    let new = new_server(body)?;
+    let new = new_server(&provider(&call)?, body)?;
     Ok(Created(provider(&call)?.create_resource_server(&call.context(), new).await?.into()))
 }
 
@@ -326,8 +332,9 @@ impl Section for ResourceServerSection {
         id: Option<&str>,
         fields: CreateResourceServerRequest,
     ) -> Result<String, Error> {
-        let new = Provider::of(plan.tenant)?
-            .prepare_resource_server(&plan.settings, new_server(fields)?)?;
+        let provider = Provider::of(plan.tenant)?;
+        let mut new = new_server(&provider, fields)?;
+        provider.check_resource_server(&plan.settings, &mut new)?;
         let Some(id) = id.and_then(|id| id.parse().ok()) else {
             return Ok(plan.run(CreateResourceServer(new))?.id.to_string());
         };
