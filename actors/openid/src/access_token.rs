@@ -31,14 +31,6 @@ use crate::{DpopProof, ErrorCode, OAuthError, Provider, jwt};
 /// Length of the `jti` of a token of a family, which has three ids. That of an exchanged token is longer.
 const FAMILY_JTI_LENGTH: usize = (3 * 16 + RANDOM_ID_BYTES) / 3 * 4;
 
-/// An access token, as a request to `/userinfo` presents it.
-#[derive(Clone, Copy)]
-pub struct PresentedAccessToken<'a> {
-    pub token: &'a str,
-    /// The proof, if the request has the scheme `DPoP`.
-    pub proof: Option<DpopProof<'a>>,
-}
-
 /// The claims of an access token that the provider itself reads.
 #[derive(Deserialize)]
 pub(crate) struct AccessToken {
@@ -237,22 +229,23 @@ impl Provider {
         Ok(Some(description))
     }
 
-    /// Returns the claims about the user of an access token (OpenID Connect Core §5.3).
+    /// Returns the claims about the user of an access token (OpenID Connect Core §5.3). The scheme `DPoP` has a `proof`.
     pub async fn userinfo(
         &self,
         context: &Context,
-        presented: PresentedAccessToken<'_>,
+        presented: &str,
+        proof: Option<DpopProof<'_>>,
     ) -> Result<Value, OAuthError> {
         let ended = || invalid_token("The access token is invalid, expired or revoked");
-        let token = self.verify(presented.token).await?.ok_or_else(ended)?;
-        match (&token.cnf, presented.proof) {
+        let token = self.verify(presented).await?.ok_or_else(ended)?;
+        match (&token.cnf, proof) {
             (None, None) => {}
             (None, Some(_)) => return Err(invalid_token("Send this token with the scheme Bearer")),
             (Some(_), None) => {
                 return Err(invalid_token("Send this token with the scheme DPoP and a proof"));
             }
             (Some(bound), Some(proof)) => {
-                let accepted = Box::pin(self.accept_proof(context, proof, Some(presented.token)));
+                let accepted = Box::pin(self.accept_proof(context, proof, Some(presented)));
                 if accepted.await? != bound.jkt {
                     return Err(invalid_token("The token is bound to another DPoP key"));
                 }

@@ -43,11 +43,6 @@ struct Assertion {
     nbf: Option<f64>,
 }
 
-/// The client that an unverified assertion names.
-pub fn claimed_subject(assertion: &str) -> Option<String> {
-    jwt::claims::<Value>(assertion)?["sub"].as_str().map(String::from)
-}
-
 /// The values of a claim `aud`, which is one text or a list.
 pub(crate) fn audiences(aud: &Value) -> &[Value] {
     aud.as_array().map_or(std::slice::from_ref(aud), Vec::as_slice)

@@ -84,16 +84,6 @@ pub(crate) struct AddedClaims {
     pub roles: TokenRoles,
 }
 
-/// A request to evaluate claims without a token.
-pub struct ClaimPreview {
-    pub user: UserId,
-    /// `None` for a session token.
-    pub client: Option<Client>,
-    pub organization: Option<OrganizationId>,
-    /// `None` for the saved claims.
-    pub claims: Option<Vec<ClaimDefinition>>,
-}
-
 impl Provider {
     /// Evaluates the claims of a client, and those of its resource server, which take precedence.
     ///
@@ -138,13 +128,17 @@ impl Provider {
     }
 
     /// Evaluates claims as if the user had signed in with a password now, and had granted all scopes of the client.
+    /// Without a client, they are those of a session token; without `claims`, the saved ones.
     /// The second result is the unsigned assertion of a SAML application.
     pub async fn preview_claims(
         &self,
-        preview: ClaimPreview,
+        id: UserId,
+        client: Option<Client>,
+        organization: Option<OrganizationId>,
+        claims: Option<Vec<ClaimDefinition>>,
     ) -> Result<(ClaimResults, Option<String>), RequestError> {
-        let settings = preview.client.as_ref().map(|client| &client.settings);
-        let claims = match (preview.claims, settings) {
+        let settings = client.as_ref().map(|client| &client.settings);
+        let claims = match (claims, settings) {
             (Some(_), Some(settings)) if settings.saml.is_some() => {
                 return Err(RequestError::field("claims", "must be absent for a SAML application"));
             }
@@ -152,11 +146,11 @@ impl Provider {
             (None, Some(settings)) => settings.claims.clone(),
             (None, None) => self.tenant.settings().await?.tokens.claims.clone(),
         };
-        let user = self.read(|view| view.get::<User>(preview.user)).await?;
+        let user = self.read(|view| view.get::<User>(id)).await?;
         let user = user.ok_or(Rejection::NotFound)?;
         let only = settings.and_then(|settings| settings.organization);
-        let organization = preview.organization.or(only);
-        let grants = self.grants_in(organization, preview.user).await?;
+        let organization = organization.or(only);
+        let grants = self.grants_in(organization, id).await?;
         let grants = grants.filter(|_| only.is_none() || only == organization);
         let mut granted = Vec::new();
         if let Some(settings) = settings {
@@ -164,17 +158,17 @@ impl Provider {
             granted.extend(settings.resources.iter().flat_map(|it| it.scopes.clone()));
         }
         let inputs = ClaimInputs {
-            user: Some(preview.user),
+            user: Some(id),
             username: settings.map(|settings| settings.username.of(&user.profile)),
             has_groups: only.is_none(),
             organization: organization.filter(|_| grants.is_some()),
             grants: grants.as_ref(),
             login: Some((&[Method::Password], self.now())),
-            client_id: preview.client.as_ref().map(Client::client_id),
+            client_id: client.as_ref().map(Client::client_id),
             scopes: &granted,
             room: None,
         };
-        if let Some(client) = &preview.client
+        if let Some(client) = &client
             && let Some(saml) = &client.settings.saml
         {
             return self.preview_assertion(client, saml, inputs).await;

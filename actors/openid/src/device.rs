@@ -34,13 +34,6 @@ const USER_CODE_LETTERS: usize = 8;
 /// Maximum number of attempts to find an unused user code.
 const MAX_ATTEMPTS: usize = 4;
 
-/// The codes of a new device authorization.
-#[derive(Debug, Clone)]
-pub struct DeviceCodes {
-    pub device_code: Secret,
-    pub user_code: String,
-}
-
 /// Time of the last poll of each pending device code. Only the leader has it, so that a poll needs no write.
 pub(crate) type Polls = Arc<Cache<SecretHash, Timestamp>>;
 
@@ -56,14 +49,14 @@ fn normalized(typed: &str) -> String {
 }
 
 impl Provider {
-    /// Starts a device authorization. `organization` is the parameter of that name.
+    /// Starts a device authorization, and returns its device code and user code. `organization` is the parameter of that name.
     pub async fn start_device(
         &self,
         context: &Context,
         client: &Client,
         access: Access,
         organization: Option<&str>,
-    ) -> Result<DeviceCodes, RequestError> {
+    ) -> Result<(Secret, String), RequestError> {
         for _ in 0..MAX_ATTEMPTS {
             let started = self.tenant.propose_with(context, async {
                 let (code, user_code) =
@@ -84,10 +77,7 @@ impl Provider {
                 started => started?.with_secrets()?,
             };
             let (user_code, code) = both.expose().split_once(' ').unwrap_or_default();
-            return Ok(DeviceCodes {
-                device_code: Secret::given(code),
-                user_code: user_code.into(),
-            });
+            return Ok((Secret::given(code), user_code.into()));
         }
         Err(RequestError::unavailable("no unused user code was found"))
     }

@@ -1,9 +1,8 @@
 //! Lists and revocation of grants.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_base::ids::UserId;
-use janua_openid_state::{ClientId, Grant, GrantId, GrantInfo, RevokeGrant};
+use janua_openid_state::{ClientId, Grant, GrantInfo};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::users::User;
@@ -38,15 +37,5 @@ impl Provider {
     ) -> Result<Page<GrantInfo>, RequestError> {
         let client = self.stored_client(client).await?;
         self.read(|view| Grant::of_client(view, &client, request)).await
-    }
-
-    /// Revokes a grant, which ends its tokens and the consent.
-    pub async fn revoke_grant(
-        &self,
-        context: &Context,
-        user: UserId,
-        id: GrantId,
-    ) -> Result<(), RequestError> {
-        self.tenant.propose(context, RevokeGrant { user, id }).await
     }
 }

@@ -95,11 +95,7 @@ impl Provider {
     }
 }
 
-/// The `response_mode` that an unverified request object names.
-pub fn claimed_response_mode(object: &str) -> Option<String> {
-    #[derive(Deserialize)]
-    struct Claimed {
-        response_mode: String,
-    }
-    Some(claims::<Claimed>(object)?.response_mode)
+/// A text among the claims of an unverified token.
+pub fn claimed_text(token: &str, name: &str) -> Option<String> {
+    claims::<Value>(token)?[name].as_str().map(String::from)
 }

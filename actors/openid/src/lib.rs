@@ -62,9 +62,9 @@ use quick_cache::sync::Cache;
 use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
 use serde::Deserialize;
 
-pub use self::access_token::{PresentedAccessToken, claimed_client};
+pub use self::access_token::claimed_client;
 pub use self::approvals::IdTokenHint;
-pub use self::authentication::{ASSERTION_TYPES, Credentials, claimed_subject};
+pub use self::authentication::{ASSERTION_TYPES, Credentials};
 pub use self::authorization::{
     AuthorizationRequest, Callback, CodeRequest, LoginRequirements, Pending, Prompt, ResponseMode,
     Step, Target,
@@ -74,12 +74,11 @@ pub use self::client_metadata::ClientMetadata;
 pub use self::client_references::{RequestedExchange, RequestedResource, RequestedServers};
 pub use self::client_rules::check_redirect_uri;
 pub use self::clients::{ChosenCredentials, explain_organization, without_deleted};
-pub use self::custom_claims::ClaimPreview;
-pub use self::device::{DeviceCodes, POLL_INTERVAL};
+pub use self::device::POLL_INTERVAL;
 pub use self::dpop::DpopProof;
 pub use self::error::{ErrorCode, OAuthError, shorten};
 pub use self::forward_auth::{IdentityHeaders, LoginState, ProxiedSite, VisitorCheck};
-pub use self::jwt::{CLIENT_ALGORITHMS, claimed_response_mode};
+pub use self::jwt::{CLIENT_ALGORITHMS, claimed_text};
 use self::logout::{LogoutMessage, LogoutSender};
 pub use self::realm::REALM_PATHS;
 pub use self::saml_certificates::encrypt_saml_key;

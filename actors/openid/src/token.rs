@@ -93,7 +93,7 @@ impl Provider {
         }
         // A request that cannot receive tokens must not use up its code.
         self.current_keys().await?;
-        let client = request.client.id;
+        let (client, dpop_key) = (request.client.id, request.dpop_key.as_deref());
         let (issuance, refresh_token) = match request.grant {
             TokenGrant::ClientCredentials => return self.client_token(request).await,
             TokenGrant::Exchange { subject } => {
@@ -113,7 +113,7 @@ impl Provider {
                     is_for_cookie: false,
                     family,
                 };
-                self.start_family(context, request, redeem).await?
+                self.start_family(context, request.resource, dpop_key, redeem).await?
             }
             TokenGrant::Device { code } => {
                 let device_code = Secret::given(code).hash();
@@ -121,7 +121,7 @@ impl Provider {
                     self.require_approved(request.client, device_code).await?;
                 }
                 let redeem = |family| RedeemDevice { device_code, client, family };
-                self.start_family(context, request, redeem).await?
+                self.start_family(context, request.resource, dpop_key, redeem).await?
             }
         };
         let mut tokens = self.user_tokens(request, *issuance).await?;
@@ -145,7 +145,8 @@ impl Provider {
     pub(crate) async fn start_family<C: Command<Reply = Verdict<Box<Issuance>>>>(
         &self,
         context: &Context,
-        request: &TokenRequest<'_>,
+        resource: Option<&str>,
+        dpop_key: Option<&str>,
         command: impl FnOnce(NewFamily) -> C,
     ) -> Result<(Box<Issuance>, RefreshToken), OAuthError> {
         let started = self.tenant.propose_with(context, async {
@@ -153,8 +154,8 @@ impl Provider {
             let family = NewFamily {
                 id: self.tenant.new_id(SessionId::new),
                 token: TokenSecrets::first(&seed).hashes(),
-                resource: request.resource.map(String::from),
-                dpop_key: request.dpop_key.clone(),
+                resource: resource.map(String::from),
+                dpop_key: dpop_key.map(String::from),
                 lifetimes: self.lifetimes().await?,
                 max: self.tenant.node().sessions_per_user,
             };

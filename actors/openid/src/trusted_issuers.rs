@@ -6,8 +6,7 @@ use janua_actors::context::Context;
 use janua_actors::error::{REQUIRED, RequestError};
 use janua_base::url_source::UrlSource;
 use janua_openid_state::{
-    CreateTrustedIssuer, KeySource, TrustedIssuer, TrustedIssuerId, UpdateTrustedIssuer,
-    same_identifier,
+    KeySource, TrustedIssuer, TrustedIssuerId, UpdateTrustedIssuer, same_identifier,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -46,16 +45,6 @@ impl TrustedIssuerFields {
 }
 
 impl Provider {
-    /// Creates a trusted issuer.
-    pub async fn create_trusted_issuer(
-        &self,
-        context: &Context,
-        fields: TrustedIssuerFields,
-    ) -> Result<TrustedIssuer, RequestError> {
-        let new = self.prepare_trusted_issuer(None, fields).await?;
-        self.tenant.propose(context, CreateTrustedIssuer(new)).await
-    }
-
     /// Checks the fields of a new trusted issuer, or those that replace all fields of one.
     pub async fn prepare_trusted_issuer(
         &self,

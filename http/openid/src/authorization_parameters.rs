@@ -8,7 +8,7 @@ use janua_base::ids::UserId;
 use janua_base::pkce::Challenge;
 use janua_openid_actors::{
     ACR_MFA, ACR_SINGLE, AuthorizationRequest, Callback, CodeRequest, ErrorCode, LoginRequirements,
-    OAuthError, Prompt, Provider, ResponseMode, Target, claimed_response_mode,
+    OAuthError, Prompt, Provider, ResponseMode, Target, claimed_text,
 };
 use janua_openid_state::{Client, GrantType};
 use janua_pages::hosted_flow::parameter;
@@ -58,8 +58,10 @@ pub(crate) fn callback(
     }
     // A request with an object always fails. The unverified object selects only the delivery of that error.
     let object = parameter(text, "request").filter(|it| check_length("request", it).is_ok());
-    let modes =
-        [object.as_deref().and_then(claimed_response_mode), parameter(text, "response_mode")];
+    let modes = [
+        object.and_then(|it| claimed_text(&it, "response_mode")),
+        parameter(text, "response_mode"),
+    ];
     let mode = modes.iter().flatten().find_map(|name| ResponseMode::parse(name));
     let state = parameter(text, "state").filter(|state| check_length("state", state).is_ok());
     Ok(Callback { redirect_uri, state, mode: mode.unwrap_or(ResponseMode::Query) })

@@ -129,13 +129,14 @@ async fn start_device(call: Call, form: Parameters) -> Result<Raw, Error> {
     let access =
         provider.access(&client, form.get("scope"), form.resource().map_err(oauth_error)?).await;
     let (access, organization) = (access.map_err(oauth_error)?, form.get("organization"));
-    let codes = provider.start_device(&call.context(), &client, access, organization).await?;
+    let (device_code, user_code) =
+        provider.start_device(&call.context(), &client, access, organization).await?;
     let page = provider.endpoint("device");
     let response = json!({
-        "device_code": codes.device_code.expose(),
-        "user_code": codes.user_code,
+        "device_code": device_code.expose(),
+        "user_code": user_code,
         "verification_uri": page,
-        "verification_uri_complete": format!("{page}?user_code={}", codes.user_code),
+        "verification_uri_complete": format!("{page}?user_code={user_code}"),
         "expires_in": DEVICE_TTL.as_secs(),
         "interval": POLL_INTERVAL.as_secs(),
     });

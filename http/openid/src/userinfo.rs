@@ -5,11 +5,10 @@ use janua_http::checks::ForUser;
 use janua_http::endpoint::{Access, Endpoint, get, post};
 use janua_http::error::Error;
 use janua_http::request::body::has_media_type;
-use janua_http::request::input::{Empty, FORM, Input, JSON, Schemas};
+use janua_http::request::input::{Empty, FORM, Input, JSON};
 use janua_http::response::output::Raw;
-use janua_openid_actors::{ErrorCode, OAuthError, PresentedAccessToken};
+use janua_openid_actors::{ErrorCode, OAuthError};
 use serde_json::Value;
-use utoipa::openapi::request_body::RequestBody;
 
 use crate::parameters::Parameters;
 use crate::protocol::{
@@ -40,10 +39,6 @@ impl Input for OptionalForm {
         let form = if has_media_type(&call.headers, &[FORM]) { body } else { &[] };
         Parameters::decode(call, form).map(Self)
     }
-
-    fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
-        Parameters::describe(schemas)
-    }
 }
 
 async fn by_get(call: Call, _: Empty) -> Result<ForUser<Raw>, Error> {
@@ -67,17 +62,15 @@ async fn claims(
 ) -> Result<Value, Error> {
     let invalid = |code, description: &'static str| oauth_error(OAuthError::new(code, description));
     let [bearer, bound] = ["Bearer", "DPoP"].map(|scheme| authorization(&call.headers, scheme));
-    let presented = match (bearer, bound, in_form) {
+    let (token, proof) = match (bearer, bound, in_form) {
         (None, None, None) => return Err(NO_TOKEN.into()),
-        (Some(token), _, None) | (None, None, Some(token)) => {
-            PresentedAccessToken { token, proof: None }
-        }
+        (Some(token), _, None) | (None, None, Some(token)) => (token, None),
         (None, Some(token), None) => {
             let proof = dpop_proof(call, method, endpoint).map_err(oauth_error)?;
             let missing = || invalid(ErrorCode::InvalidDpopProof, "Send the header DPoP");
-            PresentedAccessToken { token, proof: Some(proof.ok_or_else(missing)?) }
+            (token, Some(proof.ok_or_else(missing)?))
         }
         _ => return Err(invalid(ErrorCode::InvalidRequest, "Send the access token only once")),
     };
-    provider(call)?.userinfo(&call.context(), presented).await.map_err(oauth_error)
+    provider(call)?.userinfo(&call.context(), token, proof).await.map_err(oauth_error)
 }

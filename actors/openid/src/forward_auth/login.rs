@@ -17,7 +17,7 @@ use subtle::ConstantTimeEq;
 use url::form_urlencoded::Serializer;
 
 use super::{ProxiedSite, SCOPES};
-use crate::{OAuthError, TokenGrant, TokenRequest};
+use crate::OAuthError;
 
 /// Maximum length of the page to return to. The redirect to the login then fits into 3 KiB.
 const MAX_PAGE_BYTES: usize = 1200;
@@ -104,15 +104,7 @@ impl ProxiedSite {
             is_for_cookie: true,
             family,
         };
-        let grant = TokenGrant::Code { code, redirect_uri: None, verifier: None };
-        let request = TokenRequest {
-            client: &self.client,
-            grant,
-            scope: None,
-            resource: None,
-            dpop_key: None,
-        };
-        match self.provider.start_family(context, &request, redeem).await {
+        match self.provider.start_family(context, None, None, redeem).await {
             Ok((_, token)) => Ok(Some(token.text_as(Purpose::ForwardCookie))),
             Err(OAuthError::Rejected(..)) => Ok(None),
             Err(OAuthError::Request(error)) => Err(error),

@@ -8,7 +8,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
-use janua_openid_state::GrantInfo;
+use janua_openid_state::{GrantInfo, RevokeGrant};
 use janua_pages::account::ignore_missing;
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
@@ -88,9 +88,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn revoke(call: Call, Form(form): Form<RevocationForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
-    let (user, grant) =
-        (call.session()?.user(), form.grant.parse().map_err(|_| Error::not_found())?);
-    ignore_missing(protocol::provider(&call)?.revoke_grant(&call.context(), user, grant).await)?;
+    let (user, id) = (call.session()?.user(), form.grant.parse().map_err(|_| Error::not_found())?);
+    ignore_missing(page.owner.propose(&call.context(), RevokeGrant { user, id }).await)?;
     page.go_to_with(PATH, "done=1").map(Raw)
 }
 

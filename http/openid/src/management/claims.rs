@@ -7,7 +7,6 @@ use janua_http::error::{Code, Detail, Error};
 use janua_http::request::input::StrictJson;
 use janua_http::response::output::Data;
 use janua_http::types::fields::{CustomClaim, FieldValue, UserId};
-use janua_openid_actors::ClaimPreview;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use serde::{Deserialize, Serialize};
@@ -87,9 +86,8 @@ async fn preview(
         Some(id) => Some(provider.stored_client(provider.find_client_id(id).await?).await?),
         None => None,
     };
-    let preview =
-        ClaimPreview { user: body.user_id.value()?, client, organization, claims: body.claims };
-    let ((results, assertion), mut claims) = (provider.preview_claims(preview).await?, Map::new());
+    let preview = provider.preview_claims(body.user_id.value()?, client, organization, body.claims);
+    let ((results, assertion), mut claims) = (preview.await?, Map::new());
     results.add_to(&mut claims, None);
     let errors = results
         .errors()

@@ -9,7 +9,7 @@ use janua_http::request::input::Empty;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Done};
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
-use janua_openid_state::GrantInfo;
+use janua_openid_state::{GrantInfo, RevokeGrant};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
 use serde::Serialize;
@@ -130,6 +130,6 @@ async fn list_of_client(call: Call, Query(page): Query<PageQuery>) -> Result<Dat
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
     let (user, id) = (user_of(&call)?, call.parameter("grantId")?);
-    provider(&call)?.revoke_grant(&call.context(), user, id).await?;
+    call.propose(RevokeGrant { user, id }).await?;
     Ok(Done("Grant revoked successfully"))
 }

@@ -9,7 +9,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit};
 use janua_http::error::Error;
 use janua_openid_actors::{
-    ASSERTION_TYPES, Credentials, DpopProof, ErrorCode, OAuthError, Provider, claimed_subject,
+    ASSERTION_TYPES, Credentials, DpopProof, ErrorCode, OAuthError, Provider, claimed_text,
 };
 use janua_openid_state::Client;
 use percent_encoding::percent_decode_str;
@@ -83,7 +83,7 @@ fn read<'a>(
         }
         (None, None, Some(token)) => {
             // The `sub` of a workload is no client.
-            let id = form.get("client_id").map(String::from).or_else(|| claimed_subject(token));
+            let id = form.get("client_id").map(String::from).or_else(|| claimed_text(token, "sub"));
             (id, Credentials::Assertion(token))
         }
         (Some(encoded), None, None) => {
