@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use janua_actors::settings::{AssignedBy, BotProtection, Settings};
+use janua_base::timestamp::Timestamp;
 use janua_state::identity::login_policy::LoginMethod;
 use url::Url;
 
@@ -17,6 +18,7 @@ use super::icons::Icon;
 use super::notice::Anchor;
 use super::person::Person;
 use super::texts::{Catalogue, Texts, fill};
+use super::time::Time;
 
 /// Branding of a tenant's pages.
 #[derive(Debug, Default)]
@@ -225,6 +227,11 @@ impl Frame {
     /// Returns an icon.
     pub fn icon(&self, name: &str) -> Icon {
         Icon::named(name)
+    }
+
+    /// Returns the element for a time.
+    pub fn time(&self, time: &Timestamp) -> Time {
+        Time(*time)
     }
 
     /// Returns the media query for which the dark logo applies.

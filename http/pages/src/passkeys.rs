@@ -30,7 +30,6 @@ use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::{Page, see_other};
 use super::sign_in;
-use super::time::Time;
 
 const PATH: &str = "/ui/passkeys";
 
@@ -57,16 +56,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 struct PasskeysPage<'a> {
     page: &'a Frame,
     done: Option<&'a str>,
-    known: Vec<PasskeyRow>,
-}
-
-/// A passkey in the list.
-struct PasskeyRow {
-    id: String,
-    name: String,
-    created: Time,
-    /// Time of the last login.
-    last_used: Option<Time>,
+    known: Vec<Passkey>,
 }
 
 /// Fields of the forms with a passkey.
@@ -247,12 +237,6 @@ async fn render(
     done: Option<&str>,
 ) -> Result<Raw, Error> {
     let caller = call.session()?;
-    let row = |passkey: Passkey| PasskeyRow {
-        id: passkey.id.to_string(),
-        name: passkey.name,
-        created: Time(passkey.created),
-        last_used: passkey.last_used.map(Time),
-    };
-    let known = Passkeys::of(&caller.tenant).list(caller).await?.into_iter().map(row).collect();
+    let known = Passkeys::of(&caller.tenant).list(caller).await?;
     page.show(status, &PasskeysPage { page: &page.frame, done, known })
 }

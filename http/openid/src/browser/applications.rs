@@ -14,12 +14,11 @@ use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::page::Page;
 use janua_pages::texts::OpenidTexts;
-use janua_pages::time::Time;
 use janua_state::frame::pagination::PageRequest;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::views::publisher;
+use super::views::{publisher, scope_text};
 use crate::protocol;
 
 const PATH: &str = "/ui/applications";
@@ -44,25 +43,21 @@ struct Applications<'a> {
     done: Option<&'a str>,
     /// The name and the URL of each application that admits the user.
     homes: Vec<(String, String)>,
-    applications: Vec<Application>,
+    applications: Vec<GrantInfo>,
 }
 
 impl Applications<'_> {
     fn initial(&self, name: &str) -> String {
         name.chars().take(1).flat_map(char::to_uppercase).collect()
     }
-}
 
-/// An application in the list.
-struct Application {
-    /// Id of its grant.
-    grant: String,
-    name: String,
-    is_unverified: bool,
-    /// Host of its metadata document.
-    publisher: Option<String>,
-    scopes: Vec<String>,
-    last_used: Time,
+    fn publisher(&self, application: &GrantInfo) -> Option<String> {
+        publisher(&application.client)
+    }
+
+    fn in_words(&self, scope: &str) -> String {
+        scope_text(self.t, scope).unwrap_or(scope).into()
+    }
 }
 
 /// Fields of the form that revokes a grant.
@@ -78,8 +73,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
     let user = call.session()?.user();
     let grants = protocol::provider(&call)?.grants_of_user(user, &PageRequest::all()).await?;
-    let mut applications: Vec<_> = grants.items.into_iter().map(Application::of).collect();
-    applications.sort_by_key(|application| std::cmp::Reverse(application.last_used));
+    let mut applications = grants.items;
+    applications.sort_by_key(|application| std::cmp::Reverse(application.grant.last_used));
     let homes = protocol::provider(&call)?.homes(call.session()?).await?;
     let t = &page.frame.t.openid;
     let done = parameter(&call.query, "done").map(|_| t.application_revoked.as_str());
@@ -91,24 +86,4 @@ async fn revoke(call: Call, Form(form): Form<RevocationForm>) -> Result<Raw, Err
     let (user, id) = (call.session()?.user(), form.grant.parse().map_err(|_| Error::not_found())?);
     ignore_missing(page.owner.propose(&call.context(), RevokeGrant { user, id }).await)?;
     page.go_to_with(PATH, "done=1").map(Raw)
-}
-
-impl Application {
-    fn of(GrantInfo { grant, client, descriptions, .. }: GrantInfo) -> Self {
-        Self {
-            grant: grant.id.to_string(),
-            is_unverified: client.is_self_registered(),
-            publisher: publisher(&client),
-            name: client.settings.name,
-            scopes: descriptions,
-            last_used: Time(grant.last_used),
-        }
-    }
-
-    fn scopes_in_words<'a>(&'a self, t: &'a OpenidTexts) -> Vec<&'a str> {
-        self.scopes
-            .iter()
-            .map(|scope| super::views::scope_text(t, scope).unwrap_or(scope.as_str()))
-            .collect()
-    }
 }

@@ -9,46 +9,27 @@ use janua_state::frame::pagination::PageRequest;
 use super::{AccountForm, PATH, render};
 use crate::form_errors::{self, FormErrors};
 use crate::hosted_flow::parameter;
-use crate::invitation::role_title;
 use crate::page::Page;
-use crate::time::Time;
 
 /// Maximum number of invitations on a page. Anybody can send them, and they must not displace the rest of the page.
 const LIMIT: usize = 10;
 
 /// One page of invitations.
 pub(super) struct InvitationList {
-    pub(super) rows: Vec<InvitationRow>,
+    pub(super) rows: Vec<ReceivedInvitation>,
     /// Address of the next page.
     pub(super) next: Option<String>,
 }
 
-/// An invitation in the list.
-pub(super) struct InvitationRow {
-    pub(super) id: String,
-    pub(super) organization: String,
-    /// Name of the organization.
-    pub(super) name: String,
-    pub(super) role_title: String,
-    pub(super) expires: Time,
-}
-
 /// Reads the requested page.
 pub(super) async fn list(page: &Page, call: &Call) -> Result<InvitationList, Error> {
-    let (caller, t) = (call.session()?, &page.frame.t);
+    let caller = call.session()?;
     let cursor = parameter(&call.query, "invitations").and_then(|cursor| cursor.parse().ok());
     let request = PageRequest { cursor, offset: 0, limit: LIMIT };
     let found = Invitations::of(&caller.tenant).list_received(caller, request).await?;
-    let row = |ReceivedInvitation { invitation, organization, role, .. }| InvitationRow {
-        id: invitation.id.to_string(),
-        organization: organization.id.to_string(),
-        name: organization.name,
-        role_title: role_title(t, invitation.role, &role).to_owned(),
-        expires: Time(invitation.expires),
-    };
     let next =
         found.next.map(|cursor| page.frame.flow.with(PATH, &format!("invitations={cursor}")));
-    Ok(InvitationList { rows: found.items.into_iter().map(row).collect(), next })
+    Ok(InvitationList { rows: found.items, next })
 }
 
 /// Accepts an invitation, or shows the page with the reason for a rejection.

@@ -24,7 +24,8 @@ use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Raw, Redirect};
 use janua_identity::mfa::Mfa;
-use janua_identity::sessions::Sessions;
+use janua_identity::organizations::ReceivedInvitation;
+use janua_identity::sessions::{KnownDevice, Sessions};
 use janua_identity::upstream::UpstreamLogins;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -33,6 +34,7 @@ use super::cookies::Cookie;
 use super::form_errors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
+use super::invitation::role_title;
 use super::page::Page;
 use super::texts::{Texts, count, fill};
 
@@ -78,7 +80,18 @@ struct Account<'a> {
     methods: [MethodRow<'a>; 4],
     invitations: invitations::InvitationList,
     sessions: Vec<sessions::SessionRow>,
-    devices: Vec<sessions::DeviceRow>,
+    devices: Vec<KnownDevice>,
+}
+
+impl Account<'_> {
+    fn device_name(&self, user_agent: Option<&str>) -> String {
+        let name = user_agent.and_then(sessions::device_name);
+        name.unwrap_or_else(|| self.page.t.unknown_device.clone())
+    }
+
+    fn role_title(&self, received: &ReceivedInvitation) -> String {
+        role_title(&self.page.t, received.invitation.role, &received.role).into()
+    }
 }
 
 /// A login method, with the link to its page.
@@ -154,6 +167,9 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
     if let Err(error) = call.require_within_limit() {
         return show_sign_out(page, done, &error);
     }
+    let mut devices = Sessions::of(&caller.tenant).devices(caller).await?;
+    // The tokens of the other devices grant nothing.
+    devices.retain(|device| device.remembered_until.is_some());
     let account = Account {
         page: frame,
         lead: fill(&t.account_lead, "email", user.profile.login_name()),
@@ -163,7 +179,7 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
         methods: methods(caller, t).await?,
         invitations: invitations::list(page, call).await?,
         sessions: sessions::list(caller, t).await?,
-        devices: sessions::devices(caller, t).await?,
+        devices,
     };
     page.show(status, &account)
 }

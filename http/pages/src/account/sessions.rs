@@ -9,20 +9,14 @@ use janua_state::frame::pagination::PageRequest;
 use janua_state::identity::sessions::{Holder, Session};
 
 use crate::texts::Texts;
-use crate::time::Time;
 
 /// A session in the list.
 pub(super) struct SessionRow {
-    pub(super) id: String,
+    pub(super) session: Session,
     /// Name of the icon.
     pub(super) icon: &'static str,
-    pub(super) device: String,
     /// Description of the application that holds the session; `None` for a browser on these pages.
     pub(super) application: Option<String>,
-    /// IP address of the login.
-    pub(super) address: Option<String>,
-    pub(super) created: Time,
-    pub(super) last_active: Time,
     pub(super) is_current: bool,
 }
 
@@ -38,11 +32,11 @@ pub(super) async fn list(caller: &SessionCaller, t: &Texts) -> Result<Vec<Sessio
         let is_current = derived.chain([login]).any(|session| session.id == caller.session());
         let mut row = SessionRow::of(login, is_current, t);
         if is_current {
-            row.last_active = Time(caller.tenant.node().clock.now());
+            row.session.last_active = caller.tenant.node().clock.now();
         }
         rows.push(row);
     }
-    rows.sort_by_key(|row| (!row.is_current, Reverse(row.last_active)));
+    rows.sort_by_key(|row| (!row.is_current, Reverse(row.session.last_active)));
     Ok(rows)
 }
 
@@ -57,47 +51,12 @@ impl SessionRow {
             Holder::Application { .. } => ("grid", Some(t.application_session.clone())),
             Holder::Offline { client_name, .. } => ("grid", Some(client_name.clone())),
         };
-        Self {
-            id: session.id.to_string(),
-            icon,
-            device: device_name(user_agent).unwrap_or_else(|| t.unknown_device.clone()),
-            application,
-            address: session.origin.ip_address.clone(),
-            created: Time(session.created),
-            last_active: Time(session.last_active),
-            is_current,
-        }
+        Self { session: session.clone(), icon, application, is_current }
     }
 }
 
-/// A device that replaces the second factor.
-pub(super) struct DeviceRow {
-    pub(super) id: String,
-    pub(super) name: String,
-    pub(super) until: Time,
-    pub(super) is_current: bool,
-}
-
-/// Reads the remembered devices. The tokens of the others grant nothing.
-pub(super) async fn devices(caller: &SessionCaller, t: &Texts) -> Result<Vec<DeviceRow>, Error> {
-    let devices = Sessions::of(&caller.tenant).devices(caller).await?;
-    let rows = devices.into_iter().filter_map(|device| {
-        Some(DeviceRow {
-            until: Time(device.remembered_until?),
-            id: device.id.to_string(),
-            name: device
-                .user_agent
-                .as_deref()
-                .and_then(device_name)
-                .unwrap_or_else(|| t.unknown_device.clone()),
-            is_current: device.is_current,
-        })
-    });
-    Ok(rows.collect())
-}
-
 /// Returns the browser and the operating system from a `User-Agent`, if both are common.
-fn device_name(user_agent: &str) -> Option<String> {
+pub(super) fn device_name(user_agent: &str) -> Option<String> {
     const BROWSERS: [(&str, &str); 6] = [
         ("Edg/", "Edge"),
         ("OPR/", "Opera"),

@@ -2,7 +2,6 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_base::ids::UserId;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Detail, Error};
 use janua_http::response::output::{Raw, Response};
@@ -11,7 +10,7 @@ use janua_identity::organizations::{Invitations, MemberInfo, Members, NewInvitat
 use janua_identity::roles::{RoleInfo, Roles};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::{Permission, Permissions};
-use janua_state::identity::organizations::{Invitation, InvitationId, ListFilter};
+use janua_state::identity::organizations::{Invitation, InvitationId, ListFilter, Member};
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
 use url::form_urlencoded;
@@ -23,7 +22,6 @@ use crate::hosted_flow::parameter;
 use crate::invitation::role_title;
 use crate::person::Person;
 use crate::texts::{Texts, fill};
-use crate::time::Time;
 
 /// Path of the page.
 pub(crate) const PATH: &str = "/ui/organization/members";
@@ -63,13 +61,21 @@ struct MembersPage<'a> {
     search: String,
     members: Vec<MemberRow>,
     next: Option<String>,
-    invitations: Vec<InvitationRow>,
+    invitations: Vec<Invitation>,
     /// Address of the next page of invitations.
     next_invitations: Option<String>,
     invites: bool,
     /// Role in the form of an invitation.
     invited_role: &'a str,
     fields: &'a MembersForm,
+}
+
+impl MembersPage<'_> {
+    /// Returns the display name of a role.
+    fn role_title(&self, id: &RoleId) -> &str {
+        let role = self.roles.iter().find(|role| role.id == *id);
+        role_title(&self.page.t, *id, role.map_or("", |role| role.title.as_str()))
+    }
 }
 
 /// A role that a member can have.
@@ -82,22 +88,11 @@ pub struct Choice {
 
 /// A member in the list.
 struct MemberRow {
-    id: String,
+    member: Member,
     person: Person,
-    role_title: String,
-    joined: Time,
-    is_suspended: bool,
     /// Address of the page that changes the member; `None` without the permission.
     edit: Option<String>,
     is_self: bool,
-}
-
-/// An invitation in the list.
-struct InvitationRow {
-    id: String,
-    email: String,
-    role_title: String,
-    expires: Time,
 }
 
 /// Fields of the forms on the page.
@@ -181,7 +176,8 @@ impl OrganizationForm for MembersForm {
             let row = |info: MemberInfo| {
                 let edit = selected.address(member::PATH, &format!("&user={}", info.member.user));
                 let edit = selected.allows(WRITE).then_some(edit);
-                MemberRow { edit, ..MemberRow::of(info, &roles, t, user) }
+                let person = Person::other(&info.user.profile);
+                MemberRow { is_self: info.member.user == user, member: info.member, person, edit }
             };
             (found.items.into_iter().map(row).collect(), found.next)
         } else {
@@ -218,7 +214,7 @@ impl OrganizationForm for MembersForm {
             search,
             members,
             next,
-            invitations: invitations.iter().map(|one| InvitationRow::of(one, &roles, t)).collect(),
+            invitations,
             next_invitations,
             invites: selected.allows(WRITE_INVITATIONS),
             fields: self,
@@ -259,7 +255,7 @@ pub fn choices(roles: &[RoleInfo], t: &Texts) -> Vec<Choice> {
     let choice = |role: &RoleInfo| Choice {
         id: role.id,
         value: role.id.name(),
-        title: title(roles, role.id, t),
+        title: role_title(t, role.id, &role.name).into(),
         description: description(role, t),
     };
     roles.iter().map(choice).collect()
@@ -273,37 +269,5 @@ pub(super) fn description(role: &RoleInfo, t: &Texts) -> String {
         SystemRole::Admin => t.role_admin_description.clone(),
         SystemRole::Member => t.role_member_description.clone(),
         SystemRole::Viewer => t.role_viewer_description.clone(),
-    }
-}
-
-/// Returns the display name of a role.
-fn title(roles: &[RoleInfo], id: RoleId, t: &Texts) -> String {
-    let name = roles.iter().find(|role| role.id == id).map(|role| role.name.as_str());
-    role_title(t, id, name.unwrap_or_default()).to_owned()
-}
-
-impl MemberRow {
-    fn of(info: MemberInfo, roles: &[RoleInfo], t: &Texts, visitor: UserId) -> Self {
-        let MemberInfo { member, user, .. } = info;
-        Self {
-            id: member.user.to_string(),
-            person: Person::other(&user.profile),
-            joined: Time(member.joined),
-            is_suspended: member.is_suspended,
-            role_title: title(roles, member.role, t),
-            edit: None,
-            is_self: member.user == visitor,
-        }
-    }
-}
-
-impl InvitationRow {
-    fn of(invitation: &Invitation, roles: &[RoleInfo], t: &Texts) -> Self {
-        Self {
-            id: invitation.id.to_string(),
-            email: invitation.email.clone(),
-            role_title: title(roles, invitation.role, t),
-            expires: Time(invitation.expires),
-        }
     }
 }
