@@ -149,26 +149,21 @@ impl ErrorPage {
         } else {
             "/ui/sign-in".to_owned()
         };
+        let in_flow = |path: &str, label: &str| Anchor {
+            address: self.sign_in.replacen("/ui/sign-in", path, 1),
+            label: label.into(),
+        };
         let link = match error.code() {
             // The page of linked accounts offers the connections of the user's organizations.
-            Code::SsoRequired if self.needs_session => Anchor {
-                address: self.sign_in.replacen("/ui/sign-in", "/ui/identities", 1),
-                label: t.continue_.clone(),
-            },
+            Code::SsoRequired if self.needs_session => in_flow("/ui/identities", &t.continue_),
             Code::MfaRequired
                 if self.needs_session && parameter(&self.query, "organization").is_some() =>
             {
-                Anchor {
-                    address: self.sign_in.replacen("/ui/sign-in", "/ui/authenticator", 1),
-                    label: t.openid.mfa_set_up.clone(),
-                }
+                in_flow("/ui/authenticator", &t.openid.mfa_set_up)
             }
             // The account page offers a logout beyond the rate limit.
             Code::RateLimitExceeded | Code::ImpersonationNotAllowed if self.needs_session => {
-                Anchor {
-                    address: self.sign_in.replacen("/ui/sign-in", "/ui/account", 1),
-                    label: t.continue_.clone(),
-                }
+                in_flow("/ui/account", &t.continue_)
             }
             _ => Anchor { address, label: t.start_again.clone() },
         };

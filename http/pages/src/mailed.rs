@@ -65,7 +65,7 @@ pub struct AddressForm {
     pub proof: String,
 }
 
-/// Fields of the confirmation form.
+/// Fields of a form that uses a link.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct TokenForm {
@@ -75,7 +75,7 @@ pub struct TokenForm {
     pub token: String,
     /// Effect of the link on the address of the account, for the texts: `new` or `undo`.
     pub change: String,
-    /// Password of the account, if the page asks for it.
+    /// Present or new password of the account, if the page asks for it.
     pub password: Password,
 }
 

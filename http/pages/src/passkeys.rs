@@ -62,20 +62,11 @@ struct PasskeysPage<'a> {
 /// Fields of the forms with a passkey.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-pub struct CredentialForm {
-    form_token: String,
-    /// The credential, as JSON.
-    credential: String,
-}
-
-/// Fields of the forms on the page of the passkeys.
-#[derive(Default, Deserialize, ToSchema)]
-#[serde(rename_all = "camelCase", default)]
 pub struct PasskeyForm {
     form_token: String,
     /// Action: `rename` or `remove`; empty to add a passkey.
     action: String,
-    /// New credential, as JSON.
+    /// The credential, as JSON.
     credential: String,
     /// Id of the passkey.
     passkey: String,
@@ -84,7 +75,7 @@ pub struct PasskeyForm {
 
 async fn begin_login(
     call: Call,
-    Form(form): Form<CredentialForm>,
+    Form(form): Form<PasskeyForm>,
 ) -> Result<Data<RequestOptions>, Error> {
     let page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
     report_origin(&page, &call);
@@ -101,7 +92,7 @@ fn report_origin(page: &Page, call: &Call) {
     }
 }
 
-async fn log_in(call: Call, Form(form): Form<CredentialForm>) -> Result<Raw, Error> {
+async fn log_in(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
     let login_result = match signed(&call, &form.credential) {
         Ok(signed) => {
@@ -132,10 +123,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     render(&page, &call, StatusCode::OK, done).await
 }
 
-async fn begin(
-    call: Call,
-    Form(form): Form<CredentialForm>,
-) -> Result<Data<CreationOptions>, Error> {
+async fn begin(call: Call, Form(form): Form<PasskeyForm>) -> Result<Data<CreationOptions>, Error> {
     report_origin(&Page::posted(&call, PATH, &form.form_token).await?, &call);
     let caller = call.session()?;
     let begun = Passkeys::of(&caller.tenant)

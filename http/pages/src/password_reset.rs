@@ -8,14 +8,12 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
-use janua_http::types::fields::{FieldValue, Password};
+use janua_http::types::fields::FieldValue;
 use janua_identity::password_reset::PasswordReset;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
 use super::frame::Frame;
 use super::hosted_flow::parameter;
-use super::mailed::{AddressForm, AddressPage, incomplete};
+use super::mailed::{AddressForm, AddressPage, TokenForm, incomplete};
 use super::page::Page;
 use super::proof_of_work::with_proof;
 
@@ -42,15 +40,6 @@ struct Reset<'a> {
     page: &'a Frame,
     /// `None` if the link was used or has expired.
     token: Option<&'a str>,
-}
-
-/// Fields of the form for the new password.
-#[derive(Default, Deserialize, ToSchema)]
-#[serde(rename_all = "camelCase", default)]
-pub struct ResetForm {
-    form_token: String,
-    token: String,
-    password: Password,
 }
 
 async fn show_forgot(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -97,7 +86,7 @@ async fn show_reset(call: Call, _: Empty) -> Result<Raw, Error> {
     render(&page, StatusCode::OK, &token)
 }
 
-async fn reset(call: Call, Form(form): Form<ResetForm>) -> Result<Raw, Error> {
+async fn reset(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, RESET, &form.form_token).await?;
     page.frame.path = None;
     match set(&page, &call, &form).await {
@@ -109,7 +98,7 @@ async fn reset(call: Call, Form(form): Form<ResetForm>) -> Result<Raw, Error> {
     }
 }
 
-async fn set(page: &Page, call: &Call, form: &ResetForm) -> Result<(), Error> {
+async fn set(page: &Page, call: &Call, form: &TokenForm) -> Result<(), Error> {
     let (token, new) = (Secret::given(&form.token), form.password.checked("password")?);
     PasswordReset::of(&page.owner).complete(&page.mailed_context(call).await?, &token, new).await?;
     Ok(())

@@ -228,10 +228,7 @@ fn show_backup_codes(page: &Page, call: &Call, step: StepResult) -> Result<Raw, 
     };
     let Raw(response) =
         page.show(StatusCode::OK, &BackupCodes { page: frame, codes: step.backup_codes, next })?;
-    Ok(match cookie {
-        Some(cookie) => page.keep_session(call, response, &cookie),
-        None => Raw(response),
-    })
+    Ok(page.with_new_cookie(call, response, cookie))
 }
 
 async fn begin_passkey(

@@ -244,41 +244,27 @@ impl HostedFlow {
     }
 
     fn address(&self, path: &str, language: Option<&str>) -> String {
-        let mut query = form_urlencoded::Serializer::new(String::new());
-        if let Some(tenant) = &self.tenant {
-            query.append_pair("tenant", tenant.as_str());
-        }
-        if let Some(redirect) = &self.redirect {
-            query.append_pair("redirect_uri", redirect.as_str());
-        }
-        if let Some(application) = &self.application {
-            query.append_pair("application", application.as_str());
-        }
-        if let Some(state) = &self.state {
-            query.append_pair("state", state);
-        }
-        if let Some(challenge) = &self.challenge {
-            query.append_pair("code_challenge", &challenge.encode());
-            query.append_pair("code_challenge_method", Challenge::METHOD);
-        }
-        if let Some(language) = language {
-            query.append_pair("lang", language);
-        }
-        if self.reauthenticate {
-            query.append_pair("reauthenticate", "1");
-        }
+        let challenge = self.challenge.map(|challenge| challenge.encode());
         let texts = [
-            ("organization", &self.organization),
-            ("application_path", &self.application_path),
-            ("chosen", &self.chosen),
-            ("provider", &self.provider),
-            ("return_page", &self.return_page),
-            ("return_to", &self.return_to),
-            ("pending", &self.pending),
-            ("login_hint", &self.login_hint),
+            ("tenant", self.tenant.as_ref().map(TenantId::as_str)),
+            ("redirect_uri", self.redirect.as_ref().map(ReturnUrl::as_str)),
+            ("application", self.application.as_ref().map(ReturnUrl::as_str)),
+            ("state", self.state.as_deref()),
+            ("code_challenge", challenge.as_deref()),
+            ("code_challenge_method", self.challenge.map(|_| Challenge::METHOD)),
+            ("lang", language),
+            ("reauthenticate", self.reauthenticate.then_some("1")),
+            ("organization", self.organization.as_deref()),
+            ("application_path", self.application_path.as_deref()),
+            ("chosen", self.chosen.as_deref()),
+            ("provider", self.provider.as_deref()),
+            ("return_page", self.return_page.as_deref()),
+            ("return_to", self.return_to.as_deref()),
+            ("pending", self.pending.as_deref()),
+            ("login_hint", self.login_hint.as_deref()),
         ];
-        query.extend_pairs(texts.iter().filter_map(|(name, text)| Some((*name, text.as_ref()?))));
-        let query = query.finish();
+        let pairs = texts.into_iter().filter_map(|(name, text)| Some((name, text?)));
+        let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
         if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
     }
 }

@@ -112,43 +112,33 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    if form.action == "create" {
-        return match create(&page, &call, &form).await {
-            Ok(id) => {
-                page.choose(id);
-                let query = format!("organization={id}&done=created");
-                page.go_to_with(members::PATH, &query).map(Raw)
-            }
-            Err(error) => {
-                let status = add_error(&mut page, error)?;
-                render(&page, &call, status, None, &form.name).await
-            }
-        };
+    match change(&mut page, &call, &form).await {
+        Err(error) if matches!(&*form.action, "create" | "leave") => {
+            let status = add_error(&mut page, error)?;
+            render(&page, &call, status, None, &form.name).await
+        }
+        changed => changed.map(Raw),
     }
-    let (caller, context) = (call.session()?, call.context());
-    let organization = organization_id(&form.organization)?;
-    if form.action == "leave" {
-        return match Organizations::of(&caller.tenant).leave(&context, caller, organization).await {
-            Ok(()) => page.go_to_with(PATH, "done=left").map(Raw),
-            Err(error) => {
-                let status = add_error(&mut page, error.into())?;
-                render(&page, &call, status, None, "").await
-            }
-        };
-    }
-    Organizations::of(&caller.tenant).switch(&context, caller, organization).await?;
-    page.choose(organization);
-    page.go_to_with(PATH, "done=selected").map(Raw)
 }
 
-async fn create(
-    page: &Page,
-    call: &Call,
-    form: &OrganizationsForm,
-) -> Result<OrganizationId, Error> {
-    let name = RequiredName::new(form.name.trim()).checked("name")?;
-    let new = NewOrganization { name, ..NewOrganization::default() };
-    Ok(Organizations::of(&page.owner).create(&call.context(), new).await?.organization.id)
+async fn change(page: &mut Page, call: &Call, form: &OrganizationsForm) -> Result<Response, Error> {
+    let (caller, context) = (call.session()?, call.context());
+    let organizations = Organizations::of(&caller.tenant);
+    if form.action == "create" {
+        let name = RequiredName::new(form.name.trim()).checked("name")?;
+        let new = NewOrganization { name, ..NewOrganization::default() };
+        let id = organizations.create(&context, new).await?.organization.id;
+        page.choose(id);
+        return page.go_to_with(members::PATH, &format!("organization={id}&done=created"));
+    }
+    let organization = organization_id(&form.organization)?;
+    if form.action == "leave" {
+        organizations.leave(&context, caller, organization).await?;
+        return page.go_to_with(PATH, "done=left");
+    }
+    organizations.switch(&context, caller, organization).await?;
+    page.choose(organization);
+    page.go_to_with(PATH, "done=selected")
 }
 
 async fn render(
