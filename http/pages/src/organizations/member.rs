@@ -3,7 +3,6 @@
 use askama::Template;
 use http::StatusCode;
 use janua_base::ids::UserId;
-use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{FieldValue, Role};
@@ -15,7 +14,7 @@ use utoipa::ToSchema;
 
 use super::members::{self, Choice, WRITE, choices};
 use super::permissions::{self, RelevantPermissions, Resource};
-use super::{DELETE, OrganizationForm, Selected, Tab, show_page, submit_form};
+use super::{DELETE, OrganizationForm, Selected, Tab};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::person::Person;
@@ -26,17 +25,6 @@ use crate::time::Time;
 pub(super) const PATH: &str = "/ui/organization/member";
 
 const WRITE_ROLES: &Permission = &Permission::new("roles:write");
-
-pub(super) fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get(PATH, Access::Session, Limit::Api, show_page::<MemberForm>)
-            .allows_restricted_session()
-            .describes("Hosted page: a member of an organization"),
-        post(PATH, Access::Session, Limit::Api, submit_form::<MemberForm>)
-            .allows_restricted_session()
-            .describes("Hosted page: change or remove a member, or transfer the organization"),
-    ]
-}
 
 #[derive(Template)]
 #[template(path = "member.html")]

@@ -2,7 +2,6 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Detail, Error};
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{Email, FieldValue, Role};
@@ -16,7 +15,7 @@ use serde::Deserialize;
 use url::form_urlencoded;
 use utoipa::ToSchema;
 
-use super::{OrganizationForm, Selected, Tab, member, show_page, submit_form};
+use super::{OrganizationForm, Selected, Tab, member};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::invitation::role_title;
@@ -35,17 +34,6 @@ const READ: &Permission = &Permission::new("members:read");
 pub(super) const WRITE: &Permission = &Permission::new("members:write");
 const READ_INVITATIONS: &Permission = &Permission::new("invites:read");
 const WRITE_INVITATIONS: &Permission = &Permission::new("invites:write");
-
-pub(super) fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get(PATH, Access::Session, Limit::Api, show_page::<MembersForm>)
-            .allows_restricted_session()
-            .describes("Hosted page: the members of an organization, and its invitations"),
-        post(PATH, Access::Session, Limit::Api, submit_form::<MembersForm>)
-            .allows_restricted_session()
-            .describes("Hosted page: invite somebody, or change an invitation"),
-    ]
-}
 
 #[derive(Template)]
 #[template(path = "members.html")]

@@ -31,6 +31,7 @@ use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations::Organization;
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use utoipa::ToSchema;
 
 use self::permissions::FormWithPermissions;
@@ -53,11 +54,19 @@ pub fn endpoints() -> Vec<Endpoint> {
             .with_impersonation(true)
             .describes("Hosted page: create, select or leave an organization"),
     ];
-    endpoints.extend(members::endpoints());
-    endpoints.extend(member::endpoints());
-    endpoints.extend(roles::endpoints());
-    endpoints.extend(settings::endpoints());
+    endpoints.extend(endpoints_of::<members::MembersForm>());
+    endpoints.extend(endpoints_of::<member::MemberForm>());
+    endpoints.extend(endpoints_of::<roles::RoleForm>());
+    endpoints.extend(endpoints_of::<settings::SettingsForm>());
     endpoints
+}
+
+/// The endpoints of a page of one organization.
+fn endpoints_of<F: OrganizationForm + DeserializeOwned + ToSchema + 'static>() -> [Endpoint; 2] {
+    [
+        get(F::PATH, Access::Session, Limit::Api, show_page::<F>).allows_restricted_session(),
+        post(F::PATH, Access::Session, Limit::Api, submit_form::<F>).allows_restricted_session(),
+    ]
 }
 
 /// Permission to delete the organization.

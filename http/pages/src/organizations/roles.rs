@@ -2,7 +2,6 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{self, FieldValue, RequiredName};
@@ -14,7 +13,7 @@ use utoipa::ToSchema;
 
 use super::members::description;
 use super::permissions::{self, RelevantPermissions, Resource};
-use super::{OrganizationForm, Selected, Tab, show_page, submit_form};
+use super::{OrganizationForm, Selected, Tab};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::invitation::role_title;
@@ -27,17 +26,6 @@ const MAX_DESCRIPTION_LENGTH: usize = 500;
 
 const READ: &Permission = &Permission::new("roles:read");
 const WRITE: &Permission = &Permission::new("roles:write");
-
-pub(super) fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get(PATH, Access::Session, Limit::Api, show_page::<RoleForm>)
-            .allows_restricted_session()
-            .describes("Hosted page: the roles of an organization"),
-        post(PATH, Access::Session, Limit::Api, submit_form::<RoleForm>)
-            .allows_restricted_session()
-            .describes("Hosted page: create, change or delete a role"),
-    ]
-}
 
 #[derive(Template)]
 #[template(path = "roles.html")]

@@ -3,7 +3,6 @@
 use askama::Template;
 use http::StatusCode;
 use janua_base::secret::Secret;
-use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Detail, Error};
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{self, Confirmation, Domains, FieldValue, IpRanges, RequiredName};
@@ -16,7 +15,7 @@ use janua_state::identity::organizations::{Changes, Settings, SettingsChanges};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::{DELETE, OrganizationForm, Selected, Tab, show_page, submit_form};
+use super::{DELETE, OrganizationForm, Selected, Tab};
 use crate::connection::ConnectionRow;
 use crate::form_errors::TRANSLATED;
 use crate::frame::Frame;
@@ -30,17 +29,6 @@ const MAX_TIMEOUT: u32 = 525_600;
 
 const WRITE: &Permission = &Permission::new("organizations:write");
 const CONNECT: &Permission = &Permission::new("settings:write");
-
-pub(super) fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get(PATH, Access::Session, Limit::Api, show_page::<SettingsForm>)
-            .allows_restricted_session()
-            .describes("Hosted page: the settings of an organization"),
-        post(PATH, Access::Session, Limit::Api, submit_form::<SettingsForm>)
-            .allows_restricted_session()
-            .describes("Hosted page: change or delete an organization, or create a setup link"),
-    ]
-}
 
 #[derive(Template)]
 #[template(path = "organization_settings.html")]
