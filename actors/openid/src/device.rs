@@ -9,8 +9,7 @@ use janua_actors::proposal::PreparedCommand;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
-    Access, Approval, Client, DecideDevice, Denial, DeviceAuthorization, DeviceRequest,
-    StartDevice, Verdict,
+    Access, Client, Denial, DeviceAuthorization, DeviceRequest, StartDevice, Verdict,
 };
 use janua_state::frame::command::Rejection;
 use quick_cache::sync::Cache;
@@ -100,17 +99,6 @@ impl Provider {
         let user_code = normalized(user_code);
         let pending = self.read(|view| DeviceAuthorization::pending(view, &user_code, self.now()));
         Ok(pending.await?.map(|(_, device)| device.request))
-    }
-
-    /// Approves a device in the session of the context and records the grant. Without an approval, it denies the request.
-    pub async fn decide_device(
-        &self,
-        context: &Context,
-        user_code: &str,
-        approval: Option<Approval>,
-    ) -> Result<(), RequestError> {
-        let decide = DecideDevice { user_code: normalized(user_code), approval };
-        self.tenant.propose(context, decide).await
     }
 
     /// Answers a poll without a write, unless the user has approved the request.

@@ -29,10 +29,11 @@ pub fn capabilities() -> Vec<Capability> {
         register::endpoints(),
         realm::endpoints(),
     ];
-    let for_clients = for_clients.into_iter().flatten().map(protocol::endpoint).collect();
+    let for_clients =
+        for_clients.into_iter().flatten().map(|one| one.with_protocol(&OAuthProtocol));
     vec![
         management::capability(),
-        Capability::new(for_clients).undocumented(),
+        Capability::new(for_clients.collect()).undocumented(),
         Capability::new(forward_auth::endpoints()).undocumented(),
         browser::capability(),
     ]

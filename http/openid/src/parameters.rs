@@ -43,11 +43,8 @@ impl Parameters {
     /// Decodes a form. A repeated or too long parameter is an error.
     pub fn parse(form: &[u8]) -> Result<Self, OAuthError> {
         let parameters = Self::parse_unbounded(form)?;
-        parameters.check_lengths().map(|()| parameters)
-    }
-
-    fn check_lengths(&self) -> Result<(), OAuthError> {
-        self.iter().try_for_each(|(name, value)| check_length(name, value))
+        parameters.iter().try_for_each(|(name, value)| check_length(name, value))?;
+        Ok(parameters)
     }
 
     /// Decodes a form whose lengths the caller checks.

@@ -7,7 +7,7 @@ use janua_http::error::Error;
 use janua_http::request::input::Input;
 use janua_http::response::output::Raw;
 use janua_openid_actors::{ClientMetadata, OAuthError};
-use serde::Serialize;
+use serde_json::json;
 
 use crate::protocol::{self, oauth_error};
 
@@ -29,18 +29,6 @@ impl Input for Metadata {
     }
 }
 
-#[derive(Serialize)]
-struct Registration<'a> {
-    #[serde(flatten)]
-    metadata: ClientMetadata,
-    client_id_issued_at: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    client_secret: Option<&'a str>,
-    /// Zero: the secret does not expire.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    client_secret_expires_at: Option<u64>,
-}
-
 async fn register(call: Call, Metadata(metadata): Metadata) -> Result<Raw, Error> {
     let provider = protocol::provider(&call)?;
     if !provider.settings().await?.dynamic_registration {
@@ -51,11 +39,12 @@ async fn register(call: Call, Metadata(metadata): Metadata) -> Result<Raw, Error
     let metadata = metadata.map_err(oauth_error)?;
     let (client, secret) =
         provider.register(&call.context(), metadata).await.map_err(oauth_error)?;
-    let registration = Registration {
-        metadata: ClientMetadata::of(&client),
-        client_id_issued_at: client.created.unix_ms() / 1000,
-        client_secret: secret.as_ref().map(|secret| secret.expose()),
-        client_secret_expires_at: secret.as_ref().map(|_| 0),
-    };
+    let mut registration = json!(ClientMetadata::of(&client));
+    registration["client_id_issued_at"] = client.created.unix_seconds().into();
+    if let Some(secret) = secret {
+        registration["client_secret"] = secret.expose().into();
+        // The secret does not expire.
+        registration["client_secret_expires_at"] = 0.into();
+    }
     protocol::respond(StatusCode::CREATED, &registration)
 }

@@ -15,6 +15,7 @@ use janua_state::identity::authorship::Ending;
 use janua_state::identity::groups::GroupId;
 use janua_state::identity::organizations::Organization;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::client_index::ChosenIdOwner;
 use crate::client_removal::ClientRemoval;
@@ -306,16 +307,10 @@ impl Client {
 
     /// Creates an event with the fields that `GET` returns, except the keys.
     fn event(&self, event_type: EventType) -> PendingEvent {
-        #[derive(Serialize)]
-        struct Resource<'a> {
-            identifier: &'a str,
-            scopes: &'a [String],
-        }
-
         let settings = &self.settings;
         let resources = settings.resources.iter();
         let resources =
-            resources.map(|one| Resource { identifier: &one.identifier, scopes: &one.scopes });
+            resources.map(|one| json!({ "identifier": one.identifier, "scopes": one.scopes }));
         let grant_types: Vec<_> = settings.grant_types.iter().map(|one| one.name()).collect();
         let snapshot = Snapshot::default()
             .with("clientId", self.client_id())

@@ -15,7 +15,7 @@ use janua_base::named_enum;
 use janua_base::pkce::Challenge;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
-use janua_openid_state::{Access, Approval, Client, GrantId};
+use janua_openid_state::{Access, Approval, Client, DecideDevice, GrantId};
 use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
 
@@ -147,7 +147,9 @@ impl Provider {
                 Box::pin(issued).await.map(|response| response.as_deref().map(Secret::given))
             }
             Target::Device { user_code } => {
-                self.decide_device(context, user_code, Some(approval)).await.map(|()| None)
+                let decide =
+                    DecideDevice { user_code: user_code.clone(), approval: Some(approval) };
+                self.tenant.propose(context, decide).await.map(|()| None)
             }
         };
         result.map_err(|error| match error {

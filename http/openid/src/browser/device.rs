@@ -89,10 +89,7 @@ async fn enter(call: &Call, page: Page, user_code: &str) -> Result<Raw, Error> {
         has_shown_page: true,
         target: Target::Device { user_code: device.user_code },
     };
-    let caller = page.visit(call).await?;
-    Interaction { call, provider, page, client, request, caller, arrival: Arrival::HostedForm }
-        .advance()
-        .await
+    Interaction::start(call, page, client, request, Arrival::HostedForm).await
 }
 
 fn reject(mut page: Page, user_code: &str) -> Result<Raw, Error> {

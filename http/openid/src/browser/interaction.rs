@@ -11,7 +11,7 @@ use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::organizations::steps::OrganizationStep;
 use janua_openid_actors::{AuthorizationRequest, ErrorCode, OAuthError, Provider, Step, Target};
-use janua_openid_state::Client;
+use janua_openid_state::{Client, DecideDevice};
 use janua_pages::hosted_flow::{MAX_PENDING_LENGTH, receiver_of};
 use janua_pages::page::{Page, see_other};
 use janua_state::frame::command::Rejection;
@@ -296,7 +296,8 @@ impl Interaction<'_> {
         };
         let context = self.call.context().for_step().by(caller);
         let t = &self.page.frame.t.openid;
-        match self.provider.decide_device(&context, user_code, None).await {
+        let deny = DecideDevice { user_code: user_code.clone(), approval: None };
+        match self.provider.tenant().propose(&context, deny).await {
             Ok(()) => {
                 views::result(&self.page, "shield", &t.device_denied_title, &t.device_denied_lead)
             }

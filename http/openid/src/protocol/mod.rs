@@ -174,11 +174,6 @@ impl Client for ClaimedClient {
     }
 }
 
-/// Declares the protocol for an endpoint with `Access::Client`.
-pub(crate) fn endpoint(endpoint: Endpoint) -> Endpoint {
-    endpoint.with_protocol(&OAuthProtocol)
-}
-
 /// Lets the path alone select the tenant. A malformed id is replaced by one that no tenant has.
 pub(crate) fn select_tenant(endpoint: &Endpoint, head: &mut Parts) {
     let mut segments = head.uri.path().split('/');
