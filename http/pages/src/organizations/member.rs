@@ -9,6 +9,7 @@ use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::organizations::{MemberInfo, Members, Organizations};
 use janua_identity::roles::Roles;
 use janua_state::frame::permission::Permission;
+use janua_state::identity::organizations::Member;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -19,7 +20,6 @@ use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::person::Person;
 use crate::texts::fill;
-use crate::time::Time;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/member";
@@ -36,24 +36,17 @@ struct MemberPage<'a> {
     done: Option<String>,
     user: String,
     person: Person,
-    joined: Time,
+    member: Member,
     roles: Vec<Choice>,
     /// Main role in the form.
     role: String,
     /// Direct permissions in the form.
     permissions: Vec<Resource>,
-    /// Number of direct permissions that the member has.
-    direct_count: usize,
-    further_roles: Vec<FurtherRole>,
+    /// The roles that the member can have beside the main role.
+    further_roles: Vec<Choice>,
     can_transfer: bool,
     /// Names of the credentials that end with the member.
     credentials: Vec<String>,
-}
-
-/// A custom role that a member can have beside the main role.
-struct FurtherRole {
-    role: Choice,
-    is_held: bool,
 }
 
 /// Fields of the forms on the page.
@@ -127,10 +120,7 @@ impl OrganizationForm for MemberForm {
         let credentials = Members::of(&page.owner).credentials(&member).await?;
         let is_further = |role: &Choice| role.id != member.role && !role.id.is_system();
         let further = choices(&roles, &frame.t).into_iter().filter(is_further);
-        let further = further
-            .map(|role| FurtherRole { is_held: member.further_roles.contains(&role.id), role })
-            .filter(|_| selected.allows(WRITE_ROLES));
-        let further_roles: Vec<_> = further.collect();
+        let further_roles = further.filter(|_| selected.allows(WRITE_ROLES)).collect();
         let is_rejected = self.action == "save";
         let held = permissions::text(member.permissions.iter());
         let chosen = if is_rejected { &self.permissions } else { &held };
@@ -151,10 +141,9 @@ impl OrganizationForm for MemberForm {
             done: done.map(|text| fill(text, "name", person.title())),
             user: member.user.to_string(),
             person,
-            joined: Time(member.joined),
             role: if is_rejected { self.role.as_sent().to_owned() } else { member.role.name() },
             permissions,
-            direct_count: member.permissions.iter().len(),
+            member,
             further_roles,
             credentials,
             can_transfer: selected.is_owner,
