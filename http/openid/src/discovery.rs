@@ -21,18 +21,14 @@ use crate::protocol::{LIMIT, NOT_FOUND, oauth_error, provider, respond};
 const ISSUER_RELATION: &str = "http://openid.net/specs/connect/1.0/issuer";
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
-    let metadata_at = |path| {
-        get(path, Access::Client, LIMIT, metadata).describes("Get the metadata of an issuer")
-    };
+    let metadata_at = |path| get(path, Access::Client, LIMIT, metadata);
     vec![
         metadata_at("/tenants/{tenantId}/.well-known/openid-configuration"),
         metadata_at("/tenants/{tenantId}/.well-known/oauth-authorization-server"),
         metadata_at("/.well-known/openid-configuration/{*issuerPath}"),
         metadata_at("/.well-known/oauth-authorization-server/{*issuerPath}"),
-        get("/.well-known/webfinger", Access::Client, LIMIT, webfinger)
-            .describes("Find the issuer of an account"),
-        get("/tenants/{tenantId}/oauth/jwks", Access::Client, LIMIT, jwks)
-            .describes("Get the public keys of an issuer"),
+        get("/.well-known/webfinger", Access::Client, LIMIT, webfinger),
+        get("/tenants/{tenantId}/oauth/jwks", Access::Client, LIMIT, jwks),
     ]
 }
 

@@ -22,10 +22,7 @@ const MAX_BYTES: usize = 16 * 1024;
 const BYTES_PER_COUNT: usize = 1024;
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
-    vec![
-        post("/tenants/{tenantId}/oauth/par", Access::Client, protocol::LIMIT, push)
-            .describes("Push an authorization request (RFC 9126)"),
-    ]
+    vec![post("/tenants/{tenantId}/oauth/par", Access::Client, protocol::LIMIT, push)]
 }
 
 async fn push(call: Call, parameters: Parameters) -> Result<Raw, Error> {

@@ -35,13 +35,10 @@ const COOKIE_CHECK_POLICY: &str =
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     let revocation = Limit::ClientRevocation(&BUCKET);
     vec![
-        get(ACCOUNT, Access::Client, LIMIT, account)
-            .describes("Get the profile of a user, or open the account page"),
+        get(ACCOUNT, Access::Client, LIMIT, account),
         post("/tenants/{tenantId}/oauth/end_session", Access::Client, revocation, end_session)
-            .with_impersonation(true)
-            .describes("Log out with a refresh token, or start a logout with a form"),
-        get("/tenants/{tenantId}/oauth/cookie_check", Access::Client, LIMIT, cookie_check)
-            .describes("Report that frames receive no cookies"),
+            .with_impersonation(true),
+        get("/tenants/{tenantId}/oauth/cookie_check", Access::Client, LIMIT, cookie_check),
     ]
 }
 

@@ -12,10 +12,12 @@ use serde_json::json;
 use crate::protocol::{self, oauth_error};
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
-    vec![
-        post("/tenants/{tenantId}/oauth/register", Access::Client, Limit::Authentication, register)
-            .describes("Register a client without a credential (RFC 7591)"),
-    ]
+    vec![post(
+        "/tenants/{tenantId}/oauth/register",
+        Access::Client,
+        Limit::Authentication,
+        register,
+    )]
 }
 
 /// The parsed body. Its error waits, because a tenant without registration responds with 404 first.

@@ -26,20 +26,16 @@ const SUBJECT_TYPES: [&str; 2] = [ACCESS_TOKEN_TYPE, "urn:ietf:params:oauth:toke
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
-        post("/tenants/{tenantId}/oauth/token", Access::Client, LIMIT, token)
-            .describes("Exchange a grant for tokens"),
-        post("/tenants/{tenantId}/oauth/device_authorization", Access::Client, LIMIT, start_device)
-            .describes("Start the authorization of a device"),
+        post("/tenants/{tenantId}/oauth/token", Access::Client, LIMIT, token),
+        post("/tenants/{tenantId}/oauth/device_authorization", Access::Client, LIMIT, start_device),
         post("/tenants/{tenantId}/oauth/introspect", Access::Client, LIMIT, introspect)
-            .describes("Describe a token")
             .token_check(),
         post(
             "/tenants/{tenantId}/oauth/revoke",
             Access::Client,
             Limit::ClientRevocation(&BUCKET),
             revoke,
-        )
-        .describes("Revoke a token"),
+        ),
     ]
 }
 

@@ -20,7 +20,7 @@ const PATH: &str = "/tenants/{tenantId}/oauth/userinfo";
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     let both =
         [get(PATH, Access::Client, LIMIT, by_get), post(PATH, Access::Client, LIMIT, by_post)];
-    both.map(|endpoint| endpoint.describes("Get the claims about a user").token_check()).into()
+    both.map(Endpoint::token_check).into()
 }
 
 /// True if the credential of an endpoint is an access token.

@@ -40,12 +40,9 @@ const NONE: &str = "none";
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: the step that an application or an organization requires")
-            .allows_restricted_session(),
+        get(PATH, Access::Session, Limit::Api, show).allows_restricted_session(),
         post(PATH, Access::Session, Limit::Api, go_on)
             .with_impersonation(true)
-            .describes("Hosted page: go on to the application with the session of this browser")
             .allows_restricted_session(),
     ]
 }

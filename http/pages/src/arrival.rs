@@ -24,11 +24,7 @@ const PARAMETER: &str = "janua_organization";
 
 /// The endpoint of the button "Back to app".
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![
-        post("/ui/arrive", Access::Session, Limit::Api, go_back)
-            .with_impersonation(true)
-            .describes("Hosted page: return to the application, in the chosen organization"),
-    ]
+    vec![post("/ui/arrive", Access::Session, Limit::Api, go_back).with_impersonation(true)]
 }
 
 async fn go_back(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error> {

@@ -32,10 +32,7 @@ static SCRIPT: LazyLock<Asset> = LazyLock::new(|| Asset::new("js", JAVASCRIPT, S
 
 /// The endpoint of the static files.
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get("/ui/assets/{file}", Access::Service, Limit::Free, asset)
-            .describes("A file that the hosted pages load"),
-    ]
+    vec![get("/ui/assets/{file}", Access::Service, Limit::Free, asset)]
 }
 
 /// Returns the path of the style sheet.

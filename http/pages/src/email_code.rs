@@ -25,9 +25,8 @@ const PATH: &str = "/ui/email-code";
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Free, show).describes("Hosted page: enter a mailed code"),
-        post(PATH, Access::Public, Limit::Authentication, verify)
-            .describes("Hosted page: sign in by a mailed code"),
+        get(PATH, Access::Public, Limit::Free, show),
+        post(PATH, Access::Public, Limit::Authentication, verify),
     ]
 }
 

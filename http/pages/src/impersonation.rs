@@ -18,10 +18,8 @@ use crate::texts::fill;
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PAGE, Access::Public, Limit::Free, show)
-            .describes("Hosted page: confirm an impersonation"),
-        post(PAGE, Access::Public, Limit::Authentication, start)
-            .describes("Hosted page: start an impersonation"),
+        get(PAGE, Access::Public, Limit::Free, show),
+        post(PAGE, Access::Public, Limit::Authentication, start),
     ]
 }
 

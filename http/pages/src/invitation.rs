@@ -46,11 +46,8 @@ const COOKIE_TTL: u64 = 3600;
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Api, show).describes(
-            "Hosted page: an invitation to an organization, with the token of the mailed link",
-        ),
-        post(PATH, Access::Public, Limit::Authentication, act)
-            .describes("Hosted page: accept an invitation, register by it, or sign in first"),
+        get(PATH, Access::Public, Limit::Api, show),
+        post(PATH, Access::Public, Limit::Authentication, act),
     ]
 }
 

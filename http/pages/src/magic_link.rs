@@ -23,13 +23,9 @@ pub(crate) const SEND: &str = "/ui/magic-link/send";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Free, show).describes(
-            "Hosted page: ask for a sign-in link or, with the token of one, whether to use it",
-        ),
-        post(PATH, Access::Public, Limit::Authentication, follow)
-            .describes("Hosted page: sign in by a mailed link"),
-        post(SEND, Access::Public, Limit::Authentication, send)
-            .describes("Hosted page: have a sign-in link sent"),
+        get(PATH, Access::Public, Limit::Free, show),
+        post(PATH, Access::Public, Limit::Authentication, follow),
+        post(SEND, Access::Public, Limit::Authentication, send),
     ]
 }
 

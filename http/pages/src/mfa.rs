@@ -33,14 +33,10 @@ const DISOWN: &str = "/ui/mfa/disown";
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Free, show)
-            .describes("Hosted page: show the second factor"),
-        post(PATH, Access::Public, Limit::Authentication, answer)
-            .describes("Hosted page: continue a login by the second factor"),
-        post(DISOWN, Access::Public, Limit::Authentication, disown)
-            .describes("Hosted page: complete a login by removing the app of a stranger"),
-        post("/ui/mfa/passkey", Access::Public, Limit::Authentication, begin)
-            .describes("Start to show a passkey as second factor on the hosted page"),
+        get(PATH, Access::Public, Limit::Free, show),
+        post(PATH, Access::Public, Limit::Authentication, answer),
+        post(DISOWN, Access::Public, Limit::Authentication, disown),
+        post("/ui/mfa/passkey", Access::Public, Limit::Authentication, begin),
     ]
 }
 

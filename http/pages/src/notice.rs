@@ -74,10 +74,7 @@ impl<'a> Notice<'a> {
 
 /// The endpoint of the result pages, which follow a submitted form.
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get("/ui/done/{what}", Access::Public, Limit::Free, done)
-            .describes("Hosted page: the result of a form"),
-    ]
+    vec![get("/ui/done/{what}", Access::Public, Limit::Free, done)]
 }
 
 /// Returns the link to the application for a visitor who is signed in. A login that still waits comes first.

@@ -36,18 +36,12 @@ const PATH: &str = "/ui/passkeys";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        post("/ui/sign-in/passkey", Access::Public, Limit::Authentication, log_in)
-            .describes("Hosted page: sign in with what a passkey has signed"),
+        post("/ui/sign-in/passkey", Access::Public, Limit::Authentication, log_in),
         // Decision: the page requests a challenge when it opens, so the request counts as no login attempt.
-        post("/ui/sign-in/passkey/begin", Access::Public, Limit::Api, begin_login)
-            .describes("Start to sign in with a passkey on the hosted page"),
-        get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: the passkeys of the current user"),
-        post(PATH, Access::Session, Limit::Api, act).describes(
-            "Hosted page: add the passkey that an authenticator has made, rename or remove one",
-        ),
-        post("/ui/passkeys/begin", Access::Session, Limit::Api, begin)
-            .describes("Start to add a passkey on the hosted page"),
+        post("/ui/sign-in/passkey/begin", Access::Public, Limit::Api, begin_login),
+        get(PATH, Access::Session, Limit::Api, show),
+        post(PATH, Access::Session, Limit::Api, act),
+        post("/ui/passkeys/begin", Access::Session, Limit::Api, begin),
     ]
 }
 

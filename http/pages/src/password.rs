@@ -24,11 +24,7 @@ const PATH: &str = "/ui/password";
 
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: change the password, or set the first one"),
-        post(PATH, Access::Session, Limit::Api, set).describes("Hosted page: the password is set"),
-    ]
+    vec![get(PATH, Access::Session, Limit::Api, show), post(PATH, Access::Session, Limit::Api, set)]
 }
 
 #[derive(Template)]

@@ -23,14 +23,10 @@ const RESET: &str = "/ui/reset";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(FORGOT, Access::Public, Limit::Free, show_forgot)
-            .describes("Hosted page: ask for a link to reset the password"),
-        post(FORGOT, Access::Public, Limit::Authentication, forgot)
-            .describes("Hosted page: have that link sent"),
-        get(RESET, Access::Public, Limit::Free, show_reset)
-            .describes("Hosted page: choose a new password, with the token of that link"),
-        post(RESET, Access::Public, Limit::Authentication, reset)
-            .describes("Hosted page: set the new password"),
+        get(FORGOT, Access::Public, Limit::Free, show_forgot),
+        post(FORGOT, Access::Public, Limit::Authentication, forgot),
+        get(RESET, Access::Public, Limit::Free, show_reset),
+        post(RESET, Access::Public, Limit::Authentication, reset),
     ]
 }
 

@@ -19,10 +19,7 @@ const PATH: &str = "/ui/challenge";
 
 /// The endpoint of the challenges.
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![
-        post(PATH, Access::Public, Limit::Api, issue)
-            .describes("Hosted page: the challenge for a form"),
-    ]
+    vec![post(PATH, Access::Public, Limit::Api, issue)]
 }
 
 /// Request for a challenge.

@@ -17,10 +17,7 @@ use crate::upstream::ProviderButton;
 
 /// The endpoint of the form.
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get(REQUEST_PAGE, Access::Public, Limit::Authentication, post_request)
-            .describes("Hosted page: post a request to a SAML provider"),
-    ]
+    vec![get(REQUEST_PAGE, Access::Public, Limit::Authentication, post_request)]
 }
 
 async fn post_request(call: Call, _: Empty) -> Result<Raw, Error> {

@@ -39,9 +39,8 @@ pub const PATH: &str = "/ui/sign-in";
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Free, show).describes("Hosted page: sign in"),
-        post(PATH, Access::Public, Limit::Authentication, sign_in)
-            .describes("Hosted page: sign in with a password"),
+        get(PATH, Access::Public, Limit::Free, show),
+        post(PATH, Access::Public, Limit::Authentication, sign_in),
     ]
 }
 

@@ -26,9 +26,8 @@ const PATH: &str = "/ui/sign-up";
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Free, show).describes("Hosted page: create an account"),
-        post(PATH, Access::Public, Limit::Authentication, sign_up)
-            .describes("Hosted page: create an account with a password"),
+        get(PATH, Access::Public, Limit::Free, show),
+        post(PATH, Access::Public, Limit::Authentication, sign_up),
     ]
 }
 

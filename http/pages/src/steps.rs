@@ -33,20 +33,13 @@ const EXPIRED: &str = "/ui/done/expired";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(ENROLL, Access::Public, Limit::Api, show_enrolment)
-            .describes("Hosted page: choose the second factor that a login requires"),
-        post(ENROLL, Access::Public, Limit::Authentication, enroll)
-            .describes("Hosted page: continue a login with a new app or passkey"),
-        post("/ui/mfa/enroll/passkey", Access::Public, Limit::Authentication, begin_passkey)
-            .describes("Start to add a passkey during a hosted login"),
-        get(PASSWORD, Access::Public, Limit::Free, show_password)
-            .describes("Hosted page: choose a password in place of a temporary one"),
-        post(PASSWORD, Access::Public, Limit::Authentication, set_password)
-            .describes("Hosted page: continue a login with that password"),
-        get(TERMS, Access::Public, Limit::Free, show_terms)
-            .describes("Hosted page: the terms that a login requires"),
-        post(TERMS, Access::Public, Limit::Authentication, accept_terms)
-            .describes("Hosted page: continue a login by accepting the terms"),
+        get(ENROLL, Access::Public, Limit::Api, show_enrolment),
+        post(ENROLL, Access::Public, Limit::Authentication, enroll),
+        post("/ui/mfa/enroll/passkey", Access::Public, Limit::Authentication, begin_passkey),
+        get(PASSWORD, Access::Public, Limit::Free, show_password),
+        post(PASSWORD, Access::Public, Limit::Authentication, set_password),
+        get(TERMS, Access::Public, Limit::Free, show_terms),
+        post(TERMS, Access::Public, Limit::Authentication, accept_terms),
     ]
 }
 

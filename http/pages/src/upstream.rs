@@ -44,17 +44,11 @@ const LINK: &str = "/ui/link";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PROVIDER, Access::Public, Limit::Authentication, start_only_login)
-            .describes("Hosted page: go to the provider that is the only login method"),
-        post(PROVIDER, Access::Public, Limit::Authentication, start_login)
-            .describes("Hosted page: go to a provider, to sign in there"),
-        get(HOSTED_PAGE, Access::Public, Limit::Authentication, receive_callback)
-            .describes("Hosted page: come back from a provider")
-            .consumes_token(),
-        get(LINK, Access::Session, Limit::Api, show)
-            .describes("Hosted page: whether to link a provider to the account"),
-        post(LINK, Access::Session, Limit::Api, link)
-            .describes("Hosted page: go to a provider, to link it to the account"),
+        get(PROVIDER, Access::Public, Limit::Authentication, start_only_login),
+        post(PROVIDER, Access::Public, Limit::Authentication, start_login),
+        get(HOSTED_PAGE, Access::Public, Limit::Authentication, receive_callback).consumes_token(),
+        get(LINK, Access::Session, Limit::Api, show),
+        post(LINK, Access::Session, Limit::Api, link),
     ]
 }
 

@@ -33,10 +33,8 @@ const COOKIE_TTL: u64 = 3600;
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Free, show)
-            .describes("Hosted page: confirm an address, with the token of the mailed link"),
-        post(PATH, Access::Public, Limit::Authentication, verify)
-            .describes("Hosted page: the address is confirmed"),
+        get(PATH, Access::Public, Limit::Free, show),
+        post(PATH, Access::Public, Limit::Authentication, verify),
     ]
 }
 

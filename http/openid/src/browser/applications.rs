@@ -28,10 +28,8 @@ pub(super) const NAVIGATION: AccountPage = AccountPage::new(PATH, |t| &t.openid.
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: the applications that the user has authorized"),
-        post(PATH, Access::Session, Limit::Revocation, revoke)
-            .describes("Hosted page: revoke the access of an application"),
+        get(PATH, Access::Session, Limit::Api, show),
+        post(PATH, Access::Session, Limit::Revocation, revoke),
     ]
 }
 

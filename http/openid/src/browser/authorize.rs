@@ -23,14 +23,10 @@ const REGISTRATIONS: &str = "/tenants/{tenantId}/oauth/registrations";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Api, by_query).describes("Start an authorization request"),
-        post(PATH, Access::Public, Limit::Api, by_form)
-            .with_impersonation(true)
-            .describes("Start an authorization request with a form"),
-        get(REGISTRATIONS, Access::Public, Limit::Api, register_by_query)
-            .describes("Start an authorization request with a sign-up"),
-        post(REGISTRATIONS, Access::Public, Limit::Api, register_by_form)
-            .describes("Start an authorization request with a form and a sign-up"),
+        get(PATH, Access::Public, Limit::Api, by_query),
+        post(PATH, Access::Public, Limit::Api, by_form).with_impersonation(true),
+        get(REGISTRATIONS, Access::Public, Limit::Api, register_by_query),
+        post(REGISTRATIONS, Access::Public, Limit::Api, register_by_form),
     ]
 }
 

@@ -30,10 +30,8 @@ const PATH: &str = "/ui/leave";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Api, show)
-            .describes("Hosted page: confirm the redirect to a self-registered client"),
-        post(PATH, Access::Public, Limit::Api, decide)
-            .describes("Hosted page: continue to a self-registered client, or stay"),
+        get(PATH, Access::Public, Limit::Api, show),
+        post(PATH, Access::Public, Limit::Api, decide),
     ]
 }
 

@@ -28,10 +28,8 @@ const MAX_REPEATED_LETTERS: usize = 32;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Api, show)
-            .describes("Hosted page: enter the code of a device"),
-        post(PATH, Access::Public, Limit::Authentication, submit)
-            .describes("Hosted page: continue with the code of a device"),
+        get(PATH, Access::Public, Limit::Api, show),
+        post(PATH, Access::Public, Limit::Authentication, submit),
     ]
 }
 

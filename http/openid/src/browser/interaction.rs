@@ -29,11 +29,8 @@ const PATH: &str = "/ui/authorize";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Api, show)
-            .describes("Hosted page: the next step of an authorization request"),
-        post(PATH, Access::Public, Limit::Api, act).with_impersonation(true).describes(
-            "Hosted page: allow or deny a request, select an organization, or verify the address",
-        ),
+        get(PATH, Access::Public, Limit::Api, show),
+        post(PATH, Access::Public, Limit::Api, act).with_impersonation(true),
     ]
 }
 

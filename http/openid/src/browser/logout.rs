@@ -31,21 +31,16 @@ const PATH: &str = "/ui/logout";
 /// The endpoints below the issuer.
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(ENDPOINT, Access::Public, Limit::Revocation, by_query).describes("Start a logout"),
-        post(ENDPOINT, Access::Public, Limit::Revocation, by_form)
-            .with_impersonation(true)
-            .describes("Start a logout with a form"),
+        get(ENDPOINT, Access::Public, Limit::Revocation, by_query),
+        post(ENDPOINT, Access::Public, Limit::Revocation, by_form).with_impersonation(true),
     ]
 }
 
 /// The hosted page of a pending logout.
 pub(super) fn pages() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Revocation, show)
-            .describes("Hosted page: confirm a logout"),
-        post(PATH, Access::Public, Limit::Revocation, decide)
-            .with_impersonation(true)
-            .describes("Hosted page: sign out, or stay signed in"),
+        get(PATH, Access::Public, Limit::Revocation, show),
+        post(PATH, Access::Public, Limit::Revocation, decide).with_impersonation(true),
     ]
 }
 

@@ -24,15 +24,10 @@ const METADATA: HeaderValue = HeaderValue::from_static("application/samlmetadata
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Revocation, by_query)
-            .describes("Start a SAML login or logout"),
-        post(PATH, Access::Public, Limit::Revocation, by_form)
-            .with_impersonation(true)
-            .describes("Start a SAML login or logout with a form"),
-        get("/tenants/{tenantId}/saml/start/{clientId}", Access::Public, Limit::Api, start)
-            .describes("Start a SAML login without a request of the application"),
-        get("/tenants/{tenantId}/saml/metadata", Access::Public, Limit::Api, metadata)
-            .describes("Get the metadata of the SAML identity provider"),
+        get(PATH, Access::Public, Limit::Revocation, by_query),
+        post(PATH, Access::Public, Limit::Revocation, by_form).with_impersonation(true),
+        get("/tenants/{tenantId}/saml/start/{clientId}", Access::Public, Limit::Api, start),
+        get("/tenants/{tenantId}/saml/metadata", Access::Public, Limit::Api, metadata),
     ]
 }
 

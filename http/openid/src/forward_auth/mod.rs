@@ -30,7 +30,6 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         get("/tenants/{tenantId}/forward-auth/{clientId}", Access::Client, LIMIT, check),
         get("/tenants/{tenantId}/forward-auth/{clientId}/nginx", Access::Client, LIMIT, for_nginx),
     ];
-    let both = both.map(|one| one.describes("Check a request for a reverse proxy"));
     both.map(|one| one.with_protocol(&ForwardAuthProtocol).token_check()).into()
 }
 

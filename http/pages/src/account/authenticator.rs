@@ -24,12 +24,7 @@ use crate::texts::fill;
 pub(super) const PATH: &str = "/ui/authenticator";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: the authenticator app and its backup codes"),
-        post(PATH, Access::Session, Limit::Api, act)
-            .describes("Hosted page: set up or remove the app, or create backup codes"),
-    ]
+    vec![get(PATH, Access::Session, Limit::Api, show), post(PATH, Access::Session, Limit::Api, act)]
 }
 
 #[derive(Template)]

@@ -27,13 +27,9 @@ const MAX_PARTS: u32 = 50;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: export or delete the account"),
-        post(PATH, Access::Session, Limit::Api, delete)
-            .describes("Hosted page: delete the account"),
-        get("/ui/data/export", Access::Session, Limit::Api, export)
-            .with_impersonation(false)
-            .describes("Hosted page: a file with all data about the current user"),
+        get(PATH, Access::Session, Limit::Api, show),
+        post(PATH, Access::Session, Limit::Api, delete),
+        get("/ui/data/export", Access::Session, Limit::Api, export).with_impersonation(false),
     ]
 }
 

@@ -26,10 +26,8 @@ pub(super) const PATH: &str = "/ui/identities";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: the linked provider accounts"),
-        post(PATH, Access::Session, Limit::Api, unlink)
-            .describes("Hosted page: unlink a provider account"),
+        get(PATH, Access::Session, Limit::Api, show),
+        post(PATH, Access::Session, Limit::Api, unlink),
     ]
 }
 

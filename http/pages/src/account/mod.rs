@@ -43,22 +43,17 @@ const PATH: &str = "/ui/account";
 /// The redirects from the roots of the server and of the pages, as visitors type them.
 pub fn redirects() -> [Endpoint; 2] {
     [
-        get("/", Access::Service, Limit::Free, redirect).describes("Redirect to the account page"),
-        get("/ui", Access::Service, Limit::Free, redirect)
-            .describes("Hosted page: redirect to the account page")
-            .allows_trailing_slash(),
+        get("/", Access::Service, Limit::Free, redirect),
+        get("/ui", Access::Service, Limit::Free, redirect).allows_trailing_slash(),
     ]
 }
 
 /// The endpoints of the account page.
 pub fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
-        get(PATH, Access::Session, Limit::Revocation, show)
-            .describes("Hosted page: the account and its sessions")
-            .allows_restricted_session(),
+        get(PATH, Access::Session, Limit::Revocation, show).allows_restricted_session(),
         post(PATH, Access::Session, Limit::Revocation, act)
             .with_impersonation(true)
-            .describes("Hosted page: accept an invitation, or sign out here or elsewhere")
             .allows_restricted_session(),
     ];
     endpoints.extend(profile::endpoints());

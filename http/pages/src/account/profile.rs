@@ -28,12 +28,7 @@ use crate::texts::fill;
 pub(super) const PATH: &str = "/ui/profile";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: names, picture, phone number and email address"),
-        post(PATH, Access::Session, Limit::Api, act)
-            .describes("Hosted page: change the profile, or verify an address or a number"),
-    ]
+    vec![get(PATH, Access::Session, Limit::Api, show), post(PATH, Access::Session, Limit::Api, act)]
 }
 
 #[derive(Template)]

@@ -48,11 +48,8 @@ const PATH: &str = "/ui/organizations";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
-        get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: the organizations of the user"),
-        post(PATH, Access::Session, Limit::Api, act)
-            .with_impersonation(true)
-            .describes("Hosted page: create, select or leave an organization"),
+        get(PATH, Access::Session, Limit::Api, show),
+        post(PATH, Access::Session, Limit::Api, act).with_impersonation(true),
     ];
     endpoints.extend(endpoints_of::<members::MembersForm>());
     endpoints.extend(endpoints_of::<member::MemberForm>());
