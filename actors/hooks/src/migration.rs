@@ -6,9 +6,10 @@ use janua_actors::error::RequestError;
 use janua_actors::extension::{ExternalPassword, PasswordVerifier};
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::ids::UserId;
-use janua_hooks_state::{BeginAttempt, EndAttempt, Hook, MigratePassword, MigratedAddress, Point};
+use janua_hooks_state::{Hook, MigratePassword, MigratedAddress, Point};
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
+use janua_state::identity::passwords::{BeginAttempt, EndAttempt};
 use janua_state::identity::users::{self, Changes, NewUser};
 use serde_json::Value;
 
@@ -83,7 +84,8 @@ impl PasswordVerifier for Handlers {
                 result.delivery != Delivery::NotSent
                     && !matches!(result.response, Ok(Response::Allow { .. }))
             });
-            let end = EndAttempt { attempt, user: id, name: name.into(), is_failed };
+            let rejection = is_failed.then_some(Rejection::InvalidCredentials);
+            let end = EndAttempt { attempt, user: id, name: name.into(), rejection };
             if !is_failed {
                 node.propose_anywhere(tenant.number(), &Context::system(), &end).await?;
             }

@@ -8,9 +8,10 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::tenant::{LimitKey, Permit};
 use janua_base::ids::UserId;
-use janua_ldap_state::{BeginBind, EndBind, LdapConnection};
+use janua_ldap_state::LdapConnection;
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
+use janua_state::identity::passwords::{BeginAttempt, EndAttempt};
 
 use crate::Ldap;
 use crate::client::{Client, LdapError};
@@ -46,7 +47,7 @@ impl Ldap<'_> {
         let (step, policy) = (context.for_step(), tenant.settings().await?.lockout_policy());
         let ca = settings.ca_certificate.as_deref();
         let mut client = Client::open(&settings.urls, ca, &directories.networks).await?;
-        let bind = tenant.propose(&step, BeginBind { counter, policy }).await?;
+        let attempt = tenant.propose(&step, BeginAttempt { counter, policy }).await?;
         let result = client.bind(dn, password.expose_sent()).await;
         let rejection = match &result {
             Ok(()) if entry.is_disabled => Some(Rejection::AccountSuspended),
@@ -54,7 +55,7 @@ impl Ldap<'_> {
             Err(error) => rejection_of(error),
         };
         let name = entry.username.clone().or_else(|| entry.email.clone()).unwrap_or_default();
-        let end = EndBind { bind, user, name, rejection };
+        let end = EndAttempt { attempt, user, name, rejection };
         if end.rejection.is_some() {
             return Err(tenant.record_failure(context, &end).await.into());
         }
@@ -69,7 +70,7 @@ impl Ldap<'_> {
     /// Counts an attempt if the directory rejects it after the timeout, or if no slot is free to wait for that.
     ///
     /// Invariant: a directory that delays only its rejections does not disable the lockout.
-    fn count_late_rejection(self, context: Context, mut client: Client, end: EndBind) {
+    fn count_late_rejection(self, context: Context, mut client: Client, end: EndAttempt) {
         let tenant = self.tenant.clone();
         janua_actors::payer::spawn(async move {
             if let Ok(_slot) = Ldap::of(&tenant).slot().await
@@ -82,7 +83,7 @@ impl Ldap<'_> {
             {
                 return;
             }
-            let end = EndBind { rejection: Some(Rejection::InvalidCredentials), ..end };
+            let end = EndAttempt { rejection: Some(Rejection::InvalidCredentials), ..end };
             tenant.record_failure(&context, &end).await;
         });
     }

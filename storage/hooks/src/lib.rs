@@ -2,13 +2,11 @@
 //!
 //! The core demands a decision while a hook is enabled (`janua_state::identity::decisions`).
 
-mod attempt;
 mod hook;
 mod migration;
 #[cfg(test)]
 mod tests;
 
-pub use attempt::{BeginAttempt, EndAttempt};
 pub use hook::{Delete, Hook, HookSettings, Point, RotateSecret, Set};
 use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};
@@ -22,8 +20,6 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<RotateSecret>(),
         CommandType::of::<Delete>(),
         CommandType::of::<MigratePassword>(),
-        CommandType::of::<BeginAttempt>(),
-        CommandType::of::<EndAttempt>(),
     ],
     records: &[
         RecordType::of::<Hook>(),

@@ -6,12 +6,9 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::decision::{Decider, Decision, Occasion};
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::{NewUser, User};
-use janua_state::testing::{POLICY, World, encrypted_secret, golden, new_user, replay, user};
+use janua_state::testing::{World, encrypted_secret, golden, new_user, replay, user};
 
-use crate::{
-    BeginAttempt, CAPABILITY, Delete, EndAttempt, HookSettings, MigratePassword, Point,
-    RotateSecret, Set,
-};
+use crate::{CAPABILITY, Delete, HookSettings, MigratePassword, Point, RotateSecret, Set};
 
 const ALLOW: Decision = Decision::Allow { patch: None, allows_failure: false };
 
@@ -116,23 +113,6 @@ fn an_embedded_handler_restores_no_deleted_account() {
     world.propose(accounts::Create::from(owner)).expect("an account");
     world.propose(accounts::Delete { user: user(2) }).expect("a deletion");
     assert_eq!(world.propose(migrate(2)), Err(Rejection::Stale));
-}
-
-#[test]
-fn an_attempt_counts_from_before_its_call_until_it_succeeds() {
-    let mut world = new_world();
-    let name = "ada@example.com";
-    let begin = || BeginAttempt { counter: name.into(), policy: POLICY };
-    let wrong = Err(Rejection::InvalidCredentials);
-    for (is_failed, times, expected) in [(false, 6, Ok(())), (true, 4, wrong)] {
-        for _ in 0..times {
-            let attempt = world.propose(begin()).expect("no lock");
-            let end = EndAttempt { attempt, user: None, name: name.into(), is_failed };
-            assert_eq!(world.propose(end), expected);
-        }
-    }
-    world.propose(begin()).expect("an attempt without a result");
-    assert!(matches!(world.propose(begin()), Err(Rejection::AccountLocked { .. })));
 }
 
 #[test]

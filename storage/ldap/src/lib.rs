@@ -1,4 +1,4 @@
-//! Records and commands of LDAP directories: connections, the accounts of their entries, and binds.
+//! Records and commands of LDAP directories: connections, the accounts of their entries, and runs.
 //!
 //! The rules that the core applies to such an account are in `janua_state::identity::users::LdapIdentity`.
 
@@ -19,7 +19,7 @@ pub use janua_base::ids::LdapConnectionId;
 use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};
 use janua_state::identity::hooks::Hooks;
-pub use login::{AcceptEntry, AcceptedEntry, BeginBind, EndBind};
+pub use login::{AcceptEntry, AcceptedEntry};
 pub use reservation::ReserveGroup;
 pub use settings::{Attributes, Preset, Search, Settings};
 
@@ -32,8 +32,6 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<runs::StartRun>(),
         CommandType::of::<runs::ApplyChanges>(),
         CommandType::of::<runs::FinishRun>(),
-        CommandType::of::<BeginBind>(),
-        CommandType::of::<EndBind>(),
         CommandType::of::<AcceptEntry>(),
         CommandType::of::<ReserveGroup>(),
     ],

@@ -1,12 +1,9 @@
-//! Logins: the count of a bind, and the update of the account.
-//!
-//! Invariant: an attempt is stored as a failure before its bind. No crash or change of the leader brings a free guess.
+//! Logins: the update of the account.
 
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
-use janua_state::identity::passwords::{self, Lockout, LockoutPolicy, OpenAttempt};
 use janua_state::identity::sessions;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
@@ -14,62 +11,6 @@ use serde::{Deserialize, Serialize};
 use crate::groups::{self, GroupEntry};
 use crate::runs::Schedule;
 use crate::{Entry, EntryAccount, LdapConnection};
-
-/// Counts an attempt before its bind. A locked counter rejects it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BeginBind {
-    /// Key of the lockout.
-    pub counter: String,
-    pub policy: LockoutPolicy,
-}
-
-impl Command for BeginBind {
-    const NAME: &'static str = "ldap.begin_bind";
-    const CLASS: Class = Class::Login;
-    type Reply = OpenAttempt;
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<OpenAttempt, ApplyError> {
-        OpenAttempt::begin(context, self.counter, self.policy)
-    }
-}
-
-/// Records the result of a bind. Only a wrong password remains counted. A rejection after a timeout is a second result.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EndBind {
-    pub bind: OpenAttempt,
-    /// The account and the name, for the event of a rejection.
-    pub user: Option<UserId>,
-    pub name: String,
-    /// `None` if the directory has accepted the password, or has given no result.
-    pub rejection: Option<Rejection>,
-}
-
-impl Command for EndBind {
-    const NAME: &'static str = "ldap.end_bind";
-    const CLASS: Class = Class::Login;
-    type Reply = ();
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        self.bind.withdraw(context)?;
-        let OpenAttempt { counter, policy, .. } = self.bind;
-        let Some(rejection) = self.rejection else { return Ok(()) };
-        if rejection == Rejection::InvalidCredentials {
-            // Invariant: a late rejection renews a lock. It may be that of an open attempt, whose timeout would remove it.
-            if let Some(lock) = context.get::<Lockout>(&counter)?
-                && lock.closed(context.now).is_some()
-            {
-                let failures = vec![context.now; policy.attempts as usize];
-                let full = Lockout { failures, locked_until: None, ..lock };
-                context.put::<Lockout>(&counter, &full)?;
-            }
-            return Err(passwords::count(context, &counter, self.user, &self.name, &policy)?);
-        }
-        if let Some(event) = sessions::refusal(self.user, "password", &rejection) {
-            context.record(event.with_login_name(&self.name));
-        }
-        Err(ApplyError::FailedAttempt(rejection))
-    }
-}
 
 /// Applies the entry of a user who has presented a valid password or passkey.
 ///

@@ -7,7 +7,7 @@ use std::time::Duration;
 use janua_state::features::{accounts, password_login};
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::passwords::Lockout;
+use janua_state::identity::passwords::{BeginAttempt, EndAttempt, Lockout};
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::{Status, User};
 use janua_state::testing::{
@@ -15,8 +15,8 @@ use janua_state::testing::{
 };
 
 use crate::{
-    AcceptEntry, BeginBind, CAPABILITY, Create, Delete, EndBind, Entry, LdapConnection,
-    LdapConnectionId, Preset, Settings, Update,
+    AcceptEntry, CAPABILITY, Create, Delete, Entry, LdapConnection, LdapConnectionId, Preset,
+    Settings, Update,
 };
 
 fn new_world() -> World {
@@ -118,12 +118,13 @@ fn a_change_in_the_directory_or_of_the_connection_ends_earlier_proofs() {
 #[test]
 fn a_bind_counts_from_its_beginning_unless_its_password_was_not_wrong() {
     let mut world = new_world();
-    let begin = || BeginBind { counter: "@entry".into(), policy: POLICY };
+    let begin = || BeginAttempt { counter: "@entry".into(), policy: POLICY };
     for (rejection, count) in
         [(None, 0), (Some(Rejection::InvalidCredentials), 1), (Some(Rejection::PasswordExpired), 1)]
     {
-        let bind = world.propose(begin()).expect("an attempt");
-        let end = EndBind { bind, user: None, name: "ada".into(), rejection: rejection.clone() };
+        let attempt = world.propose(begin()).expect("an attempt");
+        let end =
+            EndAttempt { attempt, user: None, name: "ada".into(), rejection: rejection.clone() };
         assert_eq!(world.propose(end).err(), rejection);
         assert_eq!(world.get::<Lockout>("@entry").map_or(0, |one| one.failures.len()), count);
     }
@@ -136,8 +137,9 @@ fn a_bind_counts_from_its_beginning_unless_its_password_was_not_wrong() {
 #[test]
 fn late_rejections_lock_an_entry_although_another_attempt_is_always_open() {
     let mut world = new_world();
-    let begin = || BeginBind { counter: "@entry".into(), policy: POLICY };
-    let end = |bind, rejection| EndBind { bind, user: None, name: "ada".into(), rejection };
+    let begin = || BeginAttempt { counter: "@entry".into(), policy: POLICY };
+    let end =
+        |attempt, rejection| EndAttempt { attempt, user: None, name: "ada".into(), rejection };
     let wrong = || Some(Rejection::InvalidCredentials);
     for _ in 1..POLICY.attempts {
         world.propose(begin()).expect("an attempt that stays counted");

@@ -31,6 +31,8 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<RecordFailedLogin>(),
         CommandType::of::<RecordFailedReauthentication>(),
         CommandType::of::<SetPassword>(),
+        CommandType::of::<BeginAttempt>(),
+        CommandType::of::<EndAttempt>(),
     ],
     records: &[RecordType::of::<Lockout>()],
     events: &[CHANGED, REMOVED, ACCOUNT_LOCKED],
@@ -168,7 +170,7 @@ impl Command for RecordFailedReauthentication {
 }
 
 /// Counts a failed attempt under `name`, and returns the rejection of the attempt.
-pub fn count(
+fn count(
     context: &mut ApplyContext<'_, '_>,
     name: &str,
     user: Option<UserId>,
@@ -194,37 +196,79 @@ pub fn count(
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenAttempt {
     /// Key of the lockout.
-    pub counter: String,
-    pub policy: LockoutPolicy,
+    counter: String,
+    policy: LockoutPolicy,
     before: Option<Lockout>,
     after: Lockout,
 }
 
 impl ImpersonalReply for OpenAttempt {}
 
-impl OpenAttempt {
-    /// Counts an attempt. A locked counter rejects it.
-    pub fn begin(
-        context: &mut ApplyContext<'_, '_>,
-        counter: String,
-        policy: LockoutPolicy,
-    ) -> Result<Self, ApplyError> {
+/// Counts an attempt before a directory or a hook receives its password. A locked counter rejects it.
+///
+/// Invariant: no timeout, crash or change of the leader brings a free guess.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BeginAttempt {
+    /// Key of the lockout.
+    pub counter: String,
+    pub policy: LockoutPolicy,
+}
+
+impl Command for BeginAttempt {
+    const NAME: &'static str = "passwords.begin_attempt";
+    const CLASS: Class = Class::Login;
+    type Reply = OpenAttempt;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<OpenAttempt, ApplyError> {
+        let Self { counter, policy } = self;
         let before = require_unlocked(context, &counter)?;
         let after = Lockout::with_one_more(before.clone(), &policy, context.now);
         context.put::<Lockout>(&counter, &after)?;
-        Ok(Self { counter, policy, before, after })
+        Ok(OpenAttempt { counter, policy, before, after })
     }
+}
 
-    /// Removes the attempt from its counter.
-    pub fn withdraw(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+/// Records the result of an attempt. Only a wrong password remains counted. A rejection after a timeout is a second result.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EndAttempt {
+    pub attempt: OpenAttempt,
+    /// The account and the name, for the event of a rejection.
+    pub user: Option<UserId>,
+    pub name: String,
+    /// `None` only withdraws the attempt.
+    pub rejection: Option<Rejection>,
+}
+
+impl Command for EndAttempt {
+    const NAME: &'static str = "passwords.end_attempt";
+    const CLASS: Class = Class::Login;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let OpenAttempt { counter, policy, before, after } = self.attempt;
         // A server may have unlocked the account meanwhile.
-        if context.get::<Lockout>(&self.counter)?.as_ref() == Some(&self.after) {
-            match &self.before {
-                Some(before) => context.put::<Lockout>(&self.counter, before)?,
-                None => context.delete::<Lockout>(&self.counter),
+        if context.get::<Lockout>(&counter)? == Some(after) {
+            match before {
+                Some(before) => context.put::<Lockout>(&counter, &before)?,
+                None => context.delete::<Lockout>(&counter),
             }
         }
-        Ok(())
+        let Some(rejection) = self.rejection else { return Ok(()) };
+        if rejection == Rejection::InvalidCredentials {
+            // Invariant: a late rejection renews a lock. It may be that of an open attempt, whose timeout would remove it.
+            if let Some(lock) = context.get::<Lockout>(&counter)?
+                && lock.closed(context.now).is_some()
+            {
+                let failures = vec![context.now; policy.attempts as usize];
+                let full = Lockout { failures, locked_until: None, ..lock };
+                context.put::<Lockout>(&counter, &full)?;
+            }
+            return Err(count(context, &counter, self.user, &self.name, &policy)?);
+        }
+        if let Some(event) = sessions::refusal(self.user, "password", &rejection) {
+            context.record(event.with_login_name(&self.name));
+        }
+        Err(ApplyError::FailedAttempt(rejection))
     }
 }
 
