@@ -36,8 +36,8 @@ use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
 
 use self::dispatcher::{Dispatcher, DispatcherMessage, Owner};
 pub use self::headers::{CustomHeaders, MAX_HEADERS};
-pub use self::manage::{SignedPayload, TestError};
-pub use self::prepare::{NewWebhook, WebhookChanges};
+pub use self::manage::TestError;
+pub use self::prepare::GivenSecrets;
 use self::reports::Reports;
 
 /// Name of the limit of deliveries in the headers of responses.

@@ -15,30 +15,19 @@ use janua_state::frame::limits::Exhausted;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::audit;
 use janua_webhooks_state::{
-    AttemptResult, Delivery, DeliveryId, DeliveryState, Health, Redeliver, ReplayEvents,
-    RotateSecret, Webhook, WebhookId, may_read_history,
+    AttemptResult, Changes, Delivery, DeliveryId, DeliveryState, Health, Redeliver, ReplayEvents,
+    RotateSecret, Settings, Webhook, WebhookId, may_read_history,
 };
 use serde_json::{Value, json};
 
 use crate::signature::{self, Secrets};
-use crate::{NewWebhook, WebhookChanges, Webhooks};
+use crate::{GivenSecrets, Webhooks};
 
 /// Time for which deliveries are also signed with the old secret after a rotation.
 const GRACE: Duration = Duration::from_secs(24 * 3600);
 
 /// Name of the event that a test sends.
 const TEST: &str = "webhook.test";
-
-/// A received delivery whose signature is to be verified.
-#[derive(Debug, Clone)]
-pub struct SignedPayload {
-    /// The body, exactly as received.
-    pub payload: String,
-    /// `X-Janua-Signature`
-    pub signature: String,
-    /// `X-Janua-Timestamp`
-    pub timestamp: u64,
-}
 
 /// The reason for which no test event was sent.
 #[derive(Debug)]
@@ -61,11 +50,12 @@ impl Webhooks {
     pub async fn create(
         &self,
         context: &Context,
-        new: NewWebhook,
+        settings: Settings,
+        given: GivenSecrets,
     ) -> Result<(Webhook, Secret), RequestError> {
         let max = self.max_webhooks(context);
         let created = self.tenant.propose_with(context, async {
-            let (create, secret) = self.prepare_create(context, new).await?;
+            let (create, secret) = self.prepare_create(context, settings, given).await?;
             Ok(PreparedCommand::new(&create)?.with_secrets(secret))
         });
         created.await.map_err(|error| too_many(error, max))?.with_secrets()
@@ -76,11 +66,12 @@ impl Webhooks {
         &self,
         context: &Context,
         id: WebhookId,
-        changes: WebhookChanges,
+        changes: Changes,
+        given: GivenSecrets,
     ) -> Result<Webhook, RequestError> {
         let updated = self.tenant.propose_with(context, async {
             let before = self.get(context, id).await?;
-            PreparedCommand::new(&self.prepare_update(context, &before, changes).await?)
+            PreparedCommand::new(&self.prepare_update(context, &before, changes, given).await?)
         });
         Ok(updated.await?.reply)
     }
@@ -223,12 +214,14 @@ impl Webhooks {
         &self,
         context: &Context,
         id: WebhookId,
-        received: &SignedPayload,
+        signature: &str,
+        timestamp: u64,
+        payload: &str,
     ) -> Result<bool, RequestError> {
         let webhook = self.get(context, id).await?;
         let now = self.now();
         let secrets = Secrets::decrypt(&self.tenant.encryption_key().await?, &webhook, now)?;
-        Ok(secrets.verify(&received.signature, received.timestamp, &received.payload))
+        Ok(secrets.verify(signature, timestamp, payload))
     }
 
     async fn require_active(&self, context: &Context, id: WebhookId) -> Result<(), RequestError> {

@@ -8,49 +8,20 @@ use janua_identity::organizations::Organizations;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event_type::{EventType, matches};
 use janua_state::frame::feature_set::Feature;
-use janua_webhooks_state::{Changes, Create, Ordering, Update, Webhook, WebhookId};
+use janua_webhooks_state::{Changes, Create, Settings, Update, Webhook, WebhookId};
 
 use crate::{CustomHeaders, Webhooks, signature};
 
 /// Maximum number of webhooks of a tenant itself.
 const MAX_OF_TENANT: u32 = 1000;
 
-/// A webhook to create.
+/// The secret values of a webhook in a request. `None` leaves a value unchanged.
 #[derive(Debug, Clone)]
-pub struct NewWebhook {
-    /// URL of the endpoint.
-    pub url: String,
-    /// Names of events, `resource.*` or `*`.
-    pub events: Vec<String>,
-    /// A note for people.
-    pub description: Option<String>,
-    /// The secret that signs deliveries. If it is absent, one is generated.
-    pub secret: Option<Secret>,
-    /// Further headers of deliveries.
-    pub headers: CustomHeaders,
-    /// True if it receives events.
-    pub is_active: bool,
-    /// Rule for the events after a failed delivery.
-    pub ordering: Ordering,
-}
-
-/// Changes of a webhook. `None` leaves a value unchanged.
-#[derive(Debug, Clone, Default)]
-pub struct WebhookChanges {
-    /// URL of the endpoint.
-    pub url: Option<String>,
-    /// Names of events.
-    pub events: Option<Vec<String>>,
-    /// A note for people; `Some(None)` removes it.
-    pub description: Option<Option<String>>,
-    /// The secret that signs deliveries.
+pub struct GivenSecrets {
+    /// The secret that signs deliveries. A new webhook without one receives a random one.
     pub secret: Option<Secret>,
     /// Headers that replace all others.
     pub headers: Option<CustomHeaders>,
-    /// True if it receives events.
-    pub is_active: Option<bool>,
-    /// Rule for the events after a failed delivery.
-    pub ordering: Option<Ordering>,
 }
 
 impl Webhooks {
@@ -58,22 +29,20 @@ impl Webhooks {
     pub async fn prepare_create(
         &self,
         context: &Context,
-        new: NewWebhook,
+        settings: Settings,
+        given: GivenSecrets,
     ) -> Result<(Create, Secret), RequestError> {
-        self.check_url(context, &new.url).await?;
-        check_events(&new.events)?;
+        self.check_url(context, &settings.url).await?;
+        check_events(&settings.events)?;
         let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
         let id = clock.new_id(WebhookId::new);
-        let secret = new.secret.unwrap_or_else(|| signature::generate(&clock.random()));
+        let secret = given.secret.unwrap_or_else(|| signature::generate(&clock.random()));
+        let headers = given.headers.unwrap_or_default();
         let create = Create {
             id,
-            url: new.url,
-            events: new.events,
-            description: new.description,
+            settings,
             secret: cached.encrypt_secret(clock.random(), &id.secret_context(), &secret)?,
-            headers: new.headers.encrypt(&cached.key, || clock.random(), id)?,
-            is_active: new.is_active,
-            ordering: new.ordering,
+            headers: headers.encrypt(&cached.key, || clock.random(), id)?,
             max: self.max_webhooks(context),
         };
         Ok((create, secret))
@@ -84,25 +53,22 @@ impl Webhooks {
         &self,
         context: &Context,
         before: &Webhook,
-        changes: WebhookChanges,
+        changes: Changes,
+        given: GivenSecrets,
     ) -> Result<Update, RequestError> {
         let id = before.id;
         let url = changes.url.as_ref().unwrap_or(&before.url);
         let source = context.authorization.principal.url_source();
-        let has_headers = changes.headers.as_ref().is_some_and(|headers| !headers.is_empty());
+        let has_headers = given.headers.as_ref().is_some_and(|headers| !headers.is_empty());
         if *url != before.url || (has_headers && source != before.url_source()) {
             self.check_url(context, url).await?;
         }
         check_events(changes.events.as_deref().unwrap_or_default())?;
         let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
         let encrypt = |secret| cached.encrypt_secret(clock.random(), &id.secret_context(), &secret);
-        let WebhookChanges { url, events, description, secret, headers, is_active, ordering } =
-            changes;
-        let secret = secret.map(encrypt).transpose()?;
-        let headers = headers.map(|headers| headers.encrypt(&cached.key, || clock.random(), id));
-        let headers = headers.transpose()?;
-        let changes = Changes { url, events, description, secret, headers, is_active, ordering };
-        Ok(Update { id, changes })
+        let secret = given.secret.map(encrypt).transpose()?;
+        let headers = given.headers.map(|all| all.encrypt(&cached.key, || clock.random(), id));
+        Ok(Update { id, changes, secret, headers: headers.transpose()? })
     }
 
     /// Returns the hash of a webhook's current secret.

@@ -18,8 +18,8 @@ use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{ListId, PageQuery};
 use janua_http::types::fields::FieldValue;
 use janua_state::frame::permission::Permission;
-use janua_webhooks_actors::{NewWebhook, SignedPayload, TestError, WebhookChanges};
-use janua_webhooks_state::Delete;
+use janua_webhooks_actors::{GivenSecrets, TestError};
+use janua_webhooks_state::{Changes, Delete, Settings};
 
 use self::types::{
     CreateWebhookRequest, CreatedWebhook, Deliveries, Delivery, ReplayRequest,
@@ -114,16 +114,15 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Webhooks
     Ok(Data(Webhooks { webhooks, page }))
 }
 
-fn new_webhook(body: &CreateWebhookRequest) -> Result<NewWebhook, Error> {
-    Ok(NewWebhook {
+fn new_webhook(body: &CreateWebhookRequest) -> Result<(Settings, GivenSecrets), Error> {
+    let settings = Settings {
         url: body.url.value()?,
         events: body.events.value()?,
         description: body.description.value()?,
-        secret: body.secret.value()?,
-        headers: body.headers.value()?.unwrap_or_default(),
         is_active: body.active.unwrap_or(true),
         ordering: body.ordering.unwrap_or_default().into(),
-    })
+    };
+    Ok((settings, GivenSecrets { secret: body.secret.value()?, headers: body.headers.value()? }))
 }
 
 async fn create(
@@ -131,8 +130,8 @@ async fn create(
     Json(body): Json<CreateWebhookRequest>,
 ) -> Result<Created<CreatedWebhook>, Error> {
     let is_generated = body.secret.is_none();
-    let new = new_webhook(&body)?;
-    let (webhook, secret) = webhooks_of(&call)?.create(&call.context(), new).await?;
+    let (settings, given) = new_webhook(&body)?;
+    let (webhook, secret) = webhooks_of(&call)?.create(&call.context(), settings, given).await?;
     let secret = Some(secret).filter(|_| is_generated);
     Ok(Created(CreatedWebhook { webhook: shown(&call, webhook).await?, secret }))
 }
@@ -147,17 +146,17 @@ async fn update(
     call: Call,
     Json(body): Json<UpdateWebhookRequest>,
 ) -> Result<Data<Webhook>, Error> {
-    let changes = WebhookChanges {
+    let changes = Changes {
         url: body.url.value()?,
         events: body.events.value()?,
         description: body.description.value()?,
-        secret: body.secret.value()?,
-        headers: body.headers.value()?.map(Option::unwrap_or_default),
         is_active: body.active,
         ordering: body.ordering.map(Into::into),
     };
+    let headers = body.headers.value()?.map(Option::unwrap_or_default);
+    let given = GivenSecrets { secret: body.secret.value()?, headers };
     let id = call.parameter("webhookId")?;
-    let webhook = webhooks_of(&call)?.update(&call.context(), id, changes).await?;
+    let webhook = webhooks_of(&call)?.update(&call.context(), id, changes, given).await?;
     shown(&call, webhook).await.map(Data)
 }
 
@@ -214,7 +213,7 @@ async fn verify(
 ) -> Result<Data<Verified>, Error> {
     let id = body.webhook_id.parse().map_err(|_| Error::not_found())?;
     let timestamp = body.timestamp.parse().map_err(|_| VERIFICATION_FAILED)?;
-    let received = SignedPayload { payload: body.payload, signature: body.signature, timestamp };
-    let is_valid = webhooks_of(&call)?.verify(&call.context(), id, &received).await?;
+    let (webhooks, context) = (webhooks_of(&call)?, call.context());
+    let is_valid = webhooks.verify(&context, id, &body.signature, timestamp, &body.payload).await?;
     if is_valid { Ok(Data(Verified { valid: true })) } else { Err(VERIFICATION_FAILED.into()) }
 }

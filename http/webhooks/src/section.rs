@@ -2,8 +2,8 @@
 
 use janua_http::configuration::{Outline, Plan, Resource, Section};
 use janua_http::error::Error;
-use janua_webhooks_actors::{WebhookChanges, Webhooks};
-use janua_webhooks_state::{Delete, Health, Webhook, WebhookId};
+use janua_webhooks_actors::Webhooks;
+use janua_webhooks_state::{Changes, Delete, Health, Webhook, WebhookId};
 
 use crate::new_webhook;
 use crate::types::{self, CreateWebhookRequest};
@@ -41,25 +41,24 @@ impl Section for WebhookSection {
         id: Option<&str>,
         fields: CreateWebhookRequest,
     ) -> Result<String, Error> {
-        let (webhooks, new) = (Webhooks::of(plan.tenant)?, new_webhook(&fields)?);
+        let (webhooks, (new, mut given)) = (Webhooks::of(plan.tenant)?, new_webhook(&fields)?);
         let Some(id) = id else {
-            let (create, secret) = webhooks.prepare_create(plan.context, new).await?;
+            let (create, secret) = webhooks.prepare_create(plan.context, new, given).await?;
             plan.generated_secret = fields.secret.is_none().then_some(secret);
             return Ok(plan.run(create)?.id.to_string());
         };
         let before = plan.view().get::<Webhook>(parse(id)?)?.ok_or_else(Error::not_found)?;
         let stored_secret = Webhooks::secret_hash(&plan.key, &before)?;
         // Unchanged values must end neither a replay nor a rotation.
-        let changes = WebhookChanges {
+        given.secret = given.secret.filter(|secret| secret.hash() != stored_secret);
+        let changes = Changes {
             url: Some(new.url).filter(|url| *url != before.url),
             events: Some(new.events).filter(|events| *events != before.events),
-            secret: new.secret.filter(|secret| secret.hash() != stored_secret),
-            headers: fields.headers.is_some().then_some(new.headers),
             description: Some(new.description),
             is_active: Some(new.is_active),
             ordering: Some(new.ordering),
         };
-        let update = webhooks.prepare_update(plan.context, &before, changes).await?;
+        let update = webhooks.prepare_update(plan.context, &before, changes, given).await?;
         Ok(plan.run(update)?.id.to_string())
     }
 

@@ -112,22 +112,28 @@ pub(crate) fn owner_key(organization: Option<OrganizationId>) -> [u8; 16] {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Create {
     pub id: WebhookId,
+    pub settings: Settings,
+    /// The secret that signs deliveries, encrypted with the tenant's key.
+    pub secret: EncryptedSecret,
+    /// Further headers of deliveries.
+    pub headers: Vec<Header>,
+    /// Maximum number of webhooks of the organization, or of the tenant itself.
+    pub max: u32,
+}
+
+/// The values of a new webhook that are not secret.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Settings {
     /// The URL of the endpoint.
     pub url: String,
     /// Names of events, `resource.*` or `*`.
     pub events: Vec<String>,
     /// A note for people.
     pub description: Option<String>,
-    /// The secret that signs deliveries, encrypted with the tenant's key.
-    pub secret: EncryptedSecret,
-    /// Further headers of deliveries.
-    pub headers: Vec<Header>,
     /// True if it receives events from now on.
     pub is_active: bool,
     /// Rule for the events after a failed delivery.
     pub ordering: Ordering,
-    /// Maximum number of webhooks of the organization, or of the tenant itself.
-    pub max: u32,
 }
 
 /// Changes of a webhook. `None` leaves a value unchanged.
@@ -139,10 +145,6 @@ pub struct Changes {
     pub events: Option<Vec<String>>,
     /// A note for people; `Some(None)` removes it.
     pub description: Option<Option<String>>,
-    /// A new secret, which replaces the others at once.
-    pub secret: Option<EncryptedSecret>,
-    /// Headers that replace all others.
-    pub headers: Option<Vec<Header>>,
     /// True if it receives events.
     pub is_active: Option<bool>,
     /// Rule for the events after a failed delivery.
@@ -154,6 +156,10 @@ pub struct Changes {
 pub struct Update {
     pub id: WebhookId,
     pub changes: Changes,
+    /// A new secret, which replaces the others at once.
+    pub secret: Option<EncryptedSecret>,
+    /// Headers that replace all others.
+    pub headers: Option<Vec<Header>>,
 }
 
 /// Replaces the secret of a webhook. Deliveries are signed with both for a while.
@@ -299,15 +305,15 @@ impl Command for Create {
             id: self.id,
             organization,
             author: organizations::authors::current(context)?,
-            url: self.url,
-            events: self.events,
-            description: self.description,
+            url: self.settings.url,
+            events: self.settings.events,
+            description: self.settings.description,
             secret: self.secret,
             previous_secret: None,
             headers: self.headers,
-            is_active: self.is_active,
+            is_active: self.settings.is_active,
             disabled: None,
-            ordering: self.ordering,
+            ordering: self.settings.ordering,
             created: context.now,
         };
         webhook.record(context, CREATED);
@@ -325,8 +331,7 @@ impl Command for Update {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         let mut webhook = Webhook::managed(context, self.id)?;
         let disabled = Webhook { is_active: false, ..webhook.clone() };
-        let Changes { url, events, description, secret, headers, is_active, ordering } =
-            self.changes;
+        let Changes { url, events, description, is_active, ordering } = self.changes;
         // Otherwise the principal could redirect or widen the replay of somebody else.
         if (url.is_some() || events.is_some()) && !allows_history(context)? {
             delivery::end_replay(context, webhook.id)?;
@@ -337,15 +342,15 @@ impl Command for Update {
             // Otherwise the principal could read the values at a receiver of its own.
             webhook.headers.clear();
         }
-        if headers.as_ref().is_some_and(|headers| !headers.is_empty()) {
+        if self.headers.as_ref().is_some_and(|headers| !headers.is_empty()) {
             // The headers of a member must not reach a private network.
             webhook.author = webhook.author.or(organizations::authors::current(context)?);
         }
-        webhook.headers = headers.unwrap_or(webhook.headers);
+        webhook.headers = self.headers.unwrap_or(webhook.headers);
         webhook.events = events.unwrap_or(webhook.events);
         webhook.description = description.unwrap_or(webhook.description);
         webhook.ordering = ordering.unwrap_or(webhook.ordering);
-        if let Some(secret) = secret {
+        if let Some(secret) = self.secret {
             webhook.replace_secret(context, secret)?;
             webhook.previous_secret = None;
         }

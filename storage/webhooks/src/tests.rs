@@ -16,23 +16,21 @@ use janua_state::testing::{
 use crate::{
     Attempt, AttemptResult, CAPABILITY, Changes, Create, Cursor, Delete, Delivery, DeliveryId,
     DeliveryLog, DeliveryReport, DeliveryState, FailedDelivery, Header, LOGGED, Ordering,
-    Redeliver, Replay, ReplayEvents, ReportDeliveries, RotateSecret, Update, Webhook, WebhookId,
+    Redeliver, Replay, ReplayEvents, ReportDeliveries, RotateSecret, Settings, Update, Webhook,
+    WebhookId,
 };
 
 const HOOK: WebhookId = WebhookId::from_bytes([7; 16]);
 
 fn create(id: WebhookId) -> Create {
-    Create {
-        id,
+    let settings = Settings {
         url: "https://api.example.com/hooks".into(),
         events: vec!["*".into()],
         description: None,
-        secret: encrypted_secret(b"secret"),
-        headers: Vec::new(),
         is_active: true,
         ordering: Ordering::Window,
-        max: 20,
-    }
+    };
+    Create { id, settings, secret: encrypted_secret(b"secret"), headers: Vec::new(), max: 20 }
 }
 
 fn delivery(number: u8, at: Timestamp, state: DeliveryState) -> Delivery {
@@ -128,8 +126,11 @@ fn headers_do_not_follow_a_webhook_to_another_url() {
     let mut world = World::with_webhook();
     let headers = vec![Header { name: "Authorization".into(), value: encrypted(b"value") }];
     let mut update = |url: &str, headers| {
-        let changes = Changes { url: Some(url.into()), headers, ..Changes::default() };
-        world.propose(Update { id: HOOK, changes }).expect("a webhook").headers
+        let changes = Changes { url: Some(url.into()), ..Changes::default() };
+        world
+            .propose(Update { id: HOOK, changes, secret: None, headers })
+            .expect("a webhook")
+            .headers
     };
     assert_eq!(update("https://a.example/", Some(headers.clone())), headers);
     assert_eq!(update("https://a.example/", None), headers);
@@ -181,7 +182,9 @@ fn a_webhook_is_switched_off_after_five_days_without_success() {
 
     // It continues with the next event, not with those that it has missed.
     let changes = Changes { is_active: Some(true), ..Changes::default() };
-    let webhook = world.propose(Update { id: HOOK, changes }).expect("a webhook");
+    let webhook = world
+        .propose(Update { id: HOOK, changes, secret: None, headers: None })
+        .expect("a webhook");
     assert_eq!((webhook.is_active, webhook.disabled), (true, None));
     assert_eq!(world.cursor(), at(world.events().len() as u64));
 }
@@ -190,7 +193,7 @@ fn a_webhook_is_switched_off_after_five_days_without_success() {
 fn a_delivery_that_fails_while_its_webhook_is_switched_off_is_not_retried() {
     let mut world = World::with_webhook();
     let changes = Changes { is_active: Some(false), ..Changes::default() };
-    world.propose(Update { id: HOOK, changes }).expect("a webhook");
+    world.propose(Update { id: HOOK, changes, secret: None, headers: None }).expect("a webhook");
     let retrying = delivery(1, START, DeliveryState::Retrying { next: START.after(HOUR) });
     world.report(at(1), vec![retrying]);
     let failed = Delivery::failed(&world.view(), HOOK).expect("deliveries");
@@ -246,8 +249,15 @@ fn an_organization_manages_its_own_webhooks_only() {
     };
     let created = inside(EncodedCommand::new(&create(own)).expect("a command"), &mut world);
     assert_eq!(created.expect("a webhook").organization, Some(organization));
-    let update =
-        |id| EncodedCommand::new(&Update { id, changes: Changes::default() }).expect("a command");
+    let update = |id| {
+        EncodedCommand::new(&Update {
+            id,
+            changes: Changes::default(),
+            secret: None,
+            headers: None,
+        })
+        .expect("a command")
+    };
     assert!(inside(update(own), &mut world).is_ok());
     assert_eq!(inside(update(HOOK), &mut world), Err(Rejection::NotFound));
 
