@@ -34,9 +34,8 @@ pub(crate) fn generate(random: &[u8; 32]) -> Secret {
 impl Secrets {
     /// Decrypts the secrets that are valid at this time.
     pub fn decrypt(key: &Key, webhook: &Webhook, now: Timestamp) -> Result<Self, RequestError> {
-        let previous = webhook.previous_secret.iter().filter(|previous| previous.expires > now);
-        let encrypted =
-            [&webhook.secret].into_iter().chain(previous.map(|previous| &previous.secret));
+        let previous = webhook.previous_secret.iter().filter(|(_, expires)| *expires > now);
+        let encrypted = [&webhook.secret].into_iter().chain(previous.map(|(secret, _)| secret));
         let context = webhook.id.secret_context();
         let secrets = encrypted.map(|secret| text(key.decrypt(&context, &secret.encrypted)?));
         secrets.collect::<Result<_, _>>().map(Self)

@@ -38,8 +38,8 @@ pub struct Webhook {
     pub description: Option<String>,
     /// The secret that signs deliveries, encrypted with the tenant's key.
     pub secret: EncryptedSecret,
-    /// The secret before the last rotation.
-    pub previous_secret: Option<PreviousSecret>,
+    /// The secret before the last rotation, with its expiry.
+    pub previous_secret: Option<(EncryptedSecret, Timestamp)>,
     /// Further headers of deliveries.
     pub headers: Vec<Header>,
     /// True if it receives events.
@@ -50,15 +50,6 @@ pub struct Webhook {
     pub ordering: Ordering,
     /// Time of creation.
     pub created: Timestamp,
-}
-
-/// A secret that a rotation has replaced.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PreviousSecret {
-    /// The secret, encrypted with the tenant's key.
-    pub secret: EncryptedSecret,
-    /// Time until which deliveries are also signed with it.
-    pub expires: Timestamp,
 }
 
 impl Record for Webhook {
@@ -381,7 +372,7 @@ impl Command for RotateSecret {
         context.record_author::<Webhook>(self.id, Ending::listed("webhook", self.id))?;
         let expires = context.now.after_ms(self.grace_ms);
         let secret = webhook.replace_secret(context, self.secret)?;
-        webhook.previous_secret = Some(PreviousSecret { secret, expires });
+        webhook.previous_secret = Some((secret, expires));
         webhook.record(context, UPDATED);
         webhook.save(context)?;
         Ok(webhook)

@@ -18,9 +18,7 @@ pub use delivery::{
     Redeliver, Replay, ReplayEvents,
 };
 use endpoint::WebhookOwner;
-pub use endpoint::{
-    Changes, Create, Delete, PreviousSecret, RotateSecret, Settings, Update, Webhook,
-};
+pub use endpoint::{Changes, Create, Delete, RotateSecret, Settings, Update, Webhook};
 pub use health::Health;
 pub use history::may_read_history;
 use janua_base::encryption::Encrypted;

@@ -274,7 +274,7 @@ fn a_deleted_webhook_leaves_no_records() {
     let before = world.webhook().secret;
     let rotate = RotateSecret { id: HOOK, secret: encrypted_secret(b"other"), grace_ms: 1000 };
     let rotated = world.propose(rotate).expect("a webhook");
-    assert_eq!(rotated.previous_secret.map(|previous| previous.secret), Some(before));
+    assert_eq!(rotated.previous_secret.map(|(secret, _)| secret), Some(before));
     world.report(at(1), vec![delivery(1, START, DeliveryState::Dead)]);
     assert_eq!(world.propose(Delete { id: HOOK }), Ok(()));
     assert_eq!((world.count::<Webhook>(), world.count::<Cursor>()), (0, 0));

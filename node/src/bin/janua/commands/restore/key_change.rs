@@ -193,8 +193,8 @@ impl KeyChange {
             }
         }
         let context = webhook.id.secret_context();
-        if let Some(previous) = &mut webhook.previous_secret {
-            self.convert_signing_secret(&context, &mut previous.secret)?;
+        if let Some((previous, _)) = &mut webhook.previous_secret {
+            self.convert_signing_secret(&context, previous)?;
         }
         self.convert_signing_secret(&context, &mut webhook.secret)
     }
