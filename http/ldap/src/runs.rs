@@ -10,7 +10,7 @@ use janua_http::response::output::{Data, Started};
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
 use janua_ldap_actors::Ldap;
 use janua_ldap_state::LdapConnectionId;
-use janua_ldap_state::runs::{Run, RunStatus, StartRun};
+use janua_ldap_state::runs::{Run, StartRun};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::Object;
@@ -146,12 +146,7 @@ impl From<Run> for LdapRun {
         let problems = run.findings.problems.into_iter();
         Self {
             id: run.id.to_string(),
-            status: match run.status {
-                RunStatus::Running => "running",
-                RunStatus::Succeeded => "succeeded",
-                RunStatus::Failed => "failed",
-                RunStatus::Held => "held",
-            },
+            status: run.status.name(),
             dry_run: run.is_dry,
             created: run.counts.created,
             updated: run.counts.updated,
@@ -159,7 +154,7 @@ impl From<Run> for LdapRun {
             missing_users: run.findings.missing_users,
             missing_memberships: run.findings.missing_memberships,
             problems: problems
-                .map(|(dn, one)| LdapProblem { dn, code: one.code(), message: one.message() })
+                .map(|(dn, one)| LdapProblem { dn, code: one.name(), message: one.message() })
                 .collect(),
             problem_count: run.findings.problem_count,
             error: run.error,

@@ -120,7 +120,7 @@ fn new_webhook(body: &CreateWebhookRequest) -> Result<(Settings, GivenSecrets), 
         events: body.events.value()?,
         description: body.description.value()?,
         is_active: body.active.unwrap_or(true),
-        ordering: body.ordering.unwrap_or_default().into(),
+        ordering: body.ordering.unwrap_or_default(),
     };
     Ok((settings, GivenSecrets { secret: body.secret.value()?, headers: body.headers.value()? }))
 }
@@ -151,7 +151,7 @@ async fn update(
         events: body.events.value()?,
         description: body.description.value()?,
         is_active: body.active,
-        ordering: body.ordering.map(Into::into),
+        ordering: body.ordering,
     };
     let headers = body.headers.value()?.map(Option::unwrap_or_default);
     let given = GivenSecrets { secret: body.secret.value()?, headers };

@@ -14,6 +14,7 @@ use utoipa::ToSchema;
 
 use crate::fields::{EventNames, Headers, WebhookUrl, text_or_number, timestamp_header};
 
+// The schema of `records::Ordering`.
 /// Rule for the events after a failed delivery.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
@@ -25,26 +26,6 @@ pub enum WebhookOrdering {
     Window,
     /// They do not wait.
     None,
-}
-
-impl From<WebhookOrdering> for records::Ordering {
-    fn from(ordering: WebhookOrdering) -> Self {
-        match ordering {
-            WebhookOrdering::Strict => Self::Strict,
-            WebhookOrdering::Window => Self::Window,
-            WebhookOrdering::None => Self::None,
-        }
-    }
-}
-
-impl From<records::Ordering> for WebhookOrdering {
-    fn from(ordering: records::Ordering) -> Self {
-        match ordering {
-            records::Ordering::Strict => Self::Strict,
-            records::Ordering::Window => Self::Window,
-            records::Ordering::None => Self::None,
-        }
-    }
 }
 
 /// Request to create a webhook.
@@ -75,7 +56,8 @@ pub struct CreateWebhookRequest {
     pub active: Option<bool>,
     /// Rule for the events after a failed delivery; `window` by default.
     #[garde(skip)]
-    pub ordering: Option<WebhookOrdering>,
+    #[schema(value_type = Option<WebhookOrdering>)]
+    pub ordering: Option<records::Ordering>,
 }
 
 /// Changes of a webhook: absent fields stay unchanged.
@@ -105,7 +87,8 @@ pub struct UpdateWebhookRequest {
     pub active: Option<bool>,
     /// Rule for the events after a failed delivery.
     #[garde(skip)]
-    pub ordering: Option<WebhookOrdering>,
+    #[schema(value_type = Option<WebhookOrdering>)]
+    pub ordering: Option<records::Ordering>,
 }
 
 /// Request to send the events of a time span again.
@@ -194,7 +177,8 @@ pub struct Webhook {
     disabled_at: Option<Timestamp>,
     /// Rule for the events after a failed delivery. They wait until it ends (`strict`), for at most
     /// an hour (`window`), or not at all (`none`).
-    ordering: WebhookOrdering,
+    #[schema(value_type = WebhookOrdering)]
+    ordering: records::Ordering,
     /// Number of its events that have had no attempt yet.
     #[schema(example = 0)]
     backlog: u64,
@@ -339,7 +323,7 @@ impl From<(records::Webhook, records::Health)> for Webhook {
             header_names: Some(names).filter(|names| !names.is_empty()),
             active: webhook.is_active,
             disabled_at: webhook.disabled,
-            ordering: webhook.ordering.into(),
+            ordering: webhook.ordering,
             backlog: health.backlog,
             last_success_at: health.last_success,
             failing_since: health.failing_since,

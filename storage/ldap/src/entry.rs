@@ -69,40 +69,24 @@ impl EntryAccount {
     }
 }
 
-/// A value of an entry that its account or group cannot have.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum EntryProblem {
-    EmailTaken,
-    EmailRequired,
-    UsernameTaken,
-    MetadataTooLarge,
-    InvalidId,
-    InvalidGroupName,
-    GroupNameTaken,
-    TooManyGroups,
-    Rejected,
-    StorageFull,
-    UidTaken,
+janua_base::named_enum! {
+    /// A value of an entry that its account or group cannot have.
+    EntryProblem {
+        EmailTaken = "email_already_exists",
+        EmailRequired = "email_required",
+        UsernameTaken = "username_taken",
+        MetadataTooLarge = "metadata_too_large",
+        InvalidId = "invalid_id",
+        InvalidGroupName = "invalid_group_name",
+        GroupNameTaken = "name_taken",
+        TooManyGroups = "too_many_groups",
+        Rejected = "entry_rejected",
+        StorageFull = "storage_full",
+        UidTaken = "uid_taken",
+    }
 }
 
 impl EntryProblem {
-    /// The `code` in the API.
-    pub const fn code(self) -> &'static str {
-        match self {
-            Self::EmailTaken => "email_already_exists",
-            Self::EmailRequired => "email_required",
-            Self::UsernameTaken => "username_taken",
-            Self::MetadataTooLarge => "metadata_too_large",
-            Self::InvalidId => "invalid_id",
-            Self::InvalidGroupName => "invalid_group_name",
-            Self::GroupNameTaken => "name_taken",
-            Self::TooManyGroups => "too_many_groups",
-            Self::Rejected => "entry_rejected",
-            Self::StorageFull => "storage_full",
-            Self::UidTaken => "uid_taken",
-        }
-    }
-
     /// The cause, and the change that removes it.
     pub const fn message(self) -> &'static str {
         match self {

@@ -68,7 +68,7 @@ impl Command for AcceptEntry {
         }
         let outcome = self.entry.apply(context, &connection, self.new_user)?;
         let Some(user) = outcome.user else {
-            let reason = outcome.problems.first().map_or("", |problem| problem.code());
+            let reason = outcome.problems.first().map_or("", |problem| problem.name());
             let name = self.entry.username.or(self.entry.email).unwrap_or_default();
             context.record(sessions::wrong_proof(None, "password", reason).with_login_name(&name));
             return Err(ApplyError::FailedAttempt(Rejection::InvalidCredentials));

@@ -231,11 +231,6 @@ impl Webhook {
 
     /// Creates an event with the fields that `GET` returns.
     fn event(&self, event_type: EventType) -> PendingEvent {
-        let ordering = match self.ordering {
-            Ordering::Strict => "strict",
-            Ordering::Window => "window",
-            Ordering::None => "none",
-        };
         let snapshot = Snapshot::default()
             .with("url", &self.url)
             .with("events", &self.events)
@@ -244,7 +239,7 @@ impl Webhook {
             .with("organizationId", self.organization.map(|id| id.to_string()))
             .with("active", self.is_active)
             .with("disabledAt", self.disabled.map(|at| at.to_string()))
-            .with("ordering", ordering)
+            .with("ordering", self.ordering.name())
             .with("createdAt", self.created.to_string());
         PendingEvent { organization: self.organization, ..PendingEvent::new(event_type, None) }
             .with("webhookId", self.id.to_string().as_str())

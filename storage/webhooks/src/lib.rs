@@ -121,14 +121,17 @@ pub struct Header {
     pub value: Encrypted,
 }
 
-/// Rule for the events after a failed delivery. Append-only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Ordering {
-    /// They wait until the delivery has succeeded or is dead.
-    Strict,
-    /// They wait for at most one hour.
-    #[default]
-    Window,
-    /// They do not wait.
-    None,
+janua_base::named_enum! {
+    /// Rule for the events after a failed delivery. Append-only.
+    #[derive(Default)]
+    #[serde(rename_all = "lowercase")]
+    Ordering {
+        /// They wait until the delivery has succeeded or is dead.
+        Strict = "strict",
+        /// They wait for at most one hour.
+        #[default]
+        Window = "window",
+        /// They do not wait.
+        None = "none",
+    }
 }

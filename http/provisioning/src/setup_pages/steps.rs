@@ -7,14 +7,15 @@ use janua_provisioning_actors::setup_links::Setup;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::single_sign_on::TestResult;
 
-/// A step of the setup.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Step {
-    Domain,
-    Provider,
-    /// Provisioning by SCIM, which is optional.
-    Directory,
-    Test,
+janua_base::named_enum! {
+    /// A step of the setup.
+    Step {
+        Domain = "domain",
+        Provider = "provider",
+        /// Provisioning by SCIM, which is optional.
+        Directory = "directory",
+        Test = "test",
+    }
 }
 
 /// A step in the progress bar.
@@ -26,21 +27,9 @@ pub(super) struct Progress {
 }
 
 impl Step {
-    const ALL: [Self; 4] = [Self::Domain, Self::Provider, Self::Directory, Self::Test];
-
-    /// Returns the value of the parameter `step`.
-    pub(super) fn name(self) -> &'static str {
-        match self {
-            Self::Domain => "domain",
-            Self::Provider => "provider",
-            Self::Directory => "directory",
-            Self::Test => "test",
-        }
-    }
-
     /// Returns the step with this name, else the first required step that is not complete.
     pub(super) fn select(name: Option<&str>, setup: &Setup) -> Self {
-        let named = Self::ALL.into_iter().find(|step| Some(step.name()) == name);
+        let named = name.and_then(Self::parse);
         let open = [Self::Domain, Self::Provider].into_iter().find(|step| !step.is_complete(setup));
         named.or(open).unwrap_or(Self::Test)
     }

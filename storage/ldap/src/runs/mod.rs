@@ -56,14 +56,15 @@ janua_base::declare_ids! {
     RunId = "run_";
 }
 
-/// Status of a run.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum RunStatus {
-    Running,
-    Succeeded,
-    Failed,
-    /// Too much is missing. The run has listed these absences, and applied everything else.
-    Held,
+janua_base::named_enum! {
+    /// Status of a run.
+    RunStatus {
+        Running = "running",
+        Succeeded = "succeeded",
+        Failed = "failed",
+        /// Too much is missing. The run has listed these absences, and applied everything else.
+        Held = "held",
+    }
 }
 
 /// The numbers of users whom a run has changed.
