@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use janua_access_keys_state::{
-    AccessKey, AccessKeyId, Authority, Create, KeySettings, NewSecret, Owner, Revoke, Rotate,
+    AccessKey, AccessKeyId, Authority, Create, KeySettings, NewSecret, Owner, Rotate,
 };
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
@@ -71,16 +71,6 @@ impl<'a> AccessKeys<'a> {
             Ok(PreparedCommand::new(&Rotate { owner, id, secret })?.with_secrets(plain))
         });
         rotated.await?.with_secrets()
-    }
-
-    /// Revokes a key.
-    pub async fn revoke(
-        self,
-        context: &Context,
-        owner: Owner,
-        id: AccessKeyId,
-    ) -> Result<(), RequestError> {
-        self.tenant.propose(context, Revoke { owner, id }).await
     }
 
     /// Lists the keys of an owner, oldest first.

@@ -98,20 +98,9 @@ impl DecisionSource for Handlers {
         question: &'a Question,
     ) -> BoxFuture<'a, Result<Decision, RequestError>> {
         Box::pin(async move {
-            let Question {
-                occasion,
-                decider,
-                user,
-                email,
-                email_verified,
-                username,
-                first_name,
-                last_name,
-                method,
-                origin,
-            } = question.clone();
-            let (hooks, point) = (Hooks::of(tenant), Point::from(occasion));
-            let target = match decider {
+            let question = question.clone();
+            let (hooks, point) = (Hooks::of(tenant), Point::from(question.occasion));
+            let target = match question.decider {
                 Decider::Embedded => self.target(point),
                 Decider::Tenant { .. } => {
                     let records = tenant.read().await?;
@@ -119,19 +108,19 @@ impl DecisionSource for Handlers {
                 }
             };
             // If the hook has changed, `apply` ignores this decision.
-            let Some(target) = target.filter(|target| target.decider() == decider) else {
+            let Some(target) = target.filter(|target| target.decider() == question.decider) else {
                 return Ok(Decision::Failure);
             };
             let user = User {
-                id: Some(user.to_string()),
-                email,
-                email_verified,
-                username,
-                first_name,
-                last_name,
+                id: Some(question.user.to_string()),
+                email: question.email,
+                email_verified: question.email_verified,
+                username: question.username,
+                first_name: question.first_name,
+                last_name: question.last_name,
             };
-            let mut request = hooks.request(context, point, user, &method).await?;
-            if let Some(origin) = origin {
+            let mut request = hooks.request(context, point, user, &question.method).await?;
+            if let Some(origin) = question.origin {
                 (request.ip_address, request.user_agent) = (origin.ip_address, origin.user_agent);
             }
             let allows_failure =

@@ -23,7 +23,7 @@ use janua_actors::runtime::LocalNode;
 use janua_actors::tenant::TenantRef;
 use janua_services::fair::{Pool, Slot};
 use janua_state::frame::effect::Effect;
-use ractor::{ActorCell, SpawnErr};
+use ractor::{Actor, ActorCell, SpawnErr};
 
 pub use self::client::Networks;
 use self::runs::Runners;
@@ -72,7 +72,10 @@ impl Extension for Directories {
         node: Arc<LocalNode>,
         supervisor: ActorCell,
     ) -> Option<BoxFuture<'static, Result<ActorCell, SpawnErr>>> {
-        Some(Box::pin(Runners::start(node, self, supervisor)))
+        Some(Box::pin(async move {
+            let spawned = Actor::spawn_linked(None, runs::Dispatcher, (node, self), supervisor);
+            Ok(spawned.await?.0.get_cell())
+        }))
     }
 
     fn notify(&self, effects: &[Effect]) {

@@ -10,7 +10,7 @@ use janua_actors::tenant::{Permit, TenantRef};
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_ldap_state::groups::GroupEntry;
-use janua_ldap_state::{AcceptEntry, AcceptedEntry, Entry, EntryAccount, LdapConnection, runs};
+use janua_ldap_state::{AcceptEntry, AcceptedEntry, EntryAccount, LdapConnection, runs};
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
@@ -156,21 +156,13 @@ impl Ldap<'_> {
             let mut reader = self.open(connection).await?;
             reader.settings.users.filter = "(objectClass=*)".into();
             for found in reader.find_by_name(name).await?.into_iter().flatten() {
-                if self.has_account(&found.entry, connection).await? {
+                let records = self.tenant.read().await?;
+                if found.entry.account(&self.tenant.view(&records), connection.id)?.is_some() {
                     return Ok(true);
                 }
             }
         }
         Ok(false)
-    }
-
-    async fn has_account(
-        self,
-        entry: &Entry,
-        connection: &LdapConnection,
-    ) -> Result<bool, RequestError> {
-        let records = self.tenant.read().await?;
-        Ok(entry.account(&self.tenant.view(&records), connection.id)?.is_some())
     }
 
     async fn find_by_id(self, identity: &LdapIdentity) -> Result<Option<Candidate>, OpenError> {

@@ -264,8 +264,17 @@ impl OwnerWebhooks {
     ) -> Result<(), ActorProcessingErr> {
         for (id, endpoint) in &mut self.endpoints {
             if endpoint.is_none() {
-                *endpoint =
-                    Some(Running::start(&self.webhooks, self.owner, *id, dispatcher).await?);
+                let is_notified = Arc::<AtomicBool>::default();
+                let arguments = Arguments {
+                    webhooks: self.webhooks.clone(),
+                    owner: self.owner,
+                    webhook: *id,
+                    dispatcher: dispatcher.clone(),
+                    is_notified: is_notified.clone(),
+                };
+                let (actor, _) =
+                    Actor::spawn_linked(None, Endpoint, arguments, dispatcher.get_cell()).await?;
+                *endpoint = Some(Running { actor, is_notified, messages: 0 });
             }
             if let Some(running) = endpoint {
                 running.notify(has_changed);
@@ -276,25 +285,6 @@ impl OwnerWebhooks {
 }
 
 impl Running {
-    async fn start(
-        webhooks: &Webhooks,
-        owner: Owner,
-        webhook: WebhookId,
-        dispatcher: &ActorRef<DispatcherMessage>,
-    ) -> Result<Self, ActorProcessingErr> {
-        let is_notified = Arc::<AtomicBool>::default();
-        let arguments = Arguments {
-            webhooks: webhooks.clone(),
-            owner,
-            webhook,
-            dispatcher: dispatcher.clone(),
-            is_notified: is_notified.clone(),
-        };
-        let (actor, _) =
-            Actor::spawn_linked(None, Endpoint, arguments, dispatcher.get_cell()).await?;
-        Ok(Self { actor, is_notified, messages: 0 })
-    }
-
     /// Sends a message, unless one about new events still waits in the mailbox.
     fn notify(&mut self, has_changed: bool) {
         if !has_changed && self.is_notified.swap(true, SeqCst) {

@@ -7,7 +7,6 @@ mod backlog;
 mod dispatcher;
 mod endpoint;
 mod headers;
-mod health;
 mod manage;
 mod prepare;
 mod progress;

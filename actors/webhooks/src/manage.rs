@@ -92,15 +92,32 @@ impl Webhooks {
         rotated.await?.with_secrets()
     }
 
-    /// Lists the webhooks, oldest first.
+    /// Adds its health to a webhook.
+    pub async fn with_health(&self, webhook: Webhook) -> Result<(Webhook, Health), RequestError> {
+        // The last deliveries may not be recorded yet.
+        self.flush().await;
+        let records = self.tenant.read().await?;
+        let health = webhook.health(&self.tenant.view(&records))?;
+        Ok((webhook, health))
+    }
+
+    /// Lists the webhooks, oldest first. Their health is a scan for the party that has requested it.
     pub async fn list(
         &self,
         context: &Context,
         request: &PageRequest,
     ) -> Result<Page<(Webhook, Health)>, RequestError> {
-        let (records, selected) = (self.tenant.read().await?, context.authorization.organization);
-        let page = Webhook::page(&self.tenant.view(&records), selected, request)?;
-        self.page_with_health(context, page).await
+        self.flush().await;
+        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let selected = context.authorization.organization;
+        let page = Webhook::page(&tenant.view(&records), selected, request)?;
+        let read = move || {
+            page.try_filter_map(|webhook| {
+                let health = webhook.health(&tenant.view(&records))?;
+                Ok(Some((webhook, health)))
+            })
+        };
+        self.tenant.scan(self.tenant.payer(selected), read).await
     }
 
     /// Finds a webhook by its id.

@@ -2,7 +2,7 @@
 
 use futures::future::BoxFuture;
 use janua_access_keys_actors::AccessKeys;
-use janua_access_keys_state::{Authority, Owner, READ, WRITE};
+use janua_access_keys_state::{Authority, Owner, READ, Revoke, WRITE};
 use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
@@ -131,8 +131,7 @@ async fn rotate(call: Call, _: Empty) -> Result<Data<AccessKey>, Error> {
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
-    let (keys, id) = (AccessKeys::of(call.tenant()?), call.parameter("accessKeyId")?);
-    keys.revoke(&call.context(), owner(&call)?, id).await?;
+    call.propose(Revoke { id: call.parameter("accessKeyId")?, owner: owner(&call)? }).await?;
     Ok(Done("Access key revoked successfully"))
 }
 

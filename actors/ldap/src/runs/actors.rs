@@ -18,7 +18,7 @@ use janua_state::frame::effect::Effect;
 use janua_state::frame::record::Record;
 use janua_state::frame::view::View;
 use parking_lot::RwLock;
-use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr, SupervisionEvent};
+use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::task::JoinSet;
 
 use super::work::{RETRY_DELAY, Work};
@@ -41,17 +41,6 @@ impl Runners {
         Self { pool: Pool::new("ldap_runs", SLOTS, SLOTS, MAX_WAIT), dispatcher: RwLock::default() }
     }
 
-    pub async fn start(
-        node: Arc<LocalNode>,
-        directories: Arc<Directories>,
-        supervisor: ActorCell,
-    ) -> Result<ActorCell, SpawnErr> {
-        Ok(Actor::spawn_linked(None, Dispatcher, (node, directories), supervisor)
-            .await?
-            .0
-            .get_cell())
-    }
-
     pub fn notify(&self, effects: &[Effect]) {
         for effect in effects {
             if let Effect::Records { tenant, kind: Schedule::KIND, .. } = *effect
@@ -65,7 +54,7 @@ impl Runners {
 }
 
 #[derive(Clone, Copy)]
-enum Message {
+pub(crate) enum Message {
     ShardChanged(ShardId),
     RunsChanged(TenantNumber),
 }
@@ -73,9 +62,9 @@ enum Message {
 /// The message never leaves the node.
 impl ractor::Message for Message {}
 
-struct Dispatcher;
+pub(crate) struct Dispatcher;
 
-struct State {
+pub(crate) struct State {
     node: Arc<LocalNode>,
     runners: HashMap<(TenantNumber, RunRef), RunnerGuard>,
     _watchers: JoinSet<()>,

@@ -12,7 +12,7 @@ use janua_ldap_state::runs::{Run, StartRun};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 
-pub(crate) use self::actors::Runners;
+pub(crate) use self::actors::{Dispatcher, Runners};
 use crate::Ldap;
 
 impl Ldap<'_> {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use askama::Template;
 use http::StatusCode;
 use janua_access_keys_actors::AccessKeys;
-use janua_access_keys_state::{AccessKey, Authority, KeySettings, Owner, READ};
+use janua_access_keys_state::{AccessKey, Authority, KeySettings, Owner, READ, Revoke};
 use janua_actors::context::Context;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
@@ -125,7 +125,8 @@ impl AccessKeyForm {
         let id = || self.id.parse().map_err(|_| Error::not_found());
         let issued = match self.action.as_str() {
             "revoke" => {
-                ignore_missing(keys.revoke(context, owner, id()?).await)?;
+                let revoke = Revoke { owner, id: id()? };
+                ignore_missing(page.owner.propose(context, revoke).await)?;
                 return see_other(&list("done=revoked")).map(Raw);
             }
             "rotate" => keys.rotate(context, owner, id()?).await,
