@@ -61,12 +61,7 @@ impl Default for ConsoleOptions {
     }
 }
 
-/// The state of the extension on one node.
-struct Shared {
-    options: ConsoleOptions,
-}
-
-impl Extension for Shared {
+impl Extension for ConsoleOptions {
     fn name(&self) -> &'static str {
         "console"
     }
@@ -88,14 +83,7 @@ impl Extension for Shared {
 
 /// Returns the extension, for the options of the runtime.
 pub fn extension(options: ConsoleOptions) -> ExtensionFactory {
-    Box::new(|_| Ok(Arc::new(Shared { options })))
-}
-
-/// An administrator to invite.
-pub struct NewAdministrator {
-    pub email: EmailAddress,
-    pub name: String,
-    pub grants: Vec<RequestedGrant>,
+    Box::new(|_| Ok(Arc::new(options)))
 }
 
 /// Handle of the tenant `console`, on the leader of shard 0.
@@ -153,10 +141,11 @@ impl Console {
     pub async fn invite(
         &self,
         context: &Context,
-        new: NewAdministrator,
+        email: EmailAddress,
+        name: String,
+        grants: Vec<RequestedGrant>,
     ) -> Result<(Account, Option<SetupLink>), RequestError> {
         let invited = self.tenant.propose_with(context, async {
-            let NewAdministrator { email, name, grants } = new;
             let (node, email) = (self.tenant.node(), email.as_str().to_owned());
             let (link, url) = links::new_link(node, links::LINK_TTL)?;
             let mail = self.invitation(&email, &name, &url).await?;

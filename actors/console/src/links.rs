@@ -33,7 +33,7 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::outbox::OutgoingMessage;
 use serde::{Deserialize, Serialize};
 
-use super::{Console, Shared};
+use super::{Console, ConsoleOptions};
 
 /// Lifetime of a link for an account.
 pub(super) const LINK_TTL: Duration = Duration::from_secs(24 * 3600);
@@ -85,10 +85,10 @@ struct PendingState {
 
 /// Creates a link, and returns it with its URL.
 pub(super) fn new_link(node: &LocalNode, ttl: Duration) -> Result<(NewLink, Secret), RequestError> {
-    let shared = node.extension::<Shared>()?;
+    let options = node.extension::<ConsoleOptions>()?;
     let (purpose, random) = (Purpose::AdministratorLink, node.clock.random());
     let token = Secret::new(purpose, TenantNumber::CLUSTER, &random);
-    let url = format!("{}/console/setup?token={}", shared.options.base_url, token.expose());
+    let url = format!("{}/console/setup?token={}", options.base_url, token.expose());
     Ok((NewLink { token: token.hash(), ttl_ms: millis(ttl) }, Secret::given(&url)))
 }
 
@@ -126,14 +126,11 @@ impl Console {
         name: &str,
         url: &Secret,
     ) -> Result<OutgoingMessage, RequestError> {
+        let kind = MailKind::Extension("administrator_link".into());
         let content = MailContent {
-            kind: MailKind::Extension("administrator_link".into()),
-            to: email.into(),
             name: Some(name.into()),
-            link: url.expose().into(),
             valid_ms: Some(millis(LINK_TTL)),
-            invitation: None,
-            code: None,
+            ..MailContent::new(kind, email, url.expose().into())
         };
         self.tenant.outgoing_mail(&content, LINK_TTL).await
     }

@@ -28,14 +28,14 @@ use janua_state::frame::view::View;
 use janua_state::identity::sessions::{PresentedCookie, Session};
 use janua_state::identity::users::{Activity, RecordActivity};
 
-use super::{Console, Shared};
+use super::{Console, ConsoleOptions};
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
 
 /// Maximum number of times that the activity of a session is written within one idle timeout.
 const WRITES_PER_TIMEOUT: u32 = 120;
 
-impl Administrators for Shared {
+impl Administrators for ConsoleOptions {
     fn authenticate<'a>(
         &'a self,
         node: &'a Arc<LocalNode>,
@@ -49,22 +49,22 @@ impl Administrators for Shared {
             let found = found.filter(|found| found.cookie() == Some(hash));
             let session = found.ok_or(Rejection::InvalidToken)?;
             let account = self.administrator_of(node, &session).await?;
-            let (options, now) = (&self.options, node.clock.now());
+            let now = node.clock.now();
             if usage == Usage::Activity
-                && now.since(session.last_active) >= options.idle_timeout / WRITES_PER_TIMEOUT
+                && now.since(session.last_active) >= self.idle_timeout / WRITES_PER_TIMEOUT
             {
                 let activity = vec![Activity { user, session: id, seen: now }];
                 node.propose_anywhere(CONSOLE, &Context::system(), &RecordActivity { activity })
                     .await?;
             }
-            let has_recent_login = now.distance(session.authenticated) < options.fresh_for;
+            let has_recent_login = now.distance(session.authenticated) < self.fresh_for;
             Ok(AdministratorCaller {
                 id: account.id,
                 grants: account.grants,
                 session: id,
                 cookie: hash,
                 has_recent_login,
-                rate: options.rate,
+                rate: self.rate,
             })
         })
     }
@@ -107,19 +107,19 @@ impl Administrators for Shared {
     }
 
     fn link(&self, tenant: &TenantRef, page: &str) -> String {
-        format!("{}/console/#/{}/{page}", self.options.base_url, tenant.id().as_str())
+        format!("{}/console/#/{}/{page}", self.base_url, tenant.id().as_str())
     }
 
     fn tenant_settings(&self, defaults: &Settings) -> Settings {
         let mut settings = defaults.clone();
         settings.registration = Registration::Closed;
-        settings.tokens.session_ttl = self.options.session_ttl.as_secs();
-        settings.webauthn = self.options.webauthn.clone();
+        settings.tokens.session_ttl = self.session_ttl.as_secs();
+        settings.webauthn = self.webauthn.clone();
         settings
     }
 }
 
-impl Shared {
+impl ConsoleOptions {
     /// Reads the administrator of a session that is valid now.
     async fn administrator_of(
         &self,
@@ -137,7 +137,7 @@ impl Shared {
     }
 
     fn expiry(&self, user: UserId, session: SessionId) -> ExpireSession {
-        ExpireSession { user, session, idle_timeout: self.options.idle_timeout }
+        ExpireSession { user, session, idle_timeout: self.idle_timeout }
     }
 }
 
@@ -158,8 +158,8 @@ impl Console {
     ) -> Result<Vec<Session>, RequestError> {
         let (node, user) = (self.tenant.node(), caller.id.user());
         let mut sessions = Sessions::of(&self.tenant).list(user, &PageRequest::all()).await?.items;
-        let shared = node.extension::<Shared>()?;
-        sessions.retain(|one| !shared.expiry(user, one.id).is_due(one, node.clock.now()));
+        let options = node.extension::<ConsoleOptions>()?;
+        sessions.retain(|one| !options.expiry(user, one.id).is_due(one, node.clock.now()));
         Ok(sessions)
     }
 

@@ -71,10 +71,11 @@ fn declared_name(declaration: &str) -> Option<&str> {
     declaration.split([' ', '(']).find(|word| !["async", "function", "const"].contains(word))
 }
 
-fn resolve(importer: &str, specifier: &str) -> String {
+/// Returns the path of the file to which a relative import or link in the file `importer` points.
+pub fn resolve(importer: &str, specifier: &str) -> String {
     let mut segments: Vec<_> = importer.split('/').collect();
     segments.pop();
-    for segment in specifier.split('/').filter(|segment| *segment != ".") {
+    for segment in specifier.split('/').filter(|segment| !matches!(*segment, "" | ".")) {
         if segment != ".." || segments.pop_if(|last| *last != "..").is_none() {
             segments.push(segment);
         }

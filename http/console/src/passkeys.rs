@@ -2,8 +2,6 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_actors::runtime::SessionCaller;
-use janua_console_actors::Console;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
@@ -15,6 +13,7 @@ use janua_pages::passkeys::attested;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use crate::administrators::own::user;
 use crate::page::Page;
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -76,8 +75,4 @@ async fn add(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
             page.show(&call, status, &AddPasskey { page: &page })
         }
     }
-}
-
-async fn user(call: &Call) -> Result<SessionCaller, Error> {
-    Ok(Console::of(call.app.runtime()?).await?.user(call.administrator()?).await?)
 }

@@ -2,10 +2,10 @@
 
 mod audit;
 mod confirmation;
-mod own;
+pub(crate) mod own;
 mod types;
 
-use janua_console_actors::{Console, NewAdministrator};
+use janua_console_actors::Console;
 use janua_console_state::Update;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -72,8 +72,9 @@ async fn invite(
     let local_part = || email.as_str().split('@').next().unwrap_or_default().to_owned();
     let name = body.name.value()?.unwrap_or_else(local_part);
     let runtime = call.app.runtime()?;
-    let new = NewAdministrator { email, name, grants: parse_grants(runtime, &body.grants).await? };
-    let (account, link) = Console::of(runtime).await?.invite(&call.context(), new).await?;
+    let grants = parse_grants(runtime, &body.grants).await?;
+    let (account, link) =
+        Console::of(runtime).await?.invite(&call.context(), email, name, grants).await?;
     Ok(Created(InvitedAdministrator { administrator: account.into(), link: link.map(Into::into) }))
 }
 

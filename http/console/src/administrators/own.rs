@@ -73,6 +73,6 @@ async fn remove_passkey(call: Call, _: Empty) -> Result<Done, Error> {
     Ok(Done("Passkey removed successfully"))
 }
 
-async fn user(call: &Call) -> Result<SessionCaller, Error> {
+pub(crate) async fn user(call: &Call) -> Result<SessionCaller, Error> {
     Ok(Console::of(call.app.runtime()?).await?.user(call.administrator()?).await?)
 }

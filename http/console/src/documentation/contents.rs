@@ -1,6 +1,7 @@
 //! The table of contents, from `docs/SUMMARY.md`.
 
-use super::sources::{read_text, resolve, site_path};
+use super::sources::{read_text, site_path};
+use crate::modules::resolve;
 
 const SUMMARY: &str = "docs/SUMMARY.md";
 

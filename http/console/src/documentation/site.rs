@@ -9,7 +9,8 @@ use serde_json::json;
 
 use super::contents::{self, Entry, Page, Part};
 use super::markdown::{self, Section};
-use super::sources::{self, Assets, Docs, resolve, site_path};
+use super::sources::{self, Assets, Docs, site_path};
+use crate::modules::resolve;
 
 /// The server of a site.
 #[derive(Clone, Copy, PartialEq)]

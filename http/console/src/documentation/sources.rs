@@ -55,20 +55,6 @@ pub fn read_text(path: &str) -> Option<String> {
     String::from_utf8(read(path)?).ok()
 }
 
-/// Returns the path of the file to which a relative link in the file `base` points.
-pub fn resolve(base: &str, link: &str) -> String {
-    let mut parts: Vec<_> = base.split('/').collect();
-    parts.pop();
-    for part in link.split('/') {
-        match part {
-            "" | "." => {}
-            ".." => parts.truncate(parts.len().saturating_sub(1)),
-            name => parts.push(name),
-        }
-    }
-    parts.join("/")
-}
-
 /// Returns the path in the site for a page or an image. Files from outside `docs` are in `project`.
 pub fn site_path(source: &str) -> String {
     let path = source.strip_prefix("docs/").map_or_else(|| format!("project/{source}"), Into::into);

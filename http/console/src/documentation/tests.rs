@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use sha2::{Digest, Sha256};
 
 use super::markdown::{replace_links, sections, to_html};
-use super::sources::{Docs, read, read_text, resolve, site_path};
+use super::sources::{Docs, read, read_text, site_path};
 use super::{Host, Site};
+use crate::modules::resolve;
 
 /// Returns the values of an attribute in the tags of a page.
 fn attributes<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
