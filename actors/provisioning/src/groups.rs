@@ -9,10 +9,9 @@ use janua_actors::proposal::PreparedCommand;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::UserId;
 use janua_provisioning_state::scim::{
-    AddGroupMember, DeleteGroup, GroupUpdate, MemberChanges, RemoveGroupMember, SaveGroup,
-    TenantGroup,
+    DeleteGroup, GroupUpdate, MemberChanges, SaveGroup, TenantGroup,
 };
-use janua_state::frame::command::Rejection;
+use janua_state::frame::command::{Command, Rejection};
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{Group, GroupId, GroupMember, Scope, is_reserved_name};
@@ -106,22 +105,14 @@ impl<'a> Groups<'a> {
         complete(self.tenant, Scope::Tenant, id).await
     }
 
-    /// Adds a member.
-    pub async fn add_member(
+    /// Proposes the addition or removal of a member of the group `id`.
+    pub async fn change_member(
         self,
         context: &Context,
-        add: AddGroupMember,
+        id: GroupId,
+        command: impl Command<Reply = ()> + Clone,
     ) -> Result<(), RequestError> {
-        self.retry(add.group, || self.tenant.propose(context, add.clone())).await
-    }
-
-    /// Removes a member.
-    pub async fn remove_member(
-        self,
-        context: &Context,
-        remove: RemoveGroupMember,
-    ) -> Result<(), RequestError> {
-        self.retry(remove.group, || self.tenant.propose(context, remove.clone())).await
+        self.retry(id, || self.tenant.propose(context, command.clone())).await
     }
 
     /// Finds a group by its id.

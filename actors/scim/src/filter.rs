@@ -118,11 +118,7 @@ pub fn matches(filter: &Filter, resource_type: ResourceType, resource: &Attribut
         Filter::ValuePath(selection) => {
             let location = Location::new(resource_type, resource, &selection.attr);
             let definition = location.definition(resource_type);
-            let items = match location.value(resource) {
-                Some(Value::Array(items)) => items.as_slice(),
-                Some(single) => std::slice::from_ref(single),
-                None => &[],
-            };
+            let items = path::items(location.value(resource));
             items.iter().any(|item| selects(&selection.filter, item, definition))
         }
         Filter::Not(inner) => !matches(inner, resource_type, resource),

@@ -80,7 +80,10 @@ impl Location {
         let sub = path.sub_attr.clone();
         let core = resource_type.schema().id;
         let Some(uri) = path.uri.as_deref().filter(|uri| !uri.eq_ignore_ascii_case(core)) else {
-            return Self::in_core(resource_type, resource, &path.name, sub);
+            let definition = resource_type.attribute(&path.name);
+            let attribute = Some(spelled(definition, Some(resource), &path.name));
+            let sub_attribute = sub.map(|sub| spelled_sub(definition, sub));
+            return Self { extension: None, attribute, sub_attribute };
         };
         // The URN of a whole extension ends like an attribute.
         let whole = format!("{uri}:{}", path.name);
@@ -102,18 +105,6 @@ impl Location {
         let attribute = spelled(definition, content, &path.name);
         let sub_attribute = sub.map(|sub| spelled_sub(definition, sub));
         Self { extension: Some(extension), attribute: Some(attribute), sub_attribute }
-    }
-
-    fn in_core(
-        resource_type: ResourceType,
-        resource: &Attributes,
-        name: &str,
-        sub: Option<String>,
-    ) -> Self {
-        let definition = resource_type.attribute(name);
-        let attribute = Some(spelled(definition, Some(resource), name));
-        let sub_attribute = sub.map(|sub| spelled_sub(definition, sub));
-        Self { extension: None, attribute, sub_attribute }
     }
 
     /// The definition of the attribute, without regard to the part within it.
@@ -149,13 +140,17 @@ impl Location {
 
     /// The single values that the path denotes. Those of a complex attribute are its parts named `value`.
     pub fn values<'a>(&self, resource: &'a Attributes) -> Vec<&'a Value> {
-        let items = match self.value(resource) {
-            Some(Value::Array(items)) => items.iter().collect(),
-            Some(value) => vec![value],
-            None => Vec::new(),
-        };
         let part = self.sub_attribute.as_deref();
-        items.into_iter().filter_map(|item| part_of(item, part)).collect()
+        items(self.value(resource)).iter().filter_map(|item| part_of(item, part)).collect()
+    }
+}
+
+/// The values of an attribute that has a list, a single value or none.
+pub fn items(value: Option<&Value>) -> &[Value] {
+    match value {
+        Some(Value::Array(all)) => all,
+        Some(single) => std::slice::from_ref(single),
+        None => &[],
     }
 }
 

@@ -7,6 +7,9 @@ use serde_json::{Map, Value};
 use crate::path::{self, Attributes, Location};
 use crate::schema::ResourceType;
 
+/// The attributes that each response contains.
+const ALWAYS_RETURNED: [&str; 2] = ["schemas", "id"];
+
 /// The attributes that a response contains.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Projection {
@@ -35,7 +38,7 @@ impl Projection {
         let locate = |text: &String| Location::new(resource_type, &resource, &path::parse(text));
         if !self.attributes.is_empty() {
             let mut selected = Attributes::new();
-            for name in resource_type.always_returned() {
+            for name in ALWAYS_RETURNED {
                 if let Some(value) = resource.get(name) {
                     selected.insert(name.to_owned(), value.clone());
                 }
@@ -53,7 +56,7 @@ impl Projection {
         let excluded: Vec<_> = self.excluded.iter().map(locate).collect();
         let mut selected = resource;
         for location in excluded {
-            exclude(resource_type, &mut selected, &location);
+            exclude(&mut selected, &location);
         }
         remove_absent_schemas(resource_type, &mut selected);
         selected
@@ -133,7 +136,7 @@ fn combine(present: &mut Value, more: Value) {
     }
 }
 
-fn exclude(resource_type: ResourceType, resource: &mut Attributes, location: &Location) {
+fn exclude(resource: &mut Attributes, location: &Location) {
     let Some(name) = &location.attribute else {
         if let Some(urn) = &location.extension {
             resource.remove(urn);
@@ -141,7 +144,7 @@ fn exclude(resource_type: ResourceType, resource: &mut Attributes, location: &Lo
         return;
     };
     let is_core = location.extension.is_none();
-    if is_core && resource_type.always_returned().any(|always| always == name) {
+    if is_core && ALWAYS_RETURNED.contains(&name.as_str()) {
         return;
     }
     let container = match &location.extension {

@@ -52,8 +52,6 @@ pub struct Attribute {
     pub is_case_exact: bool,
     /// True if no two resources have the same value.
     pub is_unique: bool,
-    /// True if each response contains it.
-    pub is_always_returned: bool,
     /// Usual values.
     pub canonical_values: &'static [&'static str],
     /// Types of the resources to which a reference can point.
@@ -73,7 +71,6 @@ impl Attribute {
             is_required: false,
             is_case_exact: false,
             is_unique: false,
-            is_always_returned: false,
             canonical_values: &[],
             reference_types: &[],
             attributes: &[],
@@ -143,16 +140,10 @@ const TEXTS: &[Attribute] = &[
 
 /// Attributes that every resource has (RFC 7643 §3).
 pub const COMMON: &[Attribute] = &[
-    Attribute {
-        is_multi_valued: true,
-        is_always_returned: true,
-        ..Attribute::text("schemas", "URNs of the schemas")
-    }
-    .case_exact()
-    .read_only(),
-    Attribute { is_always_returned: true, ..Attribute::text("id", "Id that the server assigns") }
+    Attribute { is_multi_valued: true, ..Attribute::text("schemas", "URNs of the schemas") }
         .case_exact()
         .read_only(),
+    Attribute::text("id", "Id that the server assigns").case_exact().read_only(),
     Attribute::text("externalId", "Id in the directory").case_exact(),
     Attribute::complex(
         "meta",
@@ -322,11 +313,8 @@ impl ResourceType {
     pub const ALL: [Self; 2] = [Self::User, Self::Group];
 
     /// Name of the type in `meta.resourceType`.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::User => "User",
-            Self::Group => "Group",
-        }
+    pub fn name(self) -> &'static str {
+        self.schema().name
     }
 
     /// Path of its resources below the base URL.
@@ -354,11 +342,6 @@ impl ResourceType {
     /// An attribute of the core schema, or one that every resource has.
     pub fn attribute(self, name: &str) -> Option<&'static Attribute> {
         find(self.schema().attributes, name).or_else(|| find(COMMON, name))
-    }
-
-    /// The attributes that each response contains.
-    pub(crate) fn always_returned(self) -> impl Iterator<Item = &'static str> {
-        COMMON.iter().filter(|attribute| attribute.is_always_returned).map(|one| one.name)
     }
 }
 

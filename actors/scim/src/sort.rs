@@ -24,12 +24,9 @@ impl SortKey {
     /// For a list of values, the primary one counts, else the first.
     pub fn of(resource_type: ResourceType, resource: &Attributes, path: &AttrPath) -> Option<Self> {
         let location = Location::new(resource_type, resource, path);
-        let value = match location.value(resource)? {
-            Value::Array(items) => {
-                items.iter().find(|item| super::normalize::is_primary(item)).or(items.first())?
-            }
-            single => single,
-        };
+        let items = path::items(location.value(resource));
+        let value =
+            items.iter().find(|item| super::normalize::is_primary(item)).or(items.first())?;
         let definition = location.target(resource_type);
         match path::part_of(value, location.sub_attribute.as_deref())? {
             Value::Bool(value) => Some(Self::Boolean(*value)),

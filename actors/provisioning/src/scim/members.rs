@@ -8,7 +8,7 @@ use janua_base::ids::UserId;
 use janua_scim::budget::Budget;
 use janua_scim::normalize;
 use janua_scim::patch::{self, Operator, PatchOperation};
-use janua_scim::path::Attributes;
+use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
 use janua_state::identity::groups::{GroupId, GroupMember};
 use scim_v2::filter::{AttrExp, CompValue, CompareOp, PatchPath, ValFilter};
@@ -105,13 +105,8 @@ impl WantedMembers {
         if operator == Operator::Replace || (operator == Operator::Remove && value.is_none()) {
             *self = Self { is_complete: true, ..Self::default() };
         }
-        let items = match value {
-            Some(Value::Array(items)) => items.as_slice(),
-            Some(single) => std::slice::from_ref(single),
-            None => &[],
-        };
         let definition = ResourceType::Group.attribute("members");
-        for item in items {
+        for item in path::items(value) {
             budget.count(MEMBER_WEIGHT).map_err(request_error)?;
             let item = normalize::item(definition, item.clone())
                 .map_err(request_error)?

@@ -56,10 +56,7 @@ impl ScimService {
 
     /// The party whose share of the pools the directory uses.
     fn payer(&self) -> Payer {
-        self.tenant.payer(match self.scope {
-            Scope::Tenant => None,
-            Scope::Organization(id) => Some(id),
-        })
+        self.tenant.payer(self.scope.organization())
     }
 
     /// URL of a resource.

@@ -331,8 +331,7 @@ impl ScimService {
         let mut changes = Vec::with_capacity(operations.len());
         for (index, operation) in operations.iter().enumerate() {
             let operation = bulk::resolve(operation, &references);
-            let (view, scope) = (dry_run.view(), dry_run.scope());
-            let reader = Reader { view, scope, ..self.reader(records, budget) };
+            let reader = Reader { view: dry_run.view(), ..self.reader(records, budget) };
             let (new_id, password) = (new_ids[index], hashes[index].clone());
             let change = change::compute(reader, &operation, new_id, password, *may_register);
             let applied = change.and_then(|change| Ok((dry_run.apply(change.clone())?, change)));

@@ -318,10 +318,10 @@ async fn set_member(call: Call, is_member: bool) -> Result<Done, Error> {
     let (group, user) = (call.parameter("groupId")?, call.parameter("userId")?);
     let (groups, context) = (Groups::of(call.tenant()?), call.context());
     if is_member {
-        groups.add_member(&context, AddGroupMember { group, user }).await?;
+        groups.change_member(&context, group, AddGroupMember { group, user }).await?;
         return Ok(Done("Member added successfully"));
     }
-    groups.remove_member(&context, RemoveGroupMember { group, user }).await?;
+    groups.change_member(&context, group, RemoveGroupMember { group, user }).await?;
     Ok(Done("Member removed successfully"))
 }
 

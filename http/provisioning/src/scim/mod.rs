@@ -141,7 +141,7 @@ fn resources(
     let [lists, searches, creates, gets, replaces, changes, deletes] = texts;
     let bodies = Bodies::of(of);
     vec![
-        endpoint::get(list_path, READ, LIMIT, move |call, query| list(call, query, of))
+        endpoint::get(list_path, READ, LIMIT, move |call, query| list(call, query, [of]))
             .describes(lists)
             .sends(StatusCode::OK, MEDIA_TYPE, bodies.list)
             .allows_trailing_slash(),
@@ -188,30 +188,22 @@ fn service(call: &Call) -> Result<ScimService, Error> {
     Ok(ScimService::new(call.tenant()?, &call.authorization, base_url(call)))
 }
 
-async fn list(
-    call: Call,
-    Query(query): Query<ResourceQuery>,
-    resource_type: ResourceType,
-) -> Result<Scim<200>, Error> {
-    page(&call, query, &[resource_type]).await
-}
-
 async fn search<const N: usize>(
     call: Call,
     ScimBody(body): ScimBody,
     resource_types: [ResourceType; N],
 ) -> Result<Scim<200>, Error> {
-    page(&call, ResourceQuery::from_search(&body)?, &resource_types).await
+    list(call, Query(ResourceQuery::from_search(&body)?), resource_types).await
 }
 
-async fn page(
-    call: &Call,
-    query: ResourceQuery,
-    resource_types: &[ResourceType],
+async fn list<const N: usize>(
+    call: Call,
+    Query(query): Query<ResourceQuery>,
+    resource_types: [ResourceType; N],
 ) -> Result<Scim<200>, Error> {
-    let query = query.into_list(resource_types)?;
+    let query = query.into_list(&resource_types)?;
     let start_index = query.start_index;
-    let page = service(call)?.list(query).await?;
+    let page = service(&call)?.list(query).await?;
     Ok(list_response(page.total, start_index, page.resources))
 }
 

@@ -22,13 +22,12 @@ const MAX_NAME_LENGTH: usize = 256;
 /// The attributes of a resource in a response.
 #[derive(Debug, Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
 pub struct AttributesQuery {
     /// Names of the wanted attributes, separated by commas.
-    #[garde(skip)]
     #[schema(example = "userName,emails")]
     attributes: Option<String>,
     /// Names of the unwanted attributes, separated by commas.
-    #[garde(skip)]
     #[schema(example = "groups")]
     excluded_attributes: Option<String>,
 }
@@ -36,33 +35,27 @@ pub struct AttributesQuery {
 /// Filter, order and page of a list.
 #[derive(Debug, Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
 pub struct ResourceQuery {
     /// A filter such as `userName eq "ada@example.com"`.
-    #[garde(skip)]
     #[schema(example = r#"userName eq "alice@example.com""#)]
     filter: Option<String>,
     /// Name of the attribute that determines the order.
-    #[garde(skip)]
     #[schema(example = "userName")]
     sort_by: Option<String>,
     /// `ascending` or `descending`.
-    #[garde(skip)]
     #[schema(example = "ascending")]
     sort_order: Option<String>,
     /// Position of the first resource, from 1.
-    #[garde(skip)]
     #[schema(default = 1)]
     start_index: Option<i64>,
     /// Maximum number of resources in the response.
-    #[garde(skip)]
     #[schema(default = 1000)]
     count: Option<i64>,
     /// Names of the wanted attributes, separated by commas.
-    #[garde(skip)]
     #[schema(example = "userName,emails")]
     attributes: Option<String>,
     /// Names of the unwanted attributes, separated by commas.
-    #[garde(skip)]
     #[schema(example = "groups")]
     excluded_attributes: Option<String>,
 }

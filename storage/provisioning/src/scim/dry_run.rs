@@ -9,7 +9,6 @@ use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Features;
 use janua_state::frame::view::View;
-use janua_state::identity::groups::Scope;
 
 use super::Change;
 use super::group_members::Pace;
@@ -53,11 +52,6 @@ impl<'r> DryRun<'r> {
     /// The records with all changes so far.
     pub fn view(&self) -> View<'_> {
         View::new(&self.transaction, self.tenant)
-    }
-
-    /// The scope of the principal.
-    pub fn scope(&self) -> Scope {
-        self.authorization.organization.into()
     }
 
     /// Applies a change, and returns the id of its resource.

@@ -7,7 +7,6 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::job::Job;
 use janua_state::frame::record;
 use janua_state::frame::record::{Bound, QuotaShare, Record};
-use janua_state::frame::view::View;
 use janua_state::identity::groups::{
     self, FormerGroups, Group, GroupId, GroupMember, Scope, default_role, record_members,
     remove_member,
@@ -265,18 +264,4 @@ impl GroupUpdate {
     ) -> Result<(), ApplyError> {
         context.run_job(Self { scope, group, after: None })
     }
-}
-
-/// True if accepted changes of the members of a group are not applied yet.
-pub(super) fn has_pending_members(
-    view: &View<'_>,
-    scope: Scope,
-    id: GroupId,
-) -> Result<bool, StorageError> {
-    Ok(!view.first::<PendingMembers>((scope, id), 1)?.is_empty())
-}
-
-/// True if members of a group, or their roles, have yet to change.
-pub fn is_group_changing(view: &View<'_>, scope: Scope, id: GroupId) -> Result<bool, StorageError> {
-    Ok(view.job::<GroupUpdate>((scope, id))?.is_some() || has_pending_members(view, scope, id)?)
 }

@@ -2,7 +2,6 @@
 
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
-use janua_state::frame::event::EventType;
 use janua_state::identity::groups::{
     Counter, GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Group, GroupId, GroupSource,
     IndexedValues, Scope, admit, event, index,
@@ -12,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::DirectoryState;
 use super::group_members::GroupUpdate;
 use super::roles::GroupRoles;
-use crate::scim::group_members::has_pending_members;
+use crate::scim::group_members::PendingMembers;
 
 /// The new content of a group, without its members.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,7 +71,8 @@ pub(super) fn save(
     let indexed = before.as_ref().map_or(&none, |group| &group.indexed);
     index::replace(context, scope, *id.as_bytes(), indexed, &group.indexed)?;
     context.put::<Group>((scope, id), &group)?;
-    record(context, scope, if before.is_some() { GROUP_UPDATED } else { GROUP_CREATED }, id);
+    let event_type = if before.is_some() { GROUP_UPDATED } else { GROUP_CREATED };
+    context.record(event(scope, event_type, id));
     match before {
         Some(before) if before.role != group.role => GroupUpdate::start(context, scope, id),
         Some(_) => Ok(()),
@@ -86,7 +86,7 @@ pub(super) fn require_complete(
     scope: Scope,
     id: GroupId,
 ) -> Result<(), ApplyError> {
-    if has_pending_members(&context.view(), scope, id)? {
+    if !context.view().first::<PendingMembers>((scope, id), 1)?.is_empty() {
         return Err(Rejection::Stale.into());
     }
     Ok(())
@@ -117,10 +117,6 @@ pub(super) fn delete(
     index::replace(context, scope, *id.as_bytes(), &group.indexed, &IndexedValues::default())?;
     context.delete::<Group>((scope, id));
     DirectoryState::change(context, scope, |state| state.groups = state.groups.saturating_sub(1))?;
-    record(context, scope, GROUP_DELETED, id);
+    context.record(event(scope, GROUP_DELETED, id));
     GroupUpdate::start(context, scope, id)
-}
-
-fn record(context: &mut ApplyContext<'_, '_>, scope: Scope, event_type: EventType, group: GroupId) {
-    context.record(event(scope, event_type, group));
 }

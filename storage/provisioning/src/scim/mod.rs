@@ -24,7 +24,7 @@ mod write;
 
 pub use directory::DirectoryState;
 pub use dry_run::DryRun;
-pub use group_members::{GroupUpdate, MemberChanges, PendingMembers, is_group_changing};
+pub use group_members::{GroupUpdate, MemberChanges, PendingMembers};
 pub use groups::GroupData;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};

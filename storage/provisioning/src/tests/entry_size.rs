@@ -8,7 +8,7 @@ use janua_state::identity::roles::{RoleId, SystemRole};
 use janua_state::testing::fixtures::large_organizations::{employee, organization};
 
 use super::*;
-use crate::scim::{Change, GroupData, Write, is_group_changing};
+use crate::scim::{Change, GroupData, PendingMembers, Write};
 
 const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
 
@@ -63,7 +63,7 @@ fn the_members_of_a_large_group_change_in_steps() {
     world.save(save_group(1, None, "admin", 0..1500, 0..0));
     let rename = save_group(1, Some(1), "Other", 0..0, 0..0);
     assert_eq!(world.operate(Write { changes: vec![rename] }), Err(Rejection::Stale));
-    while is_group_changing(&world.view(), scope(), group(1)).expect("no fault") {
+    while world.count::<PendingMembers>() > 0 {
         world.run_jobs();
     }
     assert_eq!((world.count::<GroupMember>(), world.holders(ADMIN)), (1500, 1500));
