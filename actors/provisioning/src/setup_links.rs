@@ -10,7 +10,6 @@ use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::{Purpose, Secret};
-use janua_base::timestamp::Timestamp;
 use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, Connections};
 use janua_identity::upstream::{FlowParams, SETUP_PAGE, StartedFlow, UpstreamLogins};
 use janua_provisioning_state::scim::{ScimClientRequest, ScimClientRequests};
@@ -27,15 +26,6 @@ use janua_state::identity::single_sign_on::{Connection, Domain, TestLogin};
 
 /// Validity of a setup link.
 const TTL: Duration = Duration::from_secs(7 * 24 * 3600);
-
-/// New setup link.
-#[derive(Debug, Clone)]
-pub struct CreatedSetupLink {
-    /// URL of the page, with the token.
-    pub url: Secret,
-    /// Time of expiry.
-    pub expires: Timestamp,
-}
 
 /// State of a setup, as its page shows it.
 #[derive(Debug, Clone)]
@@ -79,12 +69,12 @@ impl<'a> SetupLinks<'a> {
         Self { tenant }
     }
 
-    /// Creates a setup link for the organization of the request, and mails it if there is an address.
+    /// Creates a setup link for the organization of the request, and mails it if there is an address. Returns it with its URL.
     pub async fn create(
         self,
         context: &Context,
         email: Option<EmailAddress>,
-    ) -> Result<CreatedSetupLink, RequestError> {
+    ) -> Result<(SetupLink, Secret), RequestError> {
         let created = self.tenant.propose_with(context, async {
             let token = self.tenant.new_secret(Purpose::SetupLink);
             let mut query = vec![("token", token.expose())];
@@ -105,8 +95,7 @@ impl<'a> SetupLinks<'a> {
             let create = CreateSetupLink { token, connection, ttl_ms, mail, limit };
             Ok(PreparedCommand::new(&create)?.with_secrets(url))
         });
-        let (link, url) = created.await?.with_secrets()?;
-        Ok(CreatedSetupLink { url, expires: link.expires })
+        created.await?.with_secrets()
     }
 
     /// Returns the state of the setup that a link permits.

@@ -69,13 +69,13 @@ async fn create(
     OptionalJson(body): OptionalJson<SetupLinkRequest>,
 ) -> Result<Counted<Created<SetupLink>>, Error> {
     let tenant = call.tenant()?;
-    let created = SetupLinks::of(tenant).create(&call.context(), body.email.value()?).await?;
+    let (link, url) = SetupLinks::of(tenant).create(&call.context(), body.email.value()?).await?;
     let level = body.email.and_then(|_| Invitations::of(tenant).limit_level(&call.context()));
-    Ok(Counted(Created(SetupLink { url: created.url, expires_at: created.expires }), level))
+    Ok(Counted(Created(SetupLink { url, expires_at: link.expires }), level))
 }
 
 fn create_for_page(tenant: &TenantRef, context: Context) -> BoxFuture<'_, Result<Secret, Error>> {
-    Box::pin(async move { Ok(SetupLinks::of(tenant).create(&context, None).await?.url) })
+    Box::pin(async move { Ok(SetupLinks::of(tenant).create(&context, None).await?.1) })
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {

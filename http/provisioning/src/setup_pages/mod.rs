@@ -73,7 +73,7 @@ struct SetupPage<'a> {
     steps: Vec<Progress>,
     /// Name of the visible step.
     step: &'static str,
-    token: &'a str,
+    form: &'a SetupForm,
     lead: String,
     done: Option<&'a str>,
     domains: Vec<DomainRow>,
@@ -85,10 +85,6 @@ struct SetupPage<'a> {
     /// The connection, if its provider is known.
     connection: Option<ConnectionRow>,
     is_enabled: bool,
-    metadata_url: &'a str,
-    metadata_xml: &'a str,
-    issuer: &'a str,
-    client_id: &'a str,
     groups_claim: &'a str,
     has_jit_provisioning: bool,
     has_secret: bool,
@@ -339,7 +335,7 @@ fn render(
         title,
         offers_sso,
         offers_scim: setup.features.allows(Feature::Scim),
-        token: &form.token,
+        form,
         lead: fill(&frame.branded(lead), "organization", &setup.organization.name),
         done,
         domains: setup.domains.iter().map(row).collect(),
@@ -352,10 +348,6 @@ fn render(
             .filter(|known| known.is_complete())
             .map(|known| ConnectionRow::of(page, known)),
         is_enabled,
-        metadata_url: &form.metadata_url,
-        metadata_xml: &form.metadata_xml,
-        issuer: &form.issuer,
-        client_id: &form.client_id,
         groups_claim: form.groups_claim.as_deref().unwrap_or_default(),
         has_jit_provisioning: form.jit_provisioning.as_ref().is_none_or(|value| value == "true"),
         has_secret: connection
