@@ -8,7 +8,6 @@ use janua_base::ids::ConnectionId;
 use janua_base::secret::Secret;
 use janua_services::upstream::UpstreamError;
 use janua_state::identity::roles::RoleId;
-use janua_state::identity::single_sign_on::saml::AttributeMapping;
 use janua_state::identity::single_sign_on::{Connection, ConnectionChanges};
 
 use super::connections::provider_of;
@@ -41,32 +40,11 @@ pub enum ConnectionKind {
 pub struct ConnectionUpdate {
     /// The protocol, which cannot change; OpenID Connect by default.
     pub kind: Option<ConnectionKind>,
-    pub issuer: Option<String>,
-    /// Client id at the provider.
-    pub client_id: Option<String>,
     /// Client secret; `Some(None)` removes it.
     pub client_secret: Option<Option<Secret>>,
-    /// Further audiences that an ID token may have.
-    pub trusted_audiences: Option<Vec<String>>,
-    /// Claim with the groups; an empty text restores the usual claims.
-    pub groups_claim: Option<String>,
     pub metadata: Option<MetadataSource>,
-    /// Entity id of a former service provider; `Some(None)` restores the default.
-    pub sp_entity_id: Option<Option<String>>,
-    /// URL that a proxy forwards to the ACS; `Some(None)` removes it.
-    pub acs_alias: Option<Option<String>>,
-    pub attribute_mapping: Option<AttributeMapping>,
-    /// Page that receives IdP-initiated logins; `Some(None)` turns them off.
-    pub idp_initiated_redirect_uri: Option<Option<String>>,
-    /// Role of members who join by their first login.
-    pub default_role: Option<RoleId>,
-    pub trusts_mfa: Option<bool>,
-    /// Roles by the groups of the provider.
-    pub role_mapping: Option<Vec<(String, RoleId)>>,
-    /// True if a login adds a user who is neither a member nor invited.
-    pub jit_provisioning: Option<bool>,
-    /// True if members can sign in with it.
-    pub enabled: Option<bool>,
+    /// All other values. The two fields above replace its secret and its metadata.
+    pub changes: ConnectionChanges,
 }
 
 impl ConnectionKind {
@@ -83,17 +61,18 @@ impl ConnectionUpdate {
         if self.kind.is_some_and(|given| given != kind) {
             return Err(RequestError::field("type", "cannot be changed"));
         }
+        let changes = &self.changes;
         let fields = [
-            (Oidc, self.issuer.as_ref().map(|_| "issuer")),
-            (Oidc, self.client_id.as_ref().map(|_| "clientId")),
+            (Oidc, changes.issuer.as_ref().map(|_| "issuer")),
+            (Oidc, changes.client_id.as_ref().map(|_| "clientId")),
             (Oidc, self.client_secret.as_ref().map(|_| "clientSecret")),
-            (Oidc, self.trusted_audiences.as_ref().map(|_| "trustedAudiences")),
-            (Oidc, self.groups_claim.as_ref().map(|_| "groupsClaim")),
+            (Oidc, changes.trusted_audiences.as_ref().map(|_| "trustedAudiences")),
+            (Oidc, changes.groups_claim.as_ref().map(|_| "groupsClaim")),
             (Saml, self.metadata.as_ref().map(MetadataSource::field)),
-            (Saml, self.sp_entity_id.as_ref().map(|_| "spEntityId")),
-            (Saml, self.acs_alias.as_ref().map(|_| "acsAlias")),
-            (Saml, self.attribute_mapping.as_ref().map(|_| "attributeMapping")),
-            (Saml, self.idp_initiated_redirect_uri.as_ref().map(|_| "idpInitiatedRedirectUri")),
+            (Saml, changes.sp_entity_id.as_ref().map(|_| "spEntityId")),
+            (Saml, changes.acs_alias.as_ref().map(|_| "acsAlias")),
+            (Saml, changes.attribute_mapping.as_ref().map(|_| "attributeMapping")),
+            (Saml, changes.idp_initiated_page.as_ref().map(|_| "idpInitiatedRedirectUri")),
         ];
         match fields.into_iter().find_map(|(owner, given)| given.filter(|_| owner != kind)) {
             Some(field) if kind == Oidc => Err(RequestError::field(field, "needs the type saml")),
@@ -111,28 +90,32 @@ impl Connections<'_> {
         before: &Connection,
         update: ConnectionUpdate,
     ) -> Result<ConnectionChanges, RequestError> {
-        if update.default_role == Some(RoleId::OWNER) {
+        let mut changes = update.changes;
+        if changes.default_role == Some(RoleId::OWNER) {
             return Err(RequestError::field("defaultRole", "must not be owner"));
         }
-        if update.role_mapping.iter().flatten().any(|(_, role)| *role == RoleId::OWNER) {
+        if changes.role_mapping.iter().flatten().any(|(_, role)| *role == RoleId::OWNER) {
             return Err(RequestError::field("roleMapping", "must not give the role owner"));
         }
-        self.check_aliases(context, &update).await?;
-        let client_secret = match update.client_secret {
+        self.check_aliases(context, &changes).await?;
+        changes.client_secret = match update.client_secret {
             Some(Some(secret)) => Some(Some(self.encrypt_client_secret(before.id, &secret).await?)),
             Some(None) => Some(None),
             None => None,
         };
-        let issuer = update.issuer.map(|issuer| {
+        changes.issuer = changes.issuer.map(|issuer| {
             let issuer = issuer.trim();
             issuer.strip_suffix(DISCOVERY).unwrap_or(issuer).to_owned()
         });
-        let groups_claim = update.groups_claim.map(|name| name.trim().to_owned());
-        if groups_claim.as_ref().is_some_and(|name| name.len() > MAX_CLAIM_LENGTH) {
+        changes.client_id = changes.client_id.map(|id| id.trim().to_owned());
+        if let Some(claim) = &mut changes.groups_claim {
+            *claim = claim.as_deref().map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned);
+        }
+        if matches!(&changes.groups_claim, Some(Some(name)) if name.len() > MAX_CLAIM_LENGTH) {
             let rule = format!("must have at most {MAX_CLAIM_LENGTH} bytes");
             return Err(RequestError::field("groupsClaim", rule));
         }
-        if let Some(Some(page)) = &update.idp_initiated_redirect_uri {
+        if let Some(Some(page)) = &changes.idp_initiated_page {
             redirect::checked(&*self.tenant.settings().await?, "idpInitiatedRedirectUri", page)?;
         }
         let payer = self.tenant.payer(Some(before.organization));
@@ -140,28 +123,11 @@ impl Connections<'_> {
             Some(MetadataSource::Url(url)) if before.called_url() == Some(url) => before.url_source,
             _ => context.authorization.principal.url_source(),
         };
-        let metadata = match update.metadata {
+        changes.metadata = match update.metadata {
             Some(source) => {
                 Some(read_metadata(self.tenant.node(), payer, source, url_source).await?)
             }
             None => None,
-        };
-        let changes = ConnectionChanges {
-            issuer,
-            client_id: update.client_id.map(|id| id.trim().to_owned()),
-            client_secret,
-            trusted_audiences: update.trusted_audiences,
-            groups_claim: groups_claim.map(|name| Some(name).filter(|name| !name.is_empty())),
-            metadata,
-            sp_entity_id: update.sp_entity_id,
-            acs_alias: update.acs_alias,
-            attribute_mapping: update.attribute_mapping,
-            idp_initiated_page: update.idp_initiated_redirect_uri,
-            default_role: update.default_role,
-            trusts_mfa: update.trusts_mfa,
-            role_mapping: update.role_mapping,
-            allows_jit_provisioning: update.jit_provisioning,
-            is_enabled: update.enabled,
         };
         let after = changes.clone().merge_into(before.clone());
         if after.is_enabled && !after.is_complete() {
@@ -187,7 +153,7 @@ impl Connections<'_> {
     async fn check_aliases(
         self,
         context: &Context,
-        update: &ConnectionUpdate,
+        changes: &ConnectionChanges,
     ) -> Result<(), RequestError> {
         let is_valid = |text: &String| {
             (1..=MAX_ALIAS_LENGTH).contains(&text.len())
@@ -195,7 +161,7 @@ impl Connections<'_> {
                 && !text.contains(char::is_control)
         };
         for (field, change) in
-            [("spEntityId", &update.sp_entity_id), ("acsAlias", &update.acs_alias)]
+            [("spEntityId", &changes.sp_entity_id), ("acsAlias", &changes.acs_alias)]
         {
             let Some(value) = change else { continue };
             self.tenant.check_authority(context, |context| context.require_server()).await?;
@@ -204,7 +170,7 @@ impl Connections<'_> {
                 return Err(RequestError::field(field, rule));
             }
         }
-        match &update.acs_alias {
+        match &changes.acs_alias {
             Some(Some(url)) if !self.tenant.node().outbound.allows_in_browser(url) => {
                 Err(RequestError::field("acsAlias", "must be a URL with https"))
             }

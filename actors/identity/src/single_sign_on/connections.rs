@@ -111,8 +111,8 @@ impl<'a> Connections<'a> {
             self.tenant.check_authority(context, |context| context.require_owner()).await?;
             let before = self.get(organization, id).await?;
             let calls_provider = update.metadata.is_some()
-                || update.issuer.as_ref().is_some_and(|issuer| issuer != before.issuer());
-            if calls_provider || update.enabled != Some(false) {
+                || update.changes.issuer.as_ref().is_some_and(|issuer| issuer != before.issuer());
+            if calls_provider || update.changes.is_enabled != Some(false) {
                 Organizations::of(self.tenant).features(context).await?.require(Feature::Sso)?;
             }
             update.require_kind(ConnectionKind::of(&before))?;

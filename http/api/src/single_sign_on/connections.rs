@@ -20,7 +20,7 @@ use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::single_sign_on::{
     ConnectionKind, ConnectionUpdate, Connections, MetadataSource, Saml,
 };
-use janua_state::identity::single_sign_on;
+use janua_state::identity::single_sign_on::{self, ConnectionChanges};
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use utoipa::ToSchema;
@@ -233,27 +233,28 @@ impl ConnectionRequest {
             let secret = secret.filter(|secret| !secret.is_empty());
             secret.map(|secret| Secret::given(&secret))
         });
-        Ok(ConnectionUpdate {
-            kind: self.r#type.map(|given| match given {
-                ConnectionType::Oidc => ConnectionKind::Oidc,
-                ConnectionType::Saml => ConnectionKind::Saml,
-            }),
-            metadata: MetadataSource::of(self.metadata_url, self.metadata_xml)?,
+        let kind = self.r#type.map(|given| match given {
+            ConnectionType::Oidc => ConnectionKind::Oidc,
+            ConnectionType::Saml => ConnectionKind::Saml,
+        });
+        let metadata = MetadataSource::of(self.metadata_url, self.metadata_xml)?;
+        let changes = ConnectionChanges {
             attribute_mapping: self.attribute_mapping.map(Into::into),
-            idp_initiated_redirect_uri: self.idp_initiated_redirect_uri,
+            idp_initiated_page: self.idp_initiated_redirect_uri,
             sp_entity_id: self.sp_entity_id,
             acs_alias: self.acs_alias,
             issuer: self.issuer,
             client_id: self.client_id,
-            client_secret,
             trusted_audiences: self.trusted_audiences,
             default_role: self.default_role.value()?,
             role_mapping: role_mapping.transpose()?,
-            groups_claim: self.groups_claim.map(Option::unwrap_or_default),
-            jit_provisioning: self.jit_provisioning,
+            groups_claim: self.groups_claim,
+            allows_jit_provisioning: self.jit_provisioning,
             trusts_mfa: self.trust_mfa,
-            enabled: self.enabled,
-        })
+            is_enabled: self.enabled,
+            ..ConnectionChanges::default()
+        };
+        Ok(ConnectionUpdate { kind, client_secret, metadata, changes })
     }
 }
 
@@ -406,8 +407,8 @@ async fn create(
     ConnectionBody(body): ConnectionBody,
 ) -> Result<Created<Connection>, Error> {
     let tenant = call.tenant()?;
-    let update = body.into_update()?;
-    let update = ConnectionUpdate { enabled: Some(update.enabled.unwrap_or(true)), ..update };
+    let mut update = body.into_update()?;
+    update.changes.is_enabled.get_or_insert(true);
     let connection = Connections::of(tenant).create(&call.context(), update).await?;
     Ok(Created(Connection::of(tenant, connection)))
 }

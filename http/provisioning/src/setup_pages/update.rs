@@ -3,8 +3,8 @@
 use janua_base::secret::Secret;
 use janua_http::error::{Detail, Error};
 use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, MetadataSource};
-use janua_state::identity::single_sign_on::Connection;
 use janua_state::identity::single_sign_on::saml::AttributeMapping;
+use janua_state::identity::single_sign_on::{Connection, ConnectionChanges};
 
 use super::SetupForm;
 
@@ -18,9 +18,10 @@ pub(super) fn read(
 ) -> Result<ConnectionUpdate, Error> {
     let is_saml = given(&form.metadata_url).or(given(&form.metadata_xml)).is_some()
         || (present.and_then(Connection::saml).is_some() && given(&form.issuer).is_none());
-    let update = if is_saml { saml(form, present)? } else { oidc(form)? };
-    let jit_provisioning = form.jit_provisioning.as_ref().map(|value| value == "true");
-    Ok(ConnectionUpdate { jit_provisioning, ..update })
+    let mut update = if is_saml { saml(form, present)? } else { oidc(form)? };
+    update.changes.allows_jit_provisioning =
+        form.jit_provisioning.as_ref().map(|value| value == "true");
+    Ok(update)
 }
 
 /// An empty secret leaves the present one.
@@ -33,13 +34,14 @@ fn oidc(form: &SetupForm) -> Result<ConnectionUpdate, Error> {
     if !missing.is_empty() {
         return Err(Error::invalid(missing));
     }
-    Ok(ConnectionUpdate {
+    let changes = ConnectionChanges {
         issuer: Some(form.issuer.clone()),
         client_id: Some(form.client_id.clone()),
-        client_secret: given(&form.client_secret).map(|secret| Some(Secret::given(secret))),
-        groups_claim: form.groups_claim.clone(),
-        ..ConnectionUpdate::default()
-    })
+        groups_claim: form.groups_claim.clone().map(Some),
+        ..ConnectionChanges::default()
+    };
+    let client_secret = given(&form.client_secret).map(|secret| Some(Secret::given(secret)));
+    Ok(ConnectionUpdate { client_secret, changes, ..ConnectionUpdate::default() })
 }
 
 /// Empty fields leave the present metadata. A document replaces the present URL, which the form contains.
@@ -72,7 +74,8 @@ pub(super) fn mapping(form: &SetupForm) -> Result<ConnectionUpdate, Error> {
         last_name: name("lastName", &form.last_name)?,
         groups: name("groups", &form.groups)?,
     };
-    Ok(ConnectionUpdate { attribute_mapping: Some(mapping), ..ConnectionUpdate::default() })
+    let changes = ConnectionChanges { attribute_mapping: Some(mapping), ..Default::default() };
+    Ok(ConnectionUpdate { changes, ..ConnectionUpdate::default() })
 }
 
 fn given(text: &str) -> Option<&str> {
