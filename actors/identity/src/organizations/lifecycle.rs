@@ -7,14 +7,12 @@ use janua_actors::settings::Creation;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::feature_set::Features;
 use janua_state::identity::organizations::{
     Changes, Create, Delete, Leave, Organization, Settings, SummaryUpdate, Transfer, Update,
 };
-use janua_state::identity::roles::{RoleId, SystemRole};
 use unicode_normalization::UnicodeNormalization;
 
-use super::{MembershipInfo, OrganizationInfo, Organizations};
+use super::{OrganizationInfo, Organizations};
 
 /// Status of its subscription until a server changes it.
 const SUBSCRIPTION_STATUS: &str = "active";
@@ -22,80 +20,47 @@ const SUBSCRIPTION_STATUS: &str = "active";
 /// Maximum number of characters of a slug that is derived from a name. A suffix still fits.
 const MAX_DERIVED_SLUG_LENGTH: usize = 56;
 
-/// A new organization.
-#[derive(Debug, Clone, Default)]
-pub struct NewOrganization {
-    /// Display name of the organization.
-    pub name: String,
-    /// Name of the organization in URLs. It is derived from the display name if it is absent.
-    pub slug: Option<String>,
-    /// Main domain of the organization.
-    pub domain: Option<String>,
-    /// URL of its logo.
-    pub logo: Option<String>,
-    /// Name of its subscription plan. Only that of a server applies, like the status.
-    pub plan: Option<String>,
-    pub subscription_status: Option<String>,
-    /// Maximum size of its records in bytes.
-    pub storage_quota: Option<u64>,
-    /// Id in the tenant's application.
-    pub external_id: Option<String>,
-    /// A JSON object in text form.
-    pub metadata: Option<String>,
-    pub features: Features,
-    pub max_members: Option<u32>,
-    /// The rules for its members.
-    pub settings: Settings,
-    /// First owner of the organization, if a server creates it. A user who creates an organization owns it.
-    pub owner: Option<UserId>,
-}
-
 impl Organizations<'_> {
-    /// Creates an organization.
+    /// Creates an organization with the values of `new`. An absent slug is derived from the name.
+    ///
+    /// Only a server can set the plan, its status and the first `owner`. A user owns what they create.
     pub async fn create(
         self,
         context: &Context,
-        new: NewOrganization,
+        mut new: Changes,
+        owner: Option<UserId>,
     ) -> Result<OrganizationInfo, RequestError> {
         let creation = self.tenant.settings().await?.organizations.creation;
         let is_server = context.authorization.principal.is_server();
         if creation == Creation::Servers && !is_server {
             return Err(Rejection::ServerRequired.into());
         }
+        if !is_server {
+            (new.plan, new.subscription_status) = (None, None);
+        }
         let (ms, random) = self.tenant.node().clock.id_bits();
         let has_derived_slug = new.slug.is_none();
+        let name = new.name.unwrap_or_default();
         let organization = Organization {
             id: OrganizationId::new(ms, random),
-            slug: new.slug.unwrap_or_else(|| slug_of(&new.name)),
-            name: new.name,
-            domain: new.domain,
-            logo: new.logo,
-            plan: new
-                .plan
-                .filter(|_| is_server)
-                .unwrap_or_else(|| Organization::DEFAULT_PLAN.into()),
-            subscription_status: new
-                .subscription_status
-                .filter(|_| is_server)
-                .unwrap_or_else(|| SUBSCRIPTION_STATUS.into()),
-            storage_quota: new.storage_quota,
-            external_id: new.external_id,
+            slug: new.slug.unwrap_or_else(|| slug_of(&name)),
+            name,
+            domain: new.domain.flatten(),
+            logo: new.logo.flatten(),
+            plan: new.plan.unwrap_or_else(|| Organization::DEFAULT_PLAN.into()),
+            subscription_status: new.subscription_status.unwrap_or(SUBSCRIPTION_STATUS.into()),
+            storage_quota: new.storage_quota.flatten(),
+            external_id: new.external_id.flatten(),
             metadata: new.metadata.unwrap_or_else(|| "{}".into()),
-            features: new.features,
-            max_members: new.max_members,
-            settings: new.settings,
+            features: new.features.unwrap_or_default(),
+            max_members: new.max_members.flatten(),
+            settings: new.settings.merge_into(Settings::default()),
             // The time of the entry replaces it.
             created: Timestamp::from_unix_ms(ms),
         };
-        let create = Create { organization, has_derived_slug, owner: new.owner };
+        let create = Create { organization, has_derived_slug, owner };
         let organization = self.tenant.propose(context, create).await?;
-        let records = self.tenant.read().await?;
-        let view = self.tenant.view(&records);
-        let has_owner = view.member_counts(organization.id)?.total > 0;
-        let role = RoleId::System(SystemRole::Owner);
-        let permissions = view.known_permissions()?;
-        let membership = has_owner.then_some(MembershipInfo { role, permissions });
-        Ok(OrganizationInfo::new(&view, organization, membership)?)
+        self.with_member_count(organization).await
     }
 
     /// Reads an organization in which the caller may act.

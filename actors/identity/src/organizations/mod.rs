@@ -20,7 +20,6 @@ use janua_state::frame::view::View;
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::roles::RoleId;
 use janua_state::space::organizations::StorageLevel;
-pub use lifecycle::NewOrganization;
 pub use lockout::Lockout;
 pub use members::{MemberInfo, Members};
 pub use search::OrganizationFilter;

@@ -109,9 +109,9 @@ async fn create(
     call: Call,
     Json(body): Json<CreateOrganizationRequest>,
 ) -> Result<Created<CreatedOrganization>, Error> {
-    let created =
-        Organizations::of(call.tenant()?).create(&call.context(), body.try_into()?).await?;
-    let role = created.membership.map(|membership| membership.role);
+    let (owner, new) = (body.owner_id.value()?, body.try_into()?);
+    let created = Organizations::of(call.tenant()?).create(&call.context(), new, owner).await?;
+    let role = (created.member_count > 0).then_some(RoleId::OWNER);
     Ok(Created(CreatedOrganization::new(created.organization, role)))
 }
 

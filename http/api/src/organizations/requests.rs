@@ -7,8 +7,7 @@ use janua_http::types::fields::{
     self, Domain, Domains, ExternalId, FieldValue, HttpsUrl, IpRanges, Metadata, Name,
     RequiredName, Slug,
 };
-use janua_identity::organizations::NewOrganization;
-use janua_state::identity::organizations::{Changes, Settings, SettingsChanges};
+use janua_state::identity::organizations::{Changes, SettingsChanges};
 use janua_state::space::MAX_QUOTA;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -38,7 +37,7 @@ pub struct CreateOrganizationRequest {
     settings: Option<SettingsRequest>,
     /// First owner of an organization that a server creates. It is ignored if a user creates one.
     #[garde(dive)]
-    owner_id: Option<fields::UserId>,
+    pub(super) owner_id: Option<fields::UserId>,
     /// Name of the subscription plan. It is ignored unless a server sends it.
     #[garde(dive)]
     plan: Option<Name>,
@@ -171,25 +170,23 @@ impl TryFrom<SettingsRequest> for SettingsChanges {
     }
 }
 
-impl TryFrom<CreateOrganizationRequest> for NewOrganization {
+impl TryFrom<CreateOrganizationRequest> for Changes {
     type Error = Error;
 
     fn try_from(body: CreateOrganizationRequest) -> Result<Self, Error> {
-        let settings = SettingsChanges::try_from(body.settings.unwrap_or_default())?;
         Ok(Self {
-            name: body.name.value()?,
+            name: Some(body.name.value()?),
             slug: body.slug.value()?,
-            domain: body.domain.value()?,
-            logo: body.logo.value()?,
+            domain: Some(body.domain.value()?),
+            logo: Some(body.logo.value()?),
             plan: body.plan.value()?,
             subscription_status: body.subscription_status.value()?,
-            storage_quota: body.storage_quota,
-            external_id: body.external_id.value()?,
+            storage_quota: Some(body.storage_quota),
+            external_id: Some(body.external_id.value()?),
             metadata: body.metadata.value()?,
-            features: body.features.map(features::from_list).unwrap_or_default(),
-            max_members: body.max_members,
-            settings: settings.merge_into(Settings::default()),
-            owner: body.owner_id.value()?,
+            features: body.features.map(features::from_list),
+            max_members: Some(body.max_members),
+            settings: body.settings.unwrap_or_default().try_into()?,
         })
     }
 }

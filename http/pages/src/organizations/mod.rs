@@ -21,14 +21,12 @@ use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{FieldValue, RequiredName};
-use janua_identity::organizations::{
-    NewOrganization, OrganizationFilter, OrganizationInfo, Organizations,
-};
+use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organizations};
 use janua_identity::roles::Roles;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::organizations::Organization;
+use janua_state::identity::organizations::{Changes, Organization};
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -132,8 +130,8 @@ async fn change(page: &mut Page, call: &Call, form: &OrganizationsForm) -> Resul
     let organizations = Organizations::of(&caller.tenant);
     if form.action == "create" {
         let name = RequiredName::new(form.name.trim()).checked("name")?;
-        let new = NewOrganization { name, ..NewOrganization::default() };
-        let id = organizations.create(&context, new).await?.organization.id;
+        let new = Changes { name: Some(name), ..Changes::default() };
+        let id = organizations.create(&context, new, None).await?.organization.id;
         page.choose(id);
         return page.go_to_with(members::PATH, &format!("organization={id}&done=created"));
     }
