@@ -2,6 +2,7 @@
 
 use janua_services::outbound::is_web_url;
 use janua_services::upstream::APPLE;
+use janua_state::frame::capability::registry;
 use janua_state::identity::users::AccountField;
 use janua_state::space::MAX_QUOTA;
 use url::Url;
@@ -18,14 +19,38 @@ const MAX_AUDIENCE_LENGTH: usize = 256;
 /// Maximum length of the added scopes of a provider, in bytes.
 const MAX_SCOPES_LENGTH: usize = 2048;
 
+const YEAR: u64 = 366 * 24 * 3600;
+
+/// Section, name, minimum and maximum of the numeric settings of the core.
+const BOUNDS: [(&str, &str, u64, u64); 10] = [
+    ("tokens", "accessTtl", 10, MAX_ACCESS_TTL),
+    ("tokens", "sessionTtl", 10, YEAR),
+    ("tokens", "idleTtl", 10, YEAR),
+    ("login", "rememberMfaDays", 0, 365),
+    ("passwords", "minLength", 8, 256),
+    ("passwords", "minScore", 0, 4),
+    ("organizations", "storageQuota", 0, MAX_QUOTA),
+    ("lockout", "attempts", 0, 1000),
+    ("lockout", "window", 1, YEAR),
+    ("lockout", "duration", 1, YEAR),
+];
+
 impl Settings {
+    /// Section, name, minimum and maximum of the numeric settings, also those of extensions.
+    pub fn bounds() -> impl Iterator<Item = (&'static str, &'static str, u64, u64)> {
+        BOUNDS.into_iter().chain(registry().settings_sections().flat_map(|section| {
+            section.bounds.iter().map(move |&(name, min, max)| (section.name, name, min, max))
+        }))
+    }
+
     /// Rejects values that no tenant may have.
     pub(super) fn check(&self) -> Result<(), RequestError> {
-        const YEAR: u64 = 366 * 24 * 3600;
-        within("settings.tokens.accessTtl", self.tokens.access_ttl, 10, MAX_ACCESS_TTL)?;
-        within("settings.tokens.sessionTtl", self.tokens.session_ttl, 10, YEAR)?;
-        if let Some(idle_ttl) = self.tokens.idle_ttl {
-            within("settings.tokens.idleTtl", idle_ttl, 10, YEAR)?;
+        let all = serde_json::to_value(self).unwrap_or_default();
+        for (section, name, min, max) in Self::bounds() {
+            if all[section][name].as_u64().is_some_and(|value| !(min..=max).contains(&value)) {
+                let field = format!("settings.{section}.{name}");
+                return Err(RequestError::field(&field, format!("must be from {min} to {max}")));
+            }
         }
         if self.account.editable.len() > AccountField::ALL.len() {
             return Err(RequestError::field(
@@ -33,24 +58,12 @@ impl Settings {
                 "must name each field at most once",
             ));
         }
-        self.sections.check()?;
         self.check_policy()?;
         let audience = &self.tokens.audience;
         if audience.len() > MAX_AUDIENCE_LENGTH || audience.contains(char::is_control) {
             let rule = format!("must have at most {MAX_AUDIENCE_LENGTH} bytes on one line");
             return Err(RequestError::field("settings.tokens.audience", rule));
         }
-        within("settings.passwords.minLength", self.passwords.min_length.into(), 8, 256)?;
-        within("settings.passwords.minScore", self.passwords.min_score.into(), 0, 4)?;
-        within(
-            "settings.organizations.storageQuota",
-            self.organizations.storage_quota,
-            0,
-            MAX_QUOTA,
-        )?;
-        within("settings.lockout.attempts", self.lockout.attempts.into(), 0, 1000)?;
-        within("settings.lockout.window", self.lockout.window, 1, YEAR)?;
-        within("settings.lockout.duration", self.lockout.duration, 1, YEAR)?;
         if !self.allowed_origins.iter().all(|origin| is_origin(origin)) {
             let rule = "must be origins as browsers send them, such as https://app.example.com, without wildcards";
             return Err(RequestError::field("settings.allowedOrigins", rule));
@@ -136,13 +149,4 @@ fn is_origin(text: &str) -> bool {
     let host = url.host_str().filter(|host| !host.is_empty() && !host.contains('*'));
     let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
     host.is_some_and(|host| text == format!("{}://{host}{port}", url.scheme()))
-}
-
-/// Rejects a number outside its bounds.
-pub(super) fn within(field: &str, value: u64, min: u64, max: u64) -> Result<(), RequestError> {
-    if (min..=max).contains(&value) {
-        Ok(())
-    } else {
-        Err(RequestError::field(field, format!("must be from {min} to {max}")))
-    }
 }

@@ -27,7 +27,7 @@ pub(crate) use self::catalogues::Catalogues;
 pub use self::catalogues::own_catalogue;
 pub use self::group_mapping::GroupMapping;
 pub use self::mail::Mail;
-pub use self::policy::{BotProtection, MAX_REMEMBER_DAYS, MAX_TERMS_VERSION, RegistrationDomains};
+pub use self::policy::{BotProtection, MAX_TERMS_VERSION, RegistrationDomains};
 pub use self::secrets::{PROVIDER_SECRETS, decrypt_setting, decrypt_settings, encrypt_settings};
 pub use self::sections::Sections;
 pub use self::webauthn::Webauthn;

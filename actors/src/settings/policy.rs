@@ -6,11 +6,7 @@ use janua_state::identity::login_policy::normalize_domain;
 use serde::{Deserialize, Serialize};
 
 use super::Settings;
-use super::checks::within;
 use crate::error::RequestError;
-
-/// Maximum of `login.rememberMfaDays`.
-pub const MAX_REMEMBER_DAYS: u64 = 365;
 
 /// Maximum length of `terms.version`, in characters.
 pub const MAX_TERMS_VERSION: usize = 256;
@@ -98,11 +94,6 @@ impl Settings {
                 "must list domains such as example.com, without wildcards",
             );
         }
-        within(
-            "settings.login.rememberMfaDays",
-            login.remember_mfa_days.into(),
-            0,
-            MAX_REMEMBER_DAYS,
-        )
+        Ok(())
     }
 }

@@ -6,8 +6,7 @@ use janua_state::frame::capability::{SettingsSection, registry};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-use super::checks::within;
-use crate::error::{Detail, RequestError};
+use crate::error::Detail;
 
 /// The registered sections by name. An absent one has its default values.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -30,18 +29,6 @@ impl Sections {
             }
         }
         Ok(Self(changed))
-    }
-
-    /// Rejects numbers outside their bounds.
-    pub(super) fn check(&self) -> Result<(), RequestError> {
-        for section in registry().settings_sections() {
-            let Some(values) = self.get(section.name) else { continue };
-            for &(name, min, max) in section.bounds {
-                let field = format!("settings.{}.{name}", section.name);
-                within(&field, values[name].as_u64().unwrap_or_default(), min, max)?;
-            }
-        }
-        Ok(())
     }
 }
 

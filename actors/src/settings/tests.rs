@@ -87,6 +87,15 @@ fn unknown_keys_and_invalid_values_are_rejected() {
 }
 
 #[test]
+fn each_bound_applies_to_a_setting() {
+    for (section, name, min, max) in Settings::bounds() {
+        let refused = Settings::default().merged(&json!({ section: { name: max + 1 } }));
+        let rule = format!("must be from {min} to {max}");
+        assert_eq!(refused, Err(RequestError::field(&format!("settings.{section}.{name}"), rule)));
+    }
+}
+
+#[test]
 fn no_tenant_can_disable_the_lockout_of_codes() {
     let of = |attempts: u32, window: u64, duration: u64| {
         let mut settings = Settings::default();

@@ -3,17 +3,13 @@
 //! Names and types are derived from `Settings`. This module adds the descriptions, and the
 //! constraints that a type does not express.
 
-use janua_actors::settings::{
-    GroupMapping, MAX_ACCESS_TTL, MAX_REMEMBER_DAYS, PROVIDER_SECRETS, Settings, UpstreamProvider,
-};
+use janua_actors::settings::{GroupMapping, PROVIDER_SECRETS, Settings, UpstreamProvider};
 use janua_http::error::{Detail, Error};
 use janua_http::types::fields;
 use janua_services::upstream::APPLE;
-use janua_state::frame::capability::registry;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::login_policy::LoginMethod;
 use janua_state::identity::users::AccountField;
-use janua_state::space::MAX_QUOTA;
 use serde_json::{Map, Value, json};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Ref, RefOr, Schema};
@@ -97,25 +93,8 @@ fn check_resets(at: &str, patch: &Map<String, Value>, schema: &Schema) -> Result
 
 /// Returns the minimum and maximum of a numeric setting.
 fn bounds(at: &str) -> (u64, u64) {
-    const YEAR: u64 = 366 * 24 * 3600;
-    match at {
-        "tokens.accessTtl" => (10, MAX_ACCESS_TTL),
-        "tokens.sessionTtl" | "tokens.idleTtl" => (10, YEAR),
-        "organizations.storageQuota" => (0, MAX_QUOTA),
-        "passwords.minLength" => (8, 256),
-        "passwords.minScore" => (0, 4),
-        "login.rememberMfaDays" => (0, MAX_REMEMBER_DAYS),
-        "lockout.attempts" => (0, 1000),
-        "lockout.window" | "lockout.duration" => (1, YEAR),
-        _ => registered_bounds(at).unwrap_or((0, u32::MAX.into())),
-    }
-}
-
-/// Returns the bounds of a number in the section of an extension.
-fn registered_bounds(at: &str) -> Option<(u64, u64)> {
-    let (section, setting) = at.split_once('.')?;
-    let mut bounds = registry().settings_section(section)?.bounds.iter();
-    bounds.find_map(|&(name, min, max)| (name == setting).then_some((min, max)))
+    let found = Settings::bounds().find(|(section, name, ..)| at == format!("{section}.{name}"));
+    found.map_or((0, u32::MAX.into()), |(.., min, max)| (min, max))
 }
 
 /// Returns the allowed values of an enumerated setting.
