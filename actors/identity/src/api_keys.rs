@@ -154,7 +154,7 @@ impl<'a> ApiKeys<'a> {
     /// Rejects a given secret that is malformed or belongs to another tenant. Returns true if it still needs a route.
     pub fn check_given(self, kind: ApiKeyKind, secret: &Secret) -> Result<bool, RequestError> {
         if given_kind(secret) != Some(kind) {
-            let prefix = purpose(kind).prefix();
+            let prefix = purpose(kind).name();
             let rule = format!("must begin with {prefix}_ and have 32 to 256 printable characters");
             return Err(RequestError::field("key", rule));
         }
@@ -242,7 +242,7 @@ fn shown(secret: &Secret) -> String {
 
 /// Usage of a key that was created with the cluster: only its kind is known.
 fn unknown(key: &ApiKey) -> Usage {
-    Usage { prefix: format!("{}_", purpose(key.kind).prefix()), last_used: None }
+    Usage { prefix: format!("{}_", purpose(key.kind).name()), last_used: None }
 }
 
 /// Parses permissions by name. Only secret keys have permissions.

@@ -59,7 +59,7 @@ fn messages(watch: SessionWatch) -> impl futures::Stream<Item = Bytes> {
         let Ok(reason) = timeout(KEEP_ALIVE_INTERVAL, &mut ended).await else {
             return Some((KEEP_ALIVE.into(), Some(ended)));
         };
-        let data = json!({ "reason": reason?.as_str() });
+        let data = json!({ "reason": reason?.name() });
         Some((format!("event: session.ended\ndata: {data}\n\n").into(), None))
     });
     stream::iter([OPENING.into()]).chain(rest)

@@ -11,6 +11,7 @@ use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
 use crate::ids::TenantNumber;
+use crate::named_enum;
 
 /// SHA-256 of a secret, under which it is stored and looked up.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -34,88 +35,57 @@ impl fmt::Debug for SecretHash {
     }
 }
 
-/// Purpose of a secret, which determines the prefix of its text form.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Purpose {
-    /// Refresh token, which has [more content](crate::refresh_token).
-    RefreshToken,
-    /// API key that is safe in a browser.
-    PublishableKey,
-    /// API key of a server.
-    SecretKey,
-    OperatorToken,
-    /// Key of a user or an organization for the API of an application. A checksum follows it.
-    AccessKey,
-    /// Replaces a first factor until the second one is verified.
-    TempToken,
-    /// Gives the logins of a browser or app their own lockout counter.
-    DeviceToken,
-    /// Proves access to mails of an address.
-    EmailToken,
-    /// Permits its holder to set a new password.
-    ResetToken,
-    /// Permits a login without a password.
-    MagicLink,
-    /// Starts an impersonated session.
-    ImpersonationLink,
-    /// Identifies the login to which a mailed code belongs.
-    EmailChallenge,
-    /// Invites an address to an organization.
-    Invitation,
-    /// The `state` of a browser that was redirected to a provider (RFC 6749 §10.12).
-    State,
-    /// Bearer token of the directory of an organization (SCIM).
-    ScimToken,
-    /// Authorization code (RFC 6749 §1.3.1). The page to which a browser was redirected exchanges
-    /// it for a session.
-    Code,
-    /// Permits its holder to set up the single sign-on of an organization.
-    SetupLink,
-    /// Permits its holder to set the login methods of an administrator.
-    AdministratorLink,
-    /// Secret of an OAuth client (RFC 6749 §2.3.1).
-    ClientSecret,
-    /// Refresh token of an OAuth client, in the form of [`Self::RefreshToken`].
-    ClientRefreshToken,
-    /// Cookie of forward authentication, in the same form.
-    ForwardCookie,
-    /// Authorization code of an OAuth client.
-    ClientCode,
-    /// Device code of an OAuth client (RFC 8628 §3.2).
-    DeviceCode,
-    /// Reference to a pushed authorization request (RFC 9126 §2.2).
-    PushedRequest,
-}
-
-impl Purpose {
-    /// The characters before the first underscore.
-    pub const fn prefix(self) -> &'static str {
-        match self {
-            Self::RefreshToken => "rt",
-            Self::PublishableKey => "jpk",
-            Self::SecretKey => "jsk",
-            Self::OperatorToken => "jop",
-            Self::AccessKey => "jak",
-            Self::TempToken => "tmp",
-            Self::DeviceToken => "dvt",
-            Self::EmailToken => "evt",
-            Self::ResetToken => "rst",
-            Self::MagicLink => "ml",
-            Self::ImpersonationLink => "imp",
-            Self::EmailChallenge => "chl",
-            Self::Invitation => "inv",
-            Self::ScimToken => "scim",
-            Self::State => "state",
-            Self::Code => "code",
-            Self::SetupLink => "setup",
-            Self::AdministratorLink => "adl",
-            Self::ClientSecret => "jcs",
-            Self::ClientRefreshToken => "ort",
-            Self::ForwardCookie => "fwd",
-            Self::ClientCode => "oac",
-            Self::DeviceCode => "odc",
-            Self::PushedRequest => "par",
-        }
+named_enum! {
+    /// Purpose of a secret. Its name is the prefix of the text form, before the first underscore.
+    Purpose {
+        /// Refresh token, which has [more content](crate::refresh_token).
+        RefreshToken = "rt",
+        /// API key that is safe in a browser.
+        PublishableKey = "jpk",
+        /// API key of a server.
+        SecretKey = "jsk",
+        OperatorToken = "jop",
+        /// Key of a user or an organization for the API of an application. A checksum follows it.
+        AccessKey = "jak",
+        /// Replaces a first factor until the second one is verified.
+        TempToken = "tmp",
+        /// Gives the logins of a browser or app their own lockout counter.
+        DeviceToken = "dvt",
+        /// Proves access to mails of an address.
+        EmailToken = "evt",
+        /// Permits its holder to set a new password.
+        ResetToken = "rst",
+        /// Permits a login without a password.
+        MagicLink = "ml",
+        /// Starts an impersonated session.
+        ImpersonationLink = "imp",
+        /// Identifies the login to which a mailed code belongs.
+        EmailChallenge = "chl",
+        /// Invites an address to an organization.
+        Invitation = "inv",
+        /// The `state` of a browser that was redirected to a provider (RFC 6749 §10.12).
+        State = "state",
+        /// Bearer token of the directory of an organization (SCIM).
+        ScimToken = "scim",
+        /// Authorization code (RFC 6749 §1.3.1). The page to which a browser was redirected exchanges
+        /// it for a session.
+        Code = "code",
+        /// Permits its holder to set up the single sign-on of an organization.
+        SetupLink = "setup",
+        /// Permits its holder to set the login methods of an administrator.
+        AdministratorLink = "adl",
+        /// Secret of an OAuth client (RFC 6749 §2.3.1).
+        ClientSecret = "jcs",
+        /// Refresh token of an OAuth client, in the form of [`Self::RefreshToken`].
+        ClientRefreshToken = "ort",
+        /// Cookie of forward authentication, in the same form.
+        ForwardCookie = "fwd",
+        /// Authorization code of an OAuth client.
+        ClientCode = "oac",
+        /// Device code of an OAuth client (RFC 8628 §3.2).
+        DeviceCode = "odc",
+        /// Reference to a pushed authorization request (RFC 9126 §2.2).
+        PushedRequest = "par",
     }
 }
 
@@ -131,7 +101,7 @@ impl Secret {
 
     pub(crate) fn with_content(purpose: Purpose, tenant: TenantNumber, content: &[u8]) -> Self {
         let content = Zeroizing::new(URL_SAFE_NO_PAD.encode(content));
-        Self(Zeroizing::new(format!("{}_{tenant}_{}", purpose.prefix(), *content)))
+        Self(Zeroizing::new(format!("{}_{tenant}_{}", purpose.name(), *content)))
     }
 
     /// Wraps a secret from a client or the configuration.
@@ -156,7 +126,7 @@ impl Secret {
 
     /// Splits a secret of this purpose into its tenant and its encoded content.
     pub(crate) fn split(&self, purpose: Purpose) -> Option<(TenantNumber, &str)> {
-        let rest = self.0.strip_prefix(purpose.prefix())?.strip_prefix('_')?;
+        let rest = self.0.strip_prefix(purpose.name())?.strip_prefix('_')?;
         let (code, content) = rest.split_once('_')?;
         Some((code.parse().ok()?, content))
     }

@@ -6,6 +6,7 @@ use janua_actors::error::RequestError;
 use janua_actors::organization_selection::SELECTOR;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_base::named_enum;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::Permission;
 use janua_state::frame::view::View;
@@ -31,28 +32,17 @@ pub struct PermissionCheck {
 /// Result for one permission: its source, or the reason for which the user does not have it.
 pub type PermissionResult = (Permission, Result<Source, DenialReason>);
 
-/// Reason for which a user does not have a permission.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum DenialReason {
-    /// No role and no direct permission grants it.
-    InsufficientPrivileges,
-    /// The user is no member of the organization.
-    NotAMember,
-    /// Neither the catalogue nor the tenant defines the permission.
-    UnknownPermission,
-    /// The user is suspended.
-    AccountSuspended,
-}
-
-impl DenialReason {
-    /// Name of the reason in responses.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::InsufficientPrivileges => "insufficient_privileges",
-            Self::NotAMember => "not_a_member",
-            Self::UnknownPermission => "unknown_permission",
-            Self::AccountSuspended => "account_suspended",
-        }
+named_enum! {
+    /// Reason for which a user does not have a permission.
+    DenialReason {
+        /// No role and no direct permission grants it.
+        InsufficientPrivileges = "insufficient_privileges",
+        /// The user is no member of the organization.
+        NotAMember = "not_a_member",
+        /// Neither the catalogue nor the tenant defines the permission.
+        UnknownPermission = "unknown_permission",
+        /// The user is suspended.
+        AccountSuspended = "account_suspended",
     }
 }
 

@@ -321,7 +321,7 @@ impl From<PermissionResult> for CheckedPermission {
             Source::Direct => "direct".into(),
             Source::Resource => "resource".into(),
         });
-        let reason = result.err().map(|reason| reason.as_str());
+        let reason = result.err().map(|reason| reason.name());
         Self { permission, granted: result.is_ok(), source, reason }
     }
 }

@@ -19,7 +19,7 @@ pub static CAPABILITY: Capability = Capability {
     hooks: Hooks {
         erase_user: Some(|_, _| called("erase_user")),
         reset_account: Some(|_, _, _| called("reset_account")),
-        end_session: Some(|_, _, reason| called(reason.as_str())),
+        end_session: Some(|_, _, reason| called(reason.name())),
         end_membership: Some(|_, _| called("end_membership")),
         ..Hooks::NONE
     },

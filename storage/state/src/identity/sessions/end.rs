@@ -206,7 +206,7 @@ pub(super) fn end(
     user.sessions = user.sessions.saturating_sub(1);
     if session.announces_end(reason, context.now) {
         let is_idle = reason == EndReason::Expired && context.now < session.expires;
-        let name = if is_idle { "idle_timeout" } else { reason.as_str() };
+        let name = if is_idle { "idle_timeout" } else { reason.name() };
         context.record(
             PendingEvent::new(REVOKED, session.user)
                 .with("sessionId", session.id.to_string().as_str())

@@ -2,6 +2,7 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, DeviceId, OrganizationId, SessionId, UserId};
+use janua_base::named_enum;
 use janua_base::refresh_token::TokenHashes;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -288,48 +289,33 @@ pub struct Rotation {
     pub(super) idempotency_key: Option<[u8; 32]>,
 }
 
-/// The reason for which a session has ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum EndReason {
-    /// The user logged out.
-    LoggedOut,
-    /// The user revoked the session.
-    Revoked,
-    /// The user changed their password.
-    PasswordChanged,
-    /// The account was deleted.
-    AccountDeleted,
-    /// A refresh token was used a second time.
-    ReuseDetected,
-    /// The user has started newer sessions than the limit allows.
-    Displaced,
-    /// It has expired, or its idle timeout has elapsed.
-    Expired,
-    /// The user set a new password by a mailed token.
-    PasswordReset,
-    /// The user was suspended.
-    Suspended,
-    /// The cluster was restored to an earlier state, which may not contain the end of the session.
-    Restored,
+named_enum! {
+    /// The reason for which a session has ended, with its name in events.
+    EndReason {
+        /// The user logged out.
+        LoggedOut = "logout",
+        /// The user revoked the session.
+        Revoked = "revoked",
+        /// The user changed their password.
+        PasswordChanged = "password_changed",
+        /// The account was deleted.
+        AccountDeleted = "account_deleted",
+        /// A refresh token was used a second time.
+        ReuseDetected = "reuse_detected",
+        /// The user has started newer sessions than the limit allows.
+        Displaced = "displaced",
+        /// It has expired, or its idle timeout has elapsed.
+        Expired = "expired",
+        /// The user set a new password by a mailed token.
+        PasswordReset = "password_reset",
+        /// The user was suspended.
+        Suspended = "suspended",
+        /// The cluster was restored to an earlier state, which may not contain the end of the session.
+        Restored = "restored",
+    }
 }
 
 impl EndReason {
-    /// Name of the reason in events.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::LoggedOut => "logout",
-            Self::Revoked => "revoked",
-            Self::PasswordChanged => "password_changed",
-            Self::AccountDeleted => "account_deleted",
-            Self::ReuseDetected => "reuse_detected",
-            Self::Displaced => "displaced",
-            Self::Expired => "expired",
-            Self::PasswordReset => "password_reset",
-            Self::Suspended => "suspended",
-            Self::Restored => "restored",
-        }
-    }
-
     /// The rejection of the session's tokens.
     pub(super) const fn rejection(self) -> Rejection {
         match self {
