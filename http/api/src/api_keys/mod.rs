@@ -74,7 +74,7 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<ApiKeyLi
 fn new_key(body: &CreateApiKeyRequest) -> Result<NewApiKey, Error> {
     Ok(NewApiKey {
         name: body.name.value()?,
-        kind: body.r#type.into(),
+        kind: body.r#type,
         scopes: body.scopes.value()?.unwrap_or_default(),
         expires: body.expires_at.value()?,
         rate_limit: body.rate_limit.value()?,
@@ -132,24 +132,6 @@ pub enum ApiKeyType {
     Secret,
 }
 
-impl From<ApiKeyType> for ApiKeyKind {
-    fn from(kind: ApiKeyType) -> Self {
-        match kind {
-            ApiKeyType::Publishable => Self::Publishable,
-            ApiKeyType::Secret => Self::Secret,
-        }
-    }
-}
-
-impl From<ApiKeyKind> for ApiKeyType {
-    fn from(kind: ApiKeyKind) -> Self {
-        match kind {
-            ApiKeyKind::Publishable => Self::Publishable,
-            ApiKeyKind::Secret => Self::Secret,
-        }
-    }
-}
-
 /// Request to create an API key.
 #[derive(Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
@@ -164,7 +146,8 @@ pub struct CreateApiKeyRequest {
     name: RequiredName,
     /// Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps.
     #[garde(skip)]
-    r#type: ApiKeyType,
+    #[schema(value_type = ApiKeyType)]
+    r#type: ApiKeyKind,
     /// Permissions of the key; only for secret keys.
     #[garde(dive)]
     scopes: Option<Scopes>,
@@ -210,7 +193,8 @@ pub struct ApiKey {
     #[schema(example = "Billing service")]
     name: String,
     /// Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps.
-    r#type: ApiKeyType,
+    #[schema(value_type = ApiKeyType)]
+    r#type: ApiKeyKind,
     /// Permissions of a secret key; empty for a publishable key.
     #[schema(example = json!(["users:read"]))]
     scopes: Vec<String>,
@@ -270,7 +254,7 @@ impl From<ApiKeyInfo> for ApiKey {
             privileged: key.permissions().is_privileged(),
             id: key.id.to_string(),
             name: key.name,
-            r#type: key.kind.into(),
+            r#type: key.kind,
             scopes: key.scopes.iter().map(Permission::to_string).collect(),
             prefix: usage.prefix,
             rate_limit: key.rate_limit,

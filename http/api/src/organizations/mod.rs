@@ -1,6 +1,5 @@
 //! Organizations: creation, lists, changes and deletion. Submodules have the endpoints for members and invitations.
 
-mod features;
 mod invitations;
 mod lists;
 mod members;
@@ -21,16 +20,16 @@ use janua_http::response::pagination::{Filtered, ListId, PageInfo};
 use janua_http::response::serialize;
 use janua_http::types::fields::{self, FieldValue};
 use janua_identity::organizations::{AccessToken, OrganizationInfo, Organizations};
+use janua_state::frame::feature_set::Feature;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations as storage;
 use janua_state::identity::roles::RoleId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use self::features::OrganizationFeature;
 use self::lists::OrganizationQuery;
 pub use self::members::Member;
-use self::requests::{CreateOrganizationRequest, UpdateOrganizationRequest};
+use self::requests::{CreateOrganizationRequest, OrganizationFeature, UpdateOrganizationRequest};
 
 const READ: &Permission = &Permission::new("organizations:read");
 const WRITE: &Permission = &Permission::new("organizations:write");
@@ -333,7 +332,8 @@ pub struct ServerFields {
     #[schema(value_type = Object, example = json!({ "region": "eu" }))]
     metadata: String,
     /// Features that members may set up, besides those of the tenant setting `organizations.selfService`.
-    features: Vec<OrganizationFeature>,
+    #[schema(value_type = Vec<OrganizationFeature>)]
+    features: Vec<Feature>,
     /// Maximum number of members; `null` for no limit.
     #[schema(example = 50)]
     max_members: Option<u32>,
@@ -344,7 +344,7 @@ impl ServerFields {
         Self {
             external_id: organization.external_id.clone(),
             metadata: organization.metadata.clone(),
-            features: features::to_list(organization.features),
+            features: organization.features.iter().collect(),
             max_members: organization.max_members,
         }
     }

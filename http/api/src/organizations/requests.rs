@@ -7,12 +7,21 @@ use janua_http::types::fields::{
     self, Domain, Domains, ExternalId, FieldValue, HttpsUrl, IpRanges, Metadata, Name,
     RequiredName, Slug,
 };
+use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::identity::organizations::{Changes, SettingsChanges};
 use janua_state::space::MAX_QUOTA;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::features::{self, OrganizationFeature};
+/// A feature that owners can set up only if the tenant has granted it.
+#[derive(Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum OrganizationFeature {
+    Sso,
+    Scim,
+    #[serde(rename = "webhooks")]
+    EventDelivery,
+}
 
 /// Request to create an organization.
 #[derive(Default, Deserialize, Validate, ToSchema)]
@@ -56,7 +65,8 @@ pub struct CreateOrganizationRequest {
     metadata: Option<Metadata>,
     /// Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server sets them.
     #[garde(skip)]
-    features: Option<Vec<OrganizationFeature>>,
+    #[schema(value_type = Option<Vec<OrganizationFeature>>)]
+    features: Option<Vec<Feature>>,
     /// Maximum number of members. Only a server sets it.
     #[garde(inner(range(min = 1)))]
     #[schema(example = 50, minimum = 1, maximum = 4294967295_u32, format = Int64)]
@@ -109,7 +119,8 @@ pub struct UpdateOrganizationRequest {
     /// Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them.
     #[serde(default, deserialize_with = "json::clearable")]
     #[garde(skip)]
-    features: Option<Vec<OrganizationFeature>>,
+    #[schema(value_type = Option<Vec<OrganizationFeature>>)]
+    features: Option<Vec<Feature>>,
     /// Maximum number of members; `null` for no limit. Only a server changes it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(inner(inner(range(min = 1))))]
@@ -184,7 +195,7 @@ impl TryFrom<CreateOrganizationRequest> for Changes {
             storage_quota: Some(body.storage_quota),
             external_id: Some(body.external_id.value()?),
             metadata: body.metadata.value()?,
-            features: body.features.map(features::from_list),
+            features: body.features.map(Features::from_iter),
             max_members: Some(body.max_members),
             settings: body.settings.unwrap_or_default().try_into()?,
         })
@@ -205,7 +216,7 @@ impl TryFrom<UpdateOrganizationRequest> for Changes {
             storage_quota: body.storage_quota,
             external_id: body.external_id.value()?,
             metadata: body.metadata.value()?,
-            features: body.features.map(features::from_list),
+            features: body.features.map(Features::from_iter),
             max_members: body.max_members,
             settings: body.settings.unwrap_or_default().try_into()?,
         })

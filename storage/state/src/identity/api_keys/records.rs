@@ -20,6 +20,7 @@ use crate::identity::applications::records::ApplicationId;
 
 /// The kind of an API key. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum ApiKeyKind {
     /// Identifies the tenant; safe in a browser.
     Publishable,

@@ -11,7 +11,7 @@ use crate::frame::event::PendingEvent;
 use crate::frame::permission::{Permission, Permissions};
 use crate::frame::snapshot::{Found, PersonalData, Snapshot, SnapshotType};
 use crate::frame::view::View;
-use crate::identity::api_keys::{ApiKey, ApiKeyKind, Usage};
+use crate::identity::api_keys::{ApiKey, Usage};
 use crate::identity::groups::{Counter, Group, GroupId};
 use crate::identity::organizations::{Invitation, Member, Organization};
 use crate::identity::roles::{PermissionDefinition, RoleId, TenantRole};
@@ -303,7 +303,7 @@ fn api_key(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
         Snapshot::default()
             .with("privileged", key.permissions().is_privileged())
             .with("name", key.name)
-            .with("type", if key.kind == ApiKeyKind::Secret { "secret" } else { "publishable" })
+            .with("type", key.kind)
             .with("scopes", names(&key.scopes))
             .with("prefix", usage.prefix)
             .with("rateLimit", key.rate_limit)
