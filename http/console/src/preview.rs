@@ -14,7 +14,7 @@ use janua_http::error::{Code, Detail, Error};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Raw, Response};
 use janua_identity::email_verification;
-use janua_identity::tenants::TenantTexts;
+use janua_identity::tenants::TenantConfiguration;
 use janua_pages::sign_in;
 use janua_pages::texts::{Entries, language_tag};
 use serde::{Deserialize, Serialize};
@@ -98,7 +98,7 @@ impl PreviewQuery {
             let draft = serde_json::from_str::<Entries>(self.texts.as_deref().unwrap_or("{}"));
             let invalid = |_| Error::invalid(vec![Detail::new("texts", "must be a JSON object")]);
             let draft = draft.map_err(invalid)?;
-            TenantTexts::check(&draft)?;
+            TenantConfiguration::check_texts(&draft)?;
             settings.texts = settings.texts.with_draft(&tag, &draft);
         }
         Ok(settings)

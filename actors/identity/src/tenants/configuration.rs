@@ -93,7 +93,7 @@ pub struct TenantChanges {
 /// Name, settings and signing keys of one tenant.
 #[derive(Clone, Copy)]
 pub struct TenantConfiguration<'a> {
-    tenant: &'a TenantRef,
+    pub(super) tenant: &'a TenantRef,
 }
 
 impl<'a> TenantConfiguration<'a> {

@@ -2,27 +2,17 @@
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::tenant::TenantRef;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::tenants::{Logo, SetLogo};
+
+use super::TenantConfiguration;
 
 /// Maximum size of a logo in bytes.
 const MAX_BYTES: usize = 128 * 1024;
 
-/// The logos of one tenant, by their colour schemes.
-#[derive(Clone, Copy)]
-pub struct TenantLogos<'a> {
-    tenant: &'a TenantRef,
-}
-
-impl<'a> TenantLogos<'a> {
-    /// Creates the handle.
-    pub fn of(tenant: &'a TenantRef) -> Self {
-        Self { tenant }
-    }
-
-    /// Reads a logo. Returns its media type and its content.
-    pub async fn get(self, scheme: &str) -> Result<(&'static str, Vec<u8>), RequestError> {
+impl TenantConfiguration<'_> {
+    /// Reads the logo of a colour scheme. Returns its media type and its content.
+    pub async fn logo(self, scheme: &str) -> Result<(&'static str, Vec<u8>), RequestError> {
         let records = self.tenant.read().await?;
         let Logo(image) = self.tenant.view(&records).get(scheme)?.ok_or(Rejection::NotFound)?;
         Ok((media_type(&image).ok_or(Rejection::NotFound)?, image))
@@ -32,7 +22,7 @@ impl<'a> TenantLogos<'a> {
     ///
     /// # Errors
     /// Rejects an image above 128 KiB, and any format but PNG, JPEG and WebP. An SVG file could contain a script.
-    pub async fn set(
+    pub async fn set_logo(
         self,
         context: &Context,
         scheme: &str,

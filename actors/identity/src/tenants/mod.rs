@@ -21,10 +21,9 @@ use serde_json::Value;
 
 pub use self::configuration::{TenantChanges, TenantConfiguration, TenantInfo};
 pub use self::list::{ListedTenant, LostTenantInfo, TenantFilter};
-pub use self::logos::TenantLogos;
 pub use self::offline::ForkReport;
 pub use self::tenant_registry::{CreatedTenant, NewTenant};
-pub use self::texts::{LanguageTexts, TenantTexts};
+pub use self::texts::LanguageTexts;
 
 /// The tenants of a cluster.
 #[derive(Clone, Copy)]

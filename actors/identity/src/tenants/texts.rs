@@ -1,12 +1,12 @@
-//! A tenant's own texts of hosted pages and mails.
+//! A tenant's own texts of hosted pages and mails. A language is a tag in its usual spelling.
 
 use std::collections::BTreeMap;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::tenant::TenantRef;
 use janua_services::texts::{Catalogue, Entries, placeholders};
-use janua_state::identity::tenants::{OwnLanguages, OwnTexts, RemoveTexts, SetTexts};
+use janua_state::identity::tenants::{OwnLanguages, OwnTexts};
+
+use super::TenantConfiguration;
 
 /// Maximum length of a text, in characters.
 const MAX_TEXT_LENGTH: usize = 2000;
@@ -25,20 +25,9 @@ pub struct LanguageTexts {
     pub defaults: Entries,
 }
 
-/// The texts of one tenant. A language is a tag in its usual spelling.
-#[derive(Clone, Copy)]
-pub struct TenantTexts<'a> {
-    tenant: &'a TenantRef,
-}
-
-impl<'a> TenantTexts<'a> {
-    /// Creates the handle.
-    pub fn of(tenant: &'a TenantRef) -> Self {
-        Self { tenant }
-    }
-
+impl TenantConfiguration<'_> {
     /// Reads the texts of a language, which the tenant need not have yet.
-    pub async fn get(self, language: &str) -> Result<LanguageTexts, RequestError> {
+    pub async fn texts(self, language: &str) -> Result<LanguageTexts, RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let mut layers = BTreeMap::new();
@@ -52,23 +41,8 @@ impl<'a> TenantTexts<'a> {
         Ok(LanguageTexts { texts, defaults: editable(&Catalogue::new(&layers), language) })
     }
 
-    /// Replaces the tenant's own texts in a language. `None` removes them.
-    pub async fn set(
-        self,
-        context: &Context,
-        language: &str,
-        texts: Option<Entries>,
-    ) -> Result<(), RequestError> {
-        texts.iter().try_for_each(Self::check)?;
-        let language = language.to_owned();
-        match texts.map(OwnTexts) {
-            Some(texts) => self.tenant.propose(context, SetTexts { language, texts }).await,
-            None => self.tenant.propose(context, RemoveTexts { language }).await,
-        }
-    }
-
     /// Rejects unknown keys, unknown placeholders, and texts beyond the limits.
-    pub fn check(texts: &Entries) -> Result<(), RequestError> {
+    pub fn check_texts(texts: &Entries) -> Result<(), RequestError> {
         if texts.values().map(String::len).sum::<usize>() > MAX_LANGUAGE_BYTES {
             let rule = format!("must have at most {MAX_LANGUAGE_BYTES} bytes");
             return Err(RequestError::field("texts", rule));

@@ -10,7 +10,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, put};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::request::input::{Empty, Json, Schemas};
 use janua_http::response::output::{Data, Done, Raw, Response};
-use janua_identity::tenants::TenantLogos;
+use janua_identity::tenants::TenantConfiguration;
 use janua_state::identity::tenants::RemoveLogo;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -64,7 +64,7 @@ async fn upload(
     let image = STANDARD.decode(body.image).map_err(invalid)?;
     // Another address makes browsers load the new image.
     let version = URL_SAFE_NO_PAD.encode(&Sha256::digest(&image)[..6]);
-    TenantLogos::of(tenant).set(&call.context(), scheme, image).await?;
+    TenantConfiguration::of(tenant).set_logo(&call.context(), scheme, image).await?;
     let (base, id) = (call.base_url(), tenant.id());
     Ok(Data(UploadedLogo { url: format!("{base}/tenants/{id}/logos/{scheme}?v={version}") }))
 }
@@ -77,7 +77,7 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let tenant = addressed(&call).await?;
     tenant.require_active().await?;
-    let (media_type, image) = TenantLogos::of(&tenant).get(scheme(&call)?).await?;
+    let (media_type, image) = TenantConfiguration::of(&tenant).logo(scheme(&call)?).await?;
     let mut response = Response::new(bytes::Bytes::from(image).into());
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));

@@ -11,7 +11,7 @@ use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Json};
 use janua_http::response::output::{Data, Done};
 use janua_http::types::fields::{FieldValue, Locale};
-use janua_identity::tenants::{LanguageTexts, TenantTexts};
+use janua_identity::tenants::{LanguageTexts, TenantConfiguration};
 use janua_services::texts::BUILT_IN;
 use janua_state::identity::tenants::{OwnLanguages, OwnTexts, RemoveTexts, SetTexts};
 use serde::{Deserialize, Serialize};
@@ -113,20 +113,21 @@ async fn show(call: Call, _: Empty) -> Result<Data<Texts>, Error> {
 }
 
 async fn replace(call: Call, Json(body): Json<SetTextsRequest>) -> Result<Data<Texts>, Error> {
-    TenantTexts::of(call.tenant()?)
-        .set(&call.context(), &language(&call)?, Some(body.texts))
-        .await?;
+    let language = language(&call)?;
+    TenantConfiguration::check_texts(&body.texts)?;
+    call.propose(SetTexts { language, texts: OwnTexts(body.texts) }).await?;
     read(&call).await
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    TenantTexts::of(call.tenant()?).set(&call.context(), &language(&call)?, None).await?;
+    call.propose(RemoveTexts { language: language(&call)? }).await?;
     Ok(Done("Texts removed"))
 }
 
 async fn read(call: &Call) -> Result<Data<Texts>, Error> {
     let language = language(call)?;
-    let LanguageTexts { texts, defaults } = TenantTexts::of(call.tenant()?).get(&language).await?;
+    let LanguageTexts { texts, defaults } =
+        TenantConfiguration::of(call.tenant()?).texts(&language).await?;
     let managed_by = call.managed_by(OwnTexts::SECTION, &language).await?;
     Ok(Data(Texts { language, texts, defaults, managed_by }))
 }
@@ -169,7 +170,7 @@ impl Section for TextSection {
                 RequestError::field("language", format!("must be spelled {language}")).into()
             );
         }
-        TenantTexts::check(&fields.texts)?;
+        TenantConfiguration::check_texts(&fields.texts)?;
         plan.run(SetTexts { language, texts: OwnTexts(fields.texts) })?;
         Ok(key.into())
     }
