@@ -16,7 +16,7 @@ use utoipa::ToSchema;
 use crate::tenant_settings;
 
 /// A tenant with its settings.
-#[derive(Serialize, ToSchema)]
+#[derive(Default, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Tenant {
     /// Unique id of the tenant.
@@ -90,10 +90,11 @@ pub struct Tenant {
 }
 
 /// Status of a tenant.
-#[derive(Serialize, ToSchema)]
+#[derive(Default, Serialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum TenantStatus {
     /// The tenant serves requests.
+    #[default]
     Active,
     /// Its requests receive 403, except those of the operator.
     Suspended,
@@ -127,23 +128,12 @@ impl From<ListedTenant> for Tenant {
             id: entry.id.to_string(),
             name: entry.name,
             slug: entry.slug,
-            public_url: None,
-            issuer_path: None,
             settings: *settings,
             status: TenantStatus::Lost,
-            paused: None,
-            purge_at: None,
-            moving_to: None,
-            moved_bytes: None,
-            requests_per_second: None,
-            writes_per_second: None,
             created_at: since,
-            users: 0,
-            storage_used: 0,
-            storage_quota: None,
             storage_state: SpaceState::Normal.name(),
             shard: shard.0,
-            managed_by: BTreeMap::new(),
+            ..Self::default()
         }
     }
 }

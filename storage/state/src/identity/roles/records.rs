@@ -84,7 +84,7 @@ impl SystemRole {
         match self {
             Self::Owner => true,
             Self::Admin => !permission.covers(&DELETE_ORGANIZATION),
-            Self::Member => OF_MEMBERS.iter().any(|held| held.covers(permission)),
+            Self::Member => WRITE_CONTENT.covers(permission) || Self::Viewer.includes(permission),
             Self::Viewer => OF_VIEWERS.iter().any(|held| held.covers(permission)),
         }
     }
@@ -146,15 +146,8 @@ pub enum RoleId {
 /// The only permission that an owner has and an administrator lacks.
 const DELETE_ORGANIZATION: Permission = Permission::new("organizations:delete");
 
-static OF_MEMBERS: [Permission; 7] = [
-    Permission::new("organizations:read"),
-    Permission::new("members:read"),
-    Permission::new("roles:read"),
-    Permission::new("content:read"),
-    Permission::new("content:write"),
-    Permission::new("analytics:read"),
-    Permission::new("campaigns:read"),
-];
+/// The only permission that a member has and a viewer lacks.
+const WRITE_CONTENT: Permission = Permission::new("content:write");
 
 static OF_VIEWERS: [Permission; 6] = [
     Permission::new("organizations:read"),
