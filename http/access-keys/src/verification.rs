@@ -19,7 +19,6 @@ use janua_http::limits::visitors::{CountedFor, Paid};
 use janua_http::limits::{Bucket, RateLimitSubject};
 use janua_http::request::input::Json;
 use janua_http::response::output::Data;
-use janua_http::response::serialize;
 use janua_state::frame::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -64,15 +63,12 @@ struct ValidAccessKey {
     /// Always true: the key is valid.
     valid: bool,
     /// Id of the access key.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "ak_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     key_id: AccessKeyId,
     /// Id of the user who owns a personal key; `null` for the key of an organization.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     user_id: Option<UserId>,
     /// Id of the organization in which the key acts; `null` for a personal key without one.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<OrganizationId>,
     /// The present permissions, without wildcards.

@@ -20,7 +20,6 @@ use janua_http::request::json;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Raw, Response};
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
-use janua_http::response::serialize;
 use janua_http::streams::stream::{Body, Broken};
 use janua_state::cluster::backups;
 use janua_state::cluster::backups::BackupResult;
@@ -138,11 +137,9 @@ pub struct Backup {
     #[schema(example = "9f86d081884c7d65")]
     id: String,
     /// Time at which the backup began.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     started_at: Timestamp,
     /// Time at which the backup completed or failed; `null` while it is running.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     finished_at: Option<Timestamp>,
     /// State of the backup: `running`, `complete` or `failed`.

@@ -9,7 +9,6 @@ use janua_http::endpoint::{Access, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::output::{Data, Done};
-use janua_http::response::serialize;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -41,7 +40,6 @@ pub struct HostCertificate {
     /// `pending`, `valid` or `failed`. After a failed renewal, the former certificate stays in use.
     status: CertificateStatus,
     /// End of the validity; `null` before the first certificate.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     expires_at: Option<Timestamp>,
     /// Last error of the authority; `null` after a success.

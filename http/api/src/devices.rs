@@ -8,7 +8,6 @@ use janua_http::endpoint::{Access, Limit, delete, get};
 use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::output::{Data, Done};
-use janua_http::response::serialize;
 use janua_identity::sessions::Sessions;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -55,7 +54,6 @@ pub struct DeviceList {
 #[serde(rename_all = "camelCase")]
 pub struct KnownDevice {
     /// Unique id of the device.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: DeviceId,
     /// User agent of the device; `null` if it is unknown.
@@ -64,11 +62,9 @@ pub struct KnownDevice {
     /// True for the device on which the session of this request has signed in.
     is_current: bool,
     /// Time of the last login on this device.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_login_at: Timestamp,
     /// Time until which the device token replaces the second factor; `null` if it does not.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     remembered_until: Option<Timestamp>,
 }

@@ -21,7 +21,6 @@ use janua_http::limits::counted::Counted;
 use janua_http::request::input::Json;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, DataOrRedirect, Redirect};
-use janua_http::response::serialize;
 use janua_http::types::fields::{self, Email, FieldValue, Token};
 use janua_identity::magic_links::{
     LinkRequest, MagicLinkResult, MagicLinks, TTL_SECONDS, USUAL_TTL,
@@ -201,11 +200,9 @@ async fn open(call: Call, Json(body): Json<VerifyLinkRequest>) -> Result<Data<Li
 #[serde(rename_all = "camelCase")]
 pub struct SentLink {
     /// Id of the link. It is not the token, and cannot sign a user in.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "ml_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     link_id: MagicLinkId,
     /// Time at which the link expires.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
@@ -239,7 +236,6 @@ pub struct LinkLogIn {
 #[derive(Serialize, ToSchema)]
 pub struct LinkUser {
     /// Unique id of the user.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
     /// Email address of the user; `null` if the account has only a username.

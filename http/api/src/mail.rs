@@ -11,7 +11,6 @@ use janua_http::endpoint::{Access, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::request::input::{Empty, Json};
 use janua_http::response::output::Data;
-use janua_http::response::serialize;
 use janua_http::types::fields::{Email, FieldValue};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -40,7 +39,6 @@ pub struct MailDelivery {
     #[schema(example = 0)]
     waiting: u64,
     /// Time of the first failure since the last accepted mail.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     failing_since: Option<Timestamp>,
     /// Text of the last of these failures.

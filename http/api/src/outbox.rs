@@ -10,7 +10,6 @@ use janua_http::endpoint::{Access, Limit, get};
 use janua_http::error::Error;
 use janua_http::response::output::Data;
 use janua_http::response::pagination::{Filtered, ListId, PageInfo};
-use janua_http::response::serialize;
 use janua_http::types::fields;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -67,11 +66,9 @@ pub struct Outbox {
 #[serde(rename_all = "camelCase")]
 pub struct OutboxMail {
     /// Unique id of the email.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "msg_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: MessageId,
     /// Id of the tenant that the email belongs to.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "default")]
     tenant_id: TenantId,
     /// Email address of the recipient.
@@ -90,7 +87,6 @@ pub struct OutboxMail {
     #[schema(example = json!(["https://id.example.com/ui/verify?token=evt_1_…"]))]
     links: Vec<String>,
     /// Time at which the email was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
 }

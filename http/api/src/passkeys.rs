@@ -10,7 +10,6 @@ use janua_http::error::{Code, Detail, Error, REAUTHENTICATION};
 use janua_http::request::input::{Empty, Json, OptionalJson};
 use janua_http::request::json;
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::response::serialize;
 use janua_http::types::fields::{Email, FieldValue, Name, Password, RequiredName, Token};
 use janua_http::types::resources::{Passkey, PasskeyList};
 use janua_http::types::webauthn::{
@@ -209,7 +208,6 @@ async fn remove(
 #[serde(rename_all = "camelCase")]
 pub struct Registered {
     /// Id of the new passkey in this API. It differs from the authenticator's credential id.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     credential_id: CredentialId,
     /// Always true: a passkey that fails verification is an error.
@@ -234,7 +232,6 @@ pub struct PasskeyLogIn {
 #[derive(Serialize, ToSchema)]
 pub struct PasskeyUser {
     /// Unique id of the user.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
     /// Email address of the user; `null` if the account has only a username.

@@ -14,7 +14,6 @@ use janua_http::openapi::Tag;
 use janua_http::request::input::Json;
 use janua_http::request::json;
 use janua_http::response::output::{CreatedWith, Data};
-use janua_http::response::serialize;
 use janua_http::types::fields::{
     Email, FieldValue, Locale, Metadata, Name, Password, Username, email_or_username,
 };
@@ -229,7 +228,6 @@ pub struct Registration {
 #[serde(rename_all = "camelCase")]
 pub struct NewUser {
     /// Unique id of the user.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
     /// Email address of the user; `null` if the account has only a username.
@@ -252,11 +250,9 @@ pub struct NewUser {
     #[schema(nullable = false)]
     status: Option<UserStatus>,
     /// Time at which the account was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the user's last activity, accurate to one hour.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
 }

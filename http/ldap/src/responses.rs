@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use janua_base::timestamp::Timestamp;
 use janua_http::response::pagination::PageInfo;
-use janua_http::response::serialize;
 use janua_ldap_actors::TestStep;
 use janua_ldap_state::{self as records, Attributes, Preset, Search};
 use serde::Serialize;
@@ -56,11 +55,9 @@ pub(crate) struct LdapConnection {
     #[schema(nullable = false, example = "git")]
     pub managed_by: Option<String>,
     /// Time at which the connection was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the last change of the connection.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     updated_at: Timestamp,
 }

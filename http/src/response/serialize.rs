@@ -1,25 +1,7 @@
-//! Serializers that write ids, times and secrets as text, without an intermediate string.
-
-use std::fmt::Display;
+//! Serializers that write secrets and stored objects, without an intermediate string.
 
 use janua_base::secret::Secret;
 use serde::{Serialize, Serializer};
-
-/// Serializes an id or a time as text.
-pub fn as_text<T: Display, S: Serializer>(value: &T, json: S) -> Result<S::Ok, S::Error> {
-    json.collect_str(value)
-}
-
-/// Serializes an optional id or time as text.
-pub fn optional_as_text<T: Display, S: Serializer>(
-    value: &Option<T>,
-    json: S,
-) -> Result<S::Ok, S::Error> {
-    match value {
-        Some(value) => json.collect_str(value),
-        None => json.serialize_none(),
-    }
-}
 
 /// Serializes a secret in plain text, for the client that receives it.
 pub fn secret<S: Serializer>(secret: &Secret, json: S) -> Result<S::Ok, S::Error> {

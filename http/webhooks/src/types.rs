@@ -169,10 +169,7 @@ pub struct Webhook {
     /// True if the webhook receives events. Janua turns it off after five days of failures.
     active: bool,
     /// Time at which it was switched off, because all deliveries had failed for five days.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_as_text"
-    )]
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, nullable = false, format = DateTime)]
     disabled_at: Option<Timestamp>,
     /// Rule for the events after a failed delivery. They wait until it ends (`strict`), for at most
@@ -183,15 +180,12 @@ pub struct Webhook {
     #[schema(example = 0)]
     backlog: u64,
     /// Time of the last successful attempt.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_success_at: Option<Timestamp>,
     /// Time of the first failed attempt after the last successful one.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     failing_since: Option<Timestamp>,
     /// Time at which the webhook was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// The `source` of the configuration document that manages this resource. Absent if none does.
@@ -258,11 +252,9 @@ pub struct Delivery {
     #[schema(example = 1)]
     attempts: u32,
     /// Time of the last attempt.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     attempted_at: Timestamp,
     /// Time of the next attempt.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     next_attempt_at: Option<Timestamp>,
     /// Duration of the last attempt in milliseconds.

@@ -19,8 +19,9 @@ macro_rules! declare_ids {
     ($($(#[$doc:meta])* $name:ident = $prefix:literal;)*) => {$(
         $(#[$doc])*
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[derive(serde::Serialize, serde::Deserialize)]
         pub struct $name([u8; 16]);
+
+        $crate::serde_with_text_form!($name);
 
         impl $name {
             /// Prefix of the text form.

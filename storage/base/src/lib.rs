@@ -23,6 +23,7 @@ pub mod refresh_token;
 pub mod search;
 pub mod secret;
 pub mod space;
+mod text_form;
 pub mod timestamp;
 pub mod transaction;
 #[cfg(test)]

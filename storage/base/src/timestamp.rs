@@ -5,7 +5,6 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
@@ -14,12 +13,14 @@ use crate::dependencies::{report_calculation, report_comparison};
 /// The last moment of the year 9999, the latest that RFC 3339 can represent (§5.6).
 const LAST_MS: u64 = 253_402_300_799_999;
 
-/// Unix milliseconds. The text form is `2025-01-15T10:30:00Z`: whole seconds, UTC.
+/// Unix milliseconds. The text form, also in JSON, is `2025-01-15T10:30:00Z`: whole seconds, UTC.
 ///
 /// Comparisons and calculations report to [`crate::dependencies`], so that a cached value ends exactly on time.
 /// The number is private, so that no rule reads it without a report.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct Timestamp(u64);
+
+crate::serde_with_text_form!(Timestamp);
 
 impl Ord for Timestamp {
     #[inline]

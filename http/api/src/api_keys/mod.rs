@@ -16,7 +16,6 @@ use janua_http::request::json;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
-use janua_http::response::serialize;
 use janua_http::types::fields::{FieldValue, RequiredName};
 use janua_identity::api_keys::{ApiKeyChanges, ApiKeyInfo, ApiKeys, CreatedApiKey, NewApiKey};
 use janua_state::frame::permission::Permission;
@@ -209,15 +208,12 @@ pub struct ApiKey {
     #[schema(value_type = Option<String>, example = "1000/hour")]
     rate_limit: Option<Rate>,
     /// Time at which the key was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the last use, accurate to five minutes; `null` if the key was never used.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_used_at: Option<Timestamp>,
     /// Time at which the key expires; `null` if it does not expire.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     expires_at: Option<Timestamp>,
     /// The `source` of the configuration document that manages this resource. Absent if none does.

@@ -7,7 +7,6 @@ use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::output::Data;
-use janua_http::response::serialize;
 use janua_storage::membership::Reachability;
 use janua_storage::membership::status::{SAMPLE_INTERVAL, Sample};
 use serde::Serialize;
@@ -40,7 +39,6 @@ pub struct ObservedNode {
     /// True if the answering node has a working connection to this one.
     reachable: bool,
     /// Last time at which it was reachable; null if it never was since the start of the answering node.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_seen_at: Option<Timestamp>,
 }
@@ -71,7 +69,6 @@ pub struct NodeMetrics {
 #[serde(rename_all = "camelCase")]
 pub struct MetricsPoint {
     /// End of the step.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     at: Timestamp,
     /// Number of requests that the node has received from clients.

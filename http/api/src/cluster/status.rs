@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
-use janua_http::response::serialize;
 use janua_state::cluster::NodeState;
 use janua_storage::membership::node_identity::hex;
 use janua_storage::membership::status::{Health, NodeFacts, ShardStatus, Status};
@@ -58,7 +57,6 @@ pub struct Cluster {
     #[schema(example = json!(["the cluster has no mail server: set mail.smtp_url"]))]
     advice: Vec<String>,
     /// Time of the restore since which webhooks, mail and other deliveries are paused.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     deliveries_paused_at: Option<Timestamp>,
     /// The last 50 elections that running nodes have observed, newest first.
@@ -85,7 +83,6 @@ pub enum ClusterHealth {
 #[derive(Serialize, ToSchema)]
 pub struct ClusterElection {
     /// Time at which the new leader was observed.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     at: Timestamp,
     /// Id of the shard whose leader changed.
@@ -144,21 +141,18 @@ pub struct ClusterNode {
     /// True if the answering node has a working connection to this one.
     reachable: bool,
     /// Last time at which it was reachable.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_seen_at: Option<Timestamp>,
     /// Round trips to the other nodes that it reaches; empty if the node does not respond.
     round_trips: Vec<ClusterRoundTrip>,
     /// Time before which leadership does not return to a node that was lost; `null` if the node is
     /// not on probation.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     probation_ends_at: Option<Timestamp>,
     /// Release of Janua that the node runs.
     #[schema(example = "0.1.0")]
     program_version: String,
     /// Start of the process. This field and the following ones are null if the node does not respond.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     started_at: Option<Timestamp>,
     /// Size of the log and of the state.
@@ -186,7 +180,6 @@ pub struct ClusterNode {
     #[schema(example = "/var/lib/janua")]
     disk_path: Option<String>,
     /// End of the certificate for clients; null without TLS.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     certificate_expires_at: Option<Timestamp>,
 }

@@ -18,7 +18,6 @@ use janua_http::error::{Code, Detail, Error, LOGIN_STEP, NEW_PASSWORD};
 use janua_http::request::input::Json;
 use janua_http::request::{json, validation};
 use janua_http::response::output::Data;
-use janua_http::response::serialize;
 use janua_http::types::fields::{FieldValue, OneTimeCode, Password, Token};
 use janua_http::types::webauthn::SignedCredential;
 use janua_identity::mfa::{Factor, LoginResult, Mfa, StepResult};
@@ -257,7 +256,6 @@ pub struct LogIn {
 #[serde(rename_all = "camelCase")]
 pub struct LoggedInUser {
     /// Unique id of the user.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
     /// Email address of the user; `null` if the account has only a username.
@@ -278,7 +276,6 @@ pub struct LoggedInUser {
     /// True if the user has an authenticator app, so that logins need a second factor.
     mfa_enabled: bool,
     /// Time of the user's last activity, accurate to one hour.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
 }
@@ -290,7 +287,6 @@ pub struct DeviceSession {
     #[serde(flatten)]
     tokens: SessionTokens,
     /// Id of the device on which the session began.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     device_id: DeviceId,
 }

@@ -12,7 +12,6 @@ use janua_http::request::input::{Empty, Json};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{Filtered, ListId, PageInfo, PageQuery};
-use janua_http::response::serialize;
 use janua_http::types::fields::{
     Email, FieldValue, Name, Password, Permissions, Role, Token, Username,
 };
@@ -232,7 +231,6 @@ pub struct InvitationList {
 #[serde(rename_all = "camelCase")]
 pub struct SentInvitation {
     /// Unique id of the invitation.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "inv_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     invite_id: InvitationId,
     /// Email address of the invited person.
@@ -246,7 +244,6 @@ pub struct SentInvitation {
     #[schema(nullable = false, example = "https://app.example.com/projects")]
     redirect_url: Option<String>,
     /// Time at which the invitation expires, seven days after it was last sent.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
@@ -267,7 +264,6 @@ pub struct Invitation {
     #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     invited_by: Option<String>,
     /// Time at which the invitation was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
 }
@@ -295,7 +291,6 @@ pub struct ShownInvitation {
     #[schema(example = "Welcome to the team!")]
     message: Option<String>,
     /// Time at which the invitation expires, seven days after it was last sent.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
@@ -314,7 +309,6 @@ pub struct OwnInvitations {
 #[serde(rename_all = "camelCase")]
 pub struct OwnInvitation {
     /// Unique id of the invitation.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "inv_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     invite_id: InvitationId,
     #[serde(flatten)]
@@ -325,7 +319,6 @@ pub struct OwnInvitation {
 #[derive(Serialize, ToSchema)]
 pub struct InvitingOrganization {
     /// Unique id of the organization.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
     /// Display name of the organization.

@@ -9,7 +9,6 @@ use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Json};
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{Filtered, ListId, PageInfo};
-use janua_http::response::serialize;
 use janua_http::types::fields::{self, FieldValue, Permissions, Role};
 use janua_http::types::resources::UserStatus;
 use janua_identity::organizations::{MemberInfo, Members};
@@ -151,7 +150,6 @@ pub struct MemberList {
 #[serde(rename_all = "camelCase")]
 pub struct Member {
     /// Id of the user. It identifies the member within the organization.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
     /// Email address of the user; `null` if the account has only a username.
@@ -179,11 +177,9 @@ pub struct Member {
     #[schema(inline)]
     status: UserStatus,
     /// Time at which the user joined the organization.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     joined_at: Timestamp,
     /// Time of the user's last activity, accurate to one hour.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
 }

@@ -182,7 +182,6 @@ pub struct OrganizationList {
 #[serde(rename_all = "camelCase")]
 pub struct OrganizationSummary {
     /// Unique id of the organization.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
     /// Display name of the organization.
@@ -204,7 +203,6 @@ pub struct OrganizationSummary {
     #[schema(value_type = Option<Vec<String>>, example = json!(["members:read", "content:read"]))]
     user_permissions: Option<Vec<Permission>>,
     /// Time at which the organization was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Number of members, including suspended ones.
@@ -238,7 +236,6 @@ impl From<OrganizationInfo> for OrganizationSummary {
 #[serde(rename_all = "camelCase")]
 pub struct CreatedOrganization {
     /// Unique id of the organization.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
     /// Display name of the organization.
@@ -254,7 +251,6 @@ pub struct CreatedOrganization {
     #[schema(example = "owner")]
     user_role: Option<String>,
     /// Time at which the organization was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     #[serde(flatten)]
@@ -280,7 +276,6 @@ impl CreatedOrganization {
 #[serde(rename_all = "camelCase")]
 pub struct Organization {
     /// Unique id of the organization.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
     /// Display name of the organization.
@@ -301,7 +296,6 @@ pub struct Organization {
     /// Rules for the members of the organization.
     settings: OrganizationSettings,
     /// Time at which the organization was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Number of members, including suspended ones.
@@ -410,7 +404,6 @@ pub struct SwitchedSession {
     #[schema(example = "eyJhbGciOiJFUzI1NiIs…")]
     access_token: String,
     /// Expiry time of the access token.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }

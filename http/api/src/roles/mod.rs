@@ -16,7 +16,6 @@ use janua_http::pipeline::access;
 use janua_http::request::input::{Empty, Json};
 use janua_http::request::json;
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::response::serialize;
 use janua_http::types::fields::{self, FieldValue, NonEmptyPermissions, Permissions, RequiredName};
 use janua_identity::roles::{
     NewRole, PermissionCheck, PermissionResult, RoleChanges, RoleInfo, Roles,
@@ -241,9 +240,8 @@ pub struct RoleList {
 #[serde(rename_all = "camelCase")]
 pub struct Role {
     /// Id of the role. System roles have fixed ids, such as `role_admin`.
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, example = "role_admin")]
-    id: RoleId,
+    #[schema(example = "role_admin")]
+    id: String,
     /// Key of a tenant role, as `role` fields and claims name it. Absent for other roles.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "accountant")]
@@ -301,7 +299,7 @@ impl From<RoleInfo> for Role {
     fn from(role: RoleInfo) -> Self {
         let is_tenant_role = matches!(role.id, RoleId::Tenant(..));
         Self {
-            id: role.id,
+            id: role.id.to_string(),
             key: is_tenant_role.then(|| role.id.name()),
             name: role.name,
             description: role.description,

@@ -15,7 +15,6 @@ use janua_http::request::json;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
-use janua_http::response::serialize;
 use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::single_sign_on::{
     ConnectionKind, ConnectionUpdate, Connections, MetadataSource, Saml,
@@ -263,7 +262,6 @@ impl ConnectionRequest {
 #[serde(rename_all = "camelCase")]
 pub struct Connection {
     /// Unique id of the connection. Logins use it as the name of the provider.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "conn_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: ConnectionId,
     /// Protocol of the connection: `oidc` for OpenID Connect, or `saml` for SAML 2.0.
@@ -340,7 +338,6 @@ pub struct Connection {
     /// logins.
     last_failure: Option<ConnectionFailure>,
     /// Time at which the connection was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
 }

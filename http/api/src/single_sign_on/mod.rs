@@ -14,7 +14,6 @@ use janua_http::error::Error;
 use janua_http::request::input::{Json, plain_text};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, WithCookies};
-use janua_http::response::serialize;
 use janua_http::types::fields::{Email, FieldValue};
 use janua_identity::single_sign_on::Connections;
 use janua_state::frame::permission::Permission;
@@ -65,10 +64,7 @@ pub struct Discovered {
     /// True if the organization accepts no other login.
     required: bool,
     /// The connection; absent if no organization with one has verified the domain.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_as_text"
-    )]
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(
         value_type = Option<String>, nullable = false,
         example = "conn_01jhmz5ajs9p9tbgc0n4d5x9xq"

@@ -13,7 +13,6 @@ use janua_http::error::Error;
 use janua_http::request::input::{Empty, Form, plain_text};
 use janua_http::request::json;
 use janua_http::response::output::{Raw, Redirect, Response};
-use janua_http::response::serialize;
 use janua_http::streams::stream::Body;
 use janua_identity::single_sign_on::{NextPage, PostedResponse, Saml};
 use janua_state::identity::single_sign_on::saml::{self, Certificate, Failure, Warning};
@@ -86,7 +85,6 @@ pub struct ConnectionCertificate {
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     fingerprint: String,
     /// Time at which the certificate expires. Janua still accepts its signatures afterwards.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
@@ -117,7 +115,6 @@ pub struct ConnectionFailure {
     )]
     message: String,
     /// Time at which the response was rejected.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     at: Timestamp,
 }

@@ -8,7 +8,6 @@ use janua_actors::settings::Settings;
 use janua_base::ids::TenantNumber;
 use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
-use janua_http::response::serialize;
 use janua_identity::tenants::{ListedTenant, LostTenantInfo, TenantInfo};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -43,11 +42,9 @@ pub struct Tenant {
     #[schema(example = true, nullable = false)]
     paused: Option<bool>,
     /// Time at which a deleted tenant is erased. Until then it can be reactivated.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     purge_at: Option<Timestamp>,
     /// Time at which the tenant was created; for a lost one, the time of the recovery.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Number of its users.

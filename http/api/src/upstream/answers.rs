@@ -2,7 +2,6 @@
 
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_http::response::serialize;
 use janua_identity::upstream::ProviderLogin;
 use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::users::Profile;
@@ -38,7 +37,6 @@ pub struct FederatedLogIn {
 #[serde(rename_all = "camelCase")]
 pub struct FederatedUser {
     /// Unique id of the user.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
     /// Email address of the user; `null` if the account has only a username.
@@ -86,11 +84,9 @@ pub struct LinkedIdentity {
     /// True if the provider has verified the address.
     email_verified: bool,
     /// Time at which the identity was linked to the user.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     linked_at: Timestamp,
     /// Time of the last login with this identity, or else of the linking.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_used_at: Timestamp,
 }

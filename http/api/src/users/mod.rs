@@ -19,7 +19,6 @@ use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json};
 use janua_http::request::json;
 use janua_http::response::output::{Data, Done, DoneWith};
-use janua_http::response::serialize;
 use janua_http::types::fields::{
     self, Confirmation, Email, FieldValue, HttpsUrl, Locale, Metadata, Name, Password, Phone,
 };
@@ -210,7 +209,6 @@ pub struct DeleteRequest {
 #[serde(rename_all = "camelCase")]
 pub struct UpdatedProfile {
     /// Unique id of the user.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
     /// Email address of the user; `null` if the account has only a username.

@@ -11,7 +11,6 @@ use janua_http::request::input::{Empty, Json};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Accepted, Data, Done};
 use janua_http::response::pagination::{ListId, PageQuery};
-use janua_http::response::serialize;
 use janua_http::types::resources::{
     LoginBlocker, ManagedUser, Passkey, PasskeyList, SecondFactorStatus, Session,
 };
@@ -222,7 +221,6 @@ pub struct UserOverview {
     /// Organizations of which the user is a member.
     organizations: Vec<OrganizationSummary>,
     /// End of the lock after too many wrong codes of a second factor.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     codes_locked_until: Option<Timestamp>,
     /// The last failed login; `null` if the user's recent events contain none.
@@ -233,7 +231,6 @@ pub struct UserOverview {
 #[derive(Serialize, ToSchema)]
 pub struct FailedLogin {
     /// Time of the failed attempt.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     at: Timestamp,
     /// Login method of the attempt, such as `password` or `passkey`.
@@ -283,7 +280,6 @@ pub struct PasswordLink {
     #[schema(example = "https://auth.example.com/ui/reset?token=…")]
     url: String,
     /// Time at which the link expires.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }

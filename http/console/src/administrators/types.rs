@@ -121,11 +121,9 @@ pub struct Administrator {
     #[schema(schema_with = methods)]
     methods: Vec<&'static str>,
     /// Time at which the account was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the last login to the console; `null` if there was none.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_login_at: Option<Timestamp>,
     /// True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise.
@@ -187,7 +185,6 @@ pub struct AdministratorLink {
     #[schema(value_type = String, example = "https://id.example.com/console/setup?token=adl_0_…")]
     url: Secret,
     /// Time at which the link expires.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }

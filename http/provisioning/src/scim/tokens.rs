@@ -82,11 +82,9 @@ pub struct ScimState {
     #[schema(example = "https://api.example.com/scim/v2")]
     url: String,
     /// Time at which the present token was issued; `null` if there is none.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     token_issued_at: Option<Timestamp>,
     /// Time of the last request with a token, accurate to a minute.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_request_at: Option<Timestamp>,
     /// Number of members that were provisioned by SCIM.
@@ -109,11 +107,9 @@ pub struct NewScimToken {
     #[schema(example = "https://api.example.com/scim/v2")]
     base_url: String,
     /// Time at which the token was issued.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Expiry of the token that was replaced.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     previous_expires_at: Option<Timestamp>,
 }

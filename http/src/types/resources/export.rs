@@ -12,7 +12,6 @@ use utoipa::ToSchema;
 use super::{ManagedUser, Passkey, SecondFactorStatus, Session};
 use crate::call::Call;
 use crate::error::Error;
-use crate::response::serialize;
 
 /// All data that is stored about a user. Secrets (password hashes, tokens, codes) are excluded,
 /// because they contain no personal information.
@@ -96,11 +95,9 @@ impl Exported {
 #[serde(rename_all = "camelCase")]
 pub struct ExportedDevice {
     /// Unique id of the device.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: DeviceId,
     /// Time of the last login on this device.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_seen_at: Timestamp,
 }
@@ -129,11 +126,9 @@ pub struct ExportedIdentity {
     #[schema(example = "https://example.com/alice.png")]
     avatar: Option<String>,
     /// Time at which the identity was linked to the user.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     linked_at: Timestamp,
     /// Time of the last login with this identity, or else of the linking.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_used_at: Timestamp,
 }

@@ -6,14 +6,11 @@ use janua_state::identity::users;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::response::serialize;
-
 /// A passkey.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Passkey {
     /// Id of the passkey in this API. It differs from the authenticator's credential id.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: CredentialId,
     /// Display name that the owner has chosen; `Passkey` by default.
@@ -25,11 +22,9 @@ pub struct Passkey {
     #[schema(example = json!(["internal", "hybrid"]))]
     transports: Vec<String>,
     /// Time at which the passkey was registered.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the last use; `null` if the passkey was never used.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_used_at: Option<Timestamp>,
 }

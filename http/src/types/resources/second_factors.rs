@@ -6,8 +6,6 @@ use janua_state::features::mfa::SecondFactor;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::response::serialize;
-
 /// Second factors of a user.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
@@ -34,7 +32,6 @@ pub struct TotpStatus {
     /// True if the user has an active authenticator app.
     enabled: bool,
     /// Time at which the app was set up; `null` if the user has none.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     enrolled_at: Option<Timestamp>,
 }

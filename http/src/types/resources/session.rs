@@ -9,18 +9,15 @@ use utoipa::ToSchema;
 
 use crate::call::Call;
 use crate::error::Error;
-use crate::response::serialize;
 
 /// An active session.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Session {
     /// Unique id of the session, which is the claim `sid` of its tokens.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "sess_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: SessionId,
     /// Id of the device on which the session began.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     device_id: DeviceId,
     /// User agent of the login; `null` if it is unknown.
@@ -48,15 +45,12 @@ pub struct Session {
     #[schema(nullable = false, example = "adm_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     actor: Option<String>,
     /// Time at which the session began.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the session's last activity, accurate to one hour.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
     /// Time at which the session expires. With `tokens.slidingSession`, each refresh extends it.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }

@@ -17,7 +17,6 @@ use crate::response::serialize;
 #[serde(rename_all = "camelCase")]
 pub struct Profile<'a> {
     /// Unique id of the user.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
     /// Email address of the user; `null` if the account has only a username.
@@ -56,11 +55,9 @@ pub struct Profile<'a> {
     /// True if the user has an authenticator app, so that logins need a second factor.
     mfa_enabled: bool,
     /// Time at which the account was created.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the user's last activity, accurate to one hour.
-    #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
     /// Custom data that the user can read and change; an empty object by default.
@@ -104,7 +101,6 @@ struct ManagedUserBody<'a> {
     /// Status of the account: `active`, `suspended`, or `pending` while it waits for approval.
     status: UserStatus,
     /// End of the lockout after too many wrong passwords. Until then every password is rejected.
-    #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     locked_until: Option<Timestamp>,
     /// Number of the user's active sessions.

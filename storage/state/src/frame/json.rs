@@ -15,7 +15,17 @@ pub fn to_text(value: impl Serialize) -> String {
 
 #[cfg(test)]
 mod tests {
+    use janua_base::ids::UserId;
+    use janua_base::timestamp::Timestamp;
+
     use super::*;
+
+    #[test]
+    fn ids_and_times_are_texts() {
+        let pair = (UserId::new(0, 1), Timestamp::from_unix_ms(1000));
+        assert_eq!(to_text(pair), format!(r#"["{}","1970-01-01T00:00:01Z"]"#, pair.0));
+        assert_eq!(serde_json::from_str::<(UserId, Timestamp)>(&to_text(pair)).ok(), Some(pair));
+    }
 
     #[test]
     fn keys_are_sorted_at_every_depth() {
