@@ -137,10 +137,8 @@ pub struct Backup {
     #[schema(example = "9f86d081884c7d65")]
     id: String,
     /// Time at which the backup began.
-    #[schema(value_type = String, format = DateTime)]
     started_at: Timestamp,
     /// Time at which the backup completed or failed; `null` while it is running.
-    #[schema(value_type = Option<String>, format = DateTime)]
     finished_at: Option<Timestamp>,
     /// State of the backup: `running`, `complete` or `failed`.
     status: BackupStatus,

@@ -40,7 +40,6 @@ pub struct HostCertificate {
     /// `pending`, `valid` or `failed`. After a failed renewal, the former certificate stays in use.
     status: CertificateStatus,
     /// End of the validity; `null` before the first certificate.
-    #[schema(value_type = Option<String>, format = DateTime)]
     expires_at: Option<Timestamp>,
     /// Last error of the authority; `null` after a success.
     #[schema(example = "no valid A records found for id.example.com")]

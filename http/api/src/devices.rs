@@ -62,9 +62,7 @@ pub struct KnownDevice {
     /// True for the device on which the session of this request has signed in.
     is_current: bool,
     /// Time of the last login on this device.
-    #[schema(value_type = String, format = DateTime)]
     last_login_at: Timestamp,
     /// Time until which the device token replaces the second factor; `null` if it does not.
-    #[schema(value_type = Option<String>, format = DateTime)]
     remembered_until: Option<Timestamp>,
 }

@@ -54,7 +54,6 @@ pub struct SentEmailCode {
     #[schema(value_type = String, example = "chl_1_…")]
     challenge: Secret,
     /// Time at which the code expires, ten minutes after the request.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
 

@@ -203,7 +203,6 @@ pub struct SentLink {
     #[schema(value_type = String, example = "ml_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     link_id: MagicLinkId,
     /// Time at which the link expires.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
 

@@ -39,7 +39,6 @@ pub struct MailDelivery {
     #[schema(example = 0)]
     waiting: u64,
     /// Time of the first failure since the last accepted mail.
-    #[schema(value_type = Option<String>, format = DateTime)]
     failing_since: Option<Timestamp>,
     /// Text of the last of these failures.
     #[schema(example = "transient error (451): try again later")]

@@ -87,7 +87,6 @@ pub struct OutboxMail {
     #[schema(example = json!(["https://id.example.com/ui/verify?token=evt_1_…"]))]
     links: Vec<String>,
     /// Time at which the email was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
 }
 

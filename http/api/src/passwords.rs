@@ -250,10 +250,8 @@ pub struct NewUser {
     #[schema(nullable = false)]
     status: Option<UserStatus>,
     /// Time at which the account was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the user's last activity, accurate to one hour.
-    #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
 }
 

@@ -199,7 +199,6 @@ pub struct SessionTokens {
     #[schema(value_type = String, example = "rt_1_…")]
     refresh_token: Secret,
     /// Expiry time of the access token.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
 

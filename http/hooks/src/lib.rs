@@ -167,7 +167,6 @@ struct Hook {
     /// True if Janua calls the hook. You can also test a disabled hook.
     enabled: bool,
     /// Time at which the hook was first set.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// The `source` of the configuration document that manages this resource. Absent if none does.
     #[serde(skip_serializing_if = "Option::is_none")]

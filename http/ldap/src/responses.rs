@@ -55,10 +55,8 @@ pub(crate) struct LdapConnection {
     #[schema(nullable = false, example = "git")]
     pub managed_by: Option<String>,
     /// Time at which the connection was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the last change of the connection.
-    #[schema(value_type = String, format = DateTime)]
     updated_at: Timestamp,
 }
 

@@ -59,7 +59,6 @@ pub struct SetupLink {
     #[schema(value_type = String, example = "https://id.example.com/ui/setup?token=setup_1_…")]
     url: Secret,
     /// Time at which the link expires, seven days after its creation.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
 

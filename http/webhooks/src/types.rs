@@ -170,7 +170,7 @@ pub struct Webhook {
     active: bool,
     /// Time at which it was switched off, because all deliveries had failed for five days.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, nullable = false, format = DateTime)]
+    #[schema(nullable = false)]
     disabled_at: Option<Timestamp>,
     /// Rule for the events after a failed delivery. They wait until it ends (`strict`), for at most
     /// an hour (`window`), or not at all (`none`).
@@ -180,13 +180,10 @@ pub struct Webhook {
     #[schema(example = 0)]
     backlog: u64,
     /// Time of the last successful attempt.
-    #[schema(value_type = Option<String>, format = DateTime)]
     last_success_at: Option<Timestamp>,
     /// Time of the first failed attempt after the last successful one.
-    #[schema(value_type = Option<String>, format = DateTime)]
     failing_since: Option<Timestamp>,
     /// Time at which the webhook was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// The `source` of the configuration document that manages this resource. Absent if none does.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -252,10 +249,8 @@ pub struct Delivery {
     #[schema(example = 1)]
     attempts: u32,
     /// Time of the last attempt.
-    #[schema(value_type = String, format = DateTime)]
     attempted_at: Timestamp,
     /// Time of the next attempt.
-    #[schema(value_type = Option<String>, format = DateTime)]
     next_attempt_at: Option<Timestamp>,
     /// Duration of the last attempt in milliseconds.
     #[schema(example = 84)]

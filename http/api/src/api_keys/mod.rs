@@ -208,13 +208,10 @@ pub struct ApiKey {
     #[schema(value_type = Option<String>, example = "1000/hour")]
     rate_limit: Option<Rate>,
     /// Time at which the key was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the last use, accurate to five minutes; `null` if the key was never used.
-    #[schema(value_type = Option<String>, format = DateTime)]
     last_used_at: Option<Timestamp>,
     /// Time at which the key expires; `null` if it does not expire.
-    #[schema(value_type = Option<String>, format = DateTime)]
     expires_at: Option<Timestamp>,
     /// The `source` of the configuration document that manages this resource. Absent if none does.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -39,7 +39,6 @@ pub struct ObservedNode {
     /// True if the answering node has a working connection to this one.
     reachable: bool,
     /// Last time at which it was reachable; null if it never was since the start of the answering node.
-    #[schema(value_type = Option<String>, format = DateTime)]
     last_seen_at: Option<Timestamp>,
 }
 
@@ -69,7 +68,6 @@ pub struct NodeMetrics {
 #[serde(rename_all = "camelCase")]
 pub struct MetricsPoint {
     /// End of the step.
-    #[schema(value_type = String, format = DateTime)]
     at: Timestamp,
     /// Number of requests that the node has received from clients.
     #[schema(example = 1200)]

@@ -57,7 +57,6 @@ pub struct Cluster {
     #[schema(example = json!(["the cluster has no mail server: set mail.smtp_url"]))]
     advice: Vec<String>,
     /// Time of the restore since which webhooks, mail and other deliveries are paused.
-    #[schema(value_type = Option<String>, format = DateTime)]
     deliveries_paused_at: Option<Timestamp>,
     /// The last 50 elections that running nodes have observed, newest first.
     elections: Vec<ClusterElection>,
@@ -83,7 +82,6 @@ pub enum ClusterHealth {
 #[derive(Serialize, ToSchema)]
 pub struct ClusterElection {
     /// Time at which the new leader was observed.
-    #[schema(value_type = String, format = DateTime)]
     at: Timestamp,
     /// Id of the shard whose leader changed.
     #[schema(example = 1)]
@@ -141,19 +139,16 @@ pub struct ClusterNode {
     /// True if the answering node has a working connection to this one.
     reachable: bool,
     /// Last time at which it was reachable.
-    #[schema(value_type = Option<String>, format = DateTime)]
     last_seen_at: Option<Timestamp>,
     /// Round trips to the other nodes that it reaches; empty if the node does not respond.
     round_trips: Vec<ClusterRoundTrip>,
     /// Time before which leadership does not return to a node that was lost; `null` if the node is
     /// not on probation.
-    #[schema(value_type = Option<String>, format = DateTime)]
     probation_ends_at: Option<Timestamp>,
     /// Release of Janua that the node runs.
     #[schema(example = "0.1.0")]
     program_version: String,
     /// Start of the process. This field and the following ones are null if the node does not respond.
-    #[schema(value_type = Option<String>, format = DateTime)]
     started_at: Option<Timestamp>,
     /// Size of the log and of the state.
     #[schema(example = 52428800)]
@@ -180,7 +175,6 @@ pub struct ClusterNode {
     #[schema(example = "/var/lib/janua")]
     disk_path: Option<String>,
     /// End of the certificate for clients; null without TLS.
-    #[schema(value_type = Option<String>, format = DateTime)]
     certificate_expires_at: Option<Timestamp>,
 }
 

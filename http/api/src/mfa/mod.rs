@@ -276,7 +276,6 @@ pub struct LoggedInUser {
     /// True if the user has an authenticator app, so that logins need a second factor.
     mfa_enabled: bool,
     /// Time of the user's last activity, accurate to one hour.
-    #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
 }
 

@@ -244,7 +244,6 @@ pub struct SentInvitation {
     #[schema(nullable = false, example = "https://app.example.com/projects")]
     redirect_url: Option<String>,
     /// Time at which the invitation expires, seven days after it was last sent.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
 
@@ -264,7 +263,6 @@ pub struct Invitation {
     #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     invited_by: Option<String>,
     /// Time at which the invitation was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
 }
 
@@ -291,7 +289,6 @@ pub struct ShownInvitation {
     #[schema(example = "Welcome to the team!")]
     message: Option<String>,
     /// Time at which the invitation expires, seven days after it was last sent.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
 

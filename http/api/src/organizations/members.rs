@@ -177,10 +177,8 @@ pub struct Member {
     #[schema(inline)]
     status: UserStatus,
     /// Time at which the user joined the organization.
-    #[schema(value_type = String, format = DateTime)]
     joined_at: Timestamp,
     /// Time of the user's last activity, accurate to one hour.
-    #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
 }
 

@@ -203,7 +203,6 @@ pub struct OrganizationSummary {
     #[schema(value_type = Option<Vec<String>>, example = json!(["members:read", "content:read"]))]
     user_permissions: Option<Vec<Permission>>,
     /// Time at which the organization was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Number of members, including suspended ones.
     #[schema(example = 25)]
@@ -251,7 +250,6 @@ pub struct CreatedOrganization {
     #[schema(example = "owner")]
     user_role: Option<String>,
     /// Time at which the organization was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     #[serde(flatten)]
     server_fields: ServerFields,
@@ -296,7 +294,6 @@ pub struct Organization {
     /// Rules for the members of the organization.
     settings: OrganizationSettings,
     /// Time at which the organization was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Number of members, including suspended ones.
     #[schema(example = 25)]
@@ -404,7 +401,6 @@ pub struct SwitchedSession {
     #[schema(example = "eyJhbGciOiJFUzI1NiIs…")]
     access_token: String,
     /// Expiry time of the access token.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
 

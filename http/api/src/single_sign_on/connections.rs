@@ -338,7 +338,6 @@ pub struct Connection {
     /// logins.
     last_failure: Option<ConnectionFailure>,
     /// Time at which the connection was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
 }
 

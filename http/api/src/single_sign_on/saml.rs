@@ -85,7 +85,6 @@ pub struct ConnectionCertificate {
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     fingerprint: String,
     /// Time at which the certificate expires. Janua still accepts its signatures afterwards.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
 
@@ -115,7 +114,6 @@ pub struct ConnectionFailure {
     )]
     message: String,
     /// Time at which the response was rejected.
-    #[schema(value_type = String, format = DateTime)]
     at: Timestamp,
 }
 

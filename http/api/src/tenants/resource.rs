@@ -42,10 +42,8 @@ pub struct Tenant {
     #[schema(example = true, nullable = false)]
     paused: Option<bool>,
     /// Time at which a deleted tenant is erased. Until then it can be reactivated.
-    #[schema(value_type = Option<String>, format = DateTime)]
     purge_at: Option<Timestamp>,
     /// Time at which the tenant was created; for a lost one, the time of the recovery.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Number of its users.
     #[schema(example = 1250)]

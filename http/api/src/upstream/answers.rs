@@ -84,10 +84,8 @@ pub struct LinkedIdentity {
     /// True if the provider has verified the address.
     email_verified: bool,
     /// Time at which the identity was linked to the user.
-    #[schema(value_type = String, format = DateTime)]
     linked_at: Timestamp,
     /// Time of the last login with this identity, or else of the linking.
-    #[schema(value_type = String, format = DateTime)]
     last_used_at: Timestamp,
 }
 

@@ -98,7 +98,7 @@ pub struct ProviderToken {
     #[schema(value_type = String, example = "ya29.a0AfB_…")]
     access_token: Secret,
     /// Time at which the token expires; `null` if the provider has stated none.
-    #[schema(value_type = Option<String>, format = DateTime, required = true)]
+    #[schema(required = true)]
     expires_at: Option<Timestamp>,
     /// Scopes that the provider has granted.
     #[schema(example = json!(["openid", "calendar.read"]))]

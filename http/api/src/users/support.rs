@@ -221,7 +221,6 @@ pub struct UserOverview {
     /// Organizations of which the user is a member.
     organizations: Vec<OrganizationSummary>,
     /// End of the lock after too many wrong codes of a second factor.
-    #[schema(value_type = Option<String>, format = DateTime)]
     codes_locked_until: Option<Timestamp>,
     /// The last failed login; `null` if the user's recent events contain none.
     last_failed_login: Option<FailedLogin>,
@@ -231,7 +230,6 @@ pub struct UserOverview {
 #[derive(Serialize, ToSchema)]
 pub struct FailedLogin {
     /// Time of the failed attempt.
-    #[schema(value_type = String, format = DateTime)]
     at: Timestamp,
     /// Login method of the attempt, such as `password` or `passkey`.
     #[schema(example = "passkey")]
@@ -280,6 +278,5 @@ pub struct PasswordLink {
     #[schema(example = "https://auth.example.com/ui/reset?token=…")]
     url: String,
     /// Time at which the link expires.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }

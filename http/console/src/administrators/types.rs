@@ -121,10 +121,8 @@ pub struct Administrator {
     #[schema(schema_with = methods)]
     methods: Vec<&'static str>,
     /// Time at which the account was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the last login to the console; `null` if there was none.
-    #[schema(value_type = Option<String>, format = DateTime)]
     last_login_at: Option<Timestamp>,
     /// True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -185,7 +183,6 @@ pub struct AdministratorLink {
     #[schema(value_type = String, example = "https://id.example.com/console/setup?token=adl_0_…")]
     url: Secret,
     /// Time at which the link expires.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
 

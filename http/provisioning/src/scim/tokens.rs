@@ -82,10 +82,8 @@ pub struct ScimState {
     #[schema(example = "https://api.example.com/scim/v2")]
     url: String,
     /// Time at which the present token was issued; `null` if there is none.
-    #[schema(value_type = Option<String>, format = DateTime)]
     token_issued_at: Option<Timestamp>,
     /// Time of the last request with a token, accurate to a minute.
-    #[schema(value_type = Option<String>, format = DateTime)]
     last_request_at: Option<Timestamp>,
     /// Number of members that were provisioned by SCIM.
     #[schema(example = 25)]
@@ -107,9 +105,7 @@ pub struct NewScimToken {
     #[schema(example = "https://api.example.com/scim/v2")]
     base_url: String,
     /// Time at which the token was issued.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Expiry of the token that was replaced.
-    #[schema(value_type = Option<String>, format = DateTime)]
     previous_expires_at: Option<Timestamp>,
 }

@@ -98,7 +98,6 @@ pub struct ExportedDevice {
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: DeviceId,
     /// Time of the last login on this device.
-    #[schema(value_type = String, format = DateTime)]
     last_seen_at: Timestamp,
 }
 
@@ -126,10 +125,8 @@ pub struct ExportedIdentity {
     #[schema(example = "https://example.com/alice.png")]
     avatar: Option<String>,
     /// Time at which the identity was linked to the user.
-    #[schema(value_type = String, format = DateTime)]
     linked_at: Timestamp,
     /// Time of the last login with this identity, or else of the linking.
-    #[schema(value_type = String, format = DateTime)]
     last_used_at: Timestamp,
 }
 

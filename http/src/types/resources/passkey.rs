@@ -22,10 +22,8 @@ pub struct Passkey {
     #[schema(example = json!(["internal", "hybrid"]))]
     transports: Vec<String>,
     /// Time at which the passkey was registered.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the last use; `null` if the passkey was never used.
-    #[schema(value_type = Option<String>, format = DateTime)]
     last_used_at: Option<Timestamp>,
 }
 

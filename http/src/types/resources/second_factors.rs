@@ -32,7 +32,6 @@ pub struct TotpStatus {
     /// True if the user has an active authenticator app.
     enabled: bool,
     /// Time at which the app was set up; `null` if the user has none.
-    #[schema(value_type = Option<String>, format = DateTime)]
     enrolled_at: Option<Timestamp>,
 }
 

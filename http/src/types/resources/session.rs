@@ -45,13 +45,10 @@ pub struct Session {
     #[schema(nullable = false, example = "adm_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     actor: Option<String>,
     /// Time at which the session began.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the session's last activity, accurate to one hour.
-    #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
     /// Time at which the session expires. With `tokens.slidingSession`, each refresh extends it.
-    #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
 }
 

@@ -55,10 +55,8 @@ pub struct Profile<'a> {
     /// True if the user has an authenticator app, so that logins need a second factor.
     mfa_enabled: bool,
     /// Time at which the account was created.
-    #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     /// Time of the user's last activity, accurate to one hour.
-    #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
     /// Custom data that the user can read and change; an empty object by default.
     #[serde(serialize_with = "serialize::object")]
@@ -101,7 +99,6 @@ struct ManagedUserBody<'a> {
     /// Status of the account: `active`, `suspended`, or `pending` while it waits for approval.
     status: UserStatus,
     /// End of the lockout after too many wrong passwords. Until then every password is rejected.
-    #[schema(value_type = Option<String>, format = DateTime)]
     locked_until: Option<Timestamp>,
     /// Number of the user's active sessions.
     #[schema(example = 2)]
