@@ -66,7 +66,7 @@ async fn expect_unavailable(session: &Session, is_old: bool, has_old_leader: boo
         refusals.push(command);
     }
     for refusal in refusals {
-        let text = refusal.expect_status(503).text;
+        let text = refusal.expect_error(503, "service_unavailable").text;
         assert!(text.contains("finish the upgrade"), "{text}");
     }
     assert_eq!(profile(session).await, [Value::Null, "A".into(), Value::Null]);
