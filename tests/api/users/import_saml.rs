@@ -115,6 +115,11 @@ async fn each_user_keeps_the_name_id() {
     moved.expect_note("chat: ACS URL https://wiki.example.com/*: has a wildcard");
     moved.expect_note("no usable RSA key");
     moved.expect_note("lifespan of assertions");
+
+    let eve = moved.node.manage(Method::GET, "/users?email=eve@example.com", Value::Null).await;
+    let path = format!("/users/{}", eve.data()["users"][0]["id"].as_str().expect("an id"));
+    moved.node.manage(Method::PATCH, &path, json!({ "username": "eva" })).await.expect_ok(200);
+    assert_eq!(texts(&assertion(&moved, "chat", "eve").await, "NameID"), "eva");
 }
 
 #[tokio::test]

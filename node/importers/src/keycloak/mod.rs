@@ -114,6 +114,12 @@ impl Source for Keycloak {
         user.organizations =
             keys.filter_map(|key| self.memberships.get(&key)).next().cloned().unwrap_or_default();
         self.assign_username(user);
+        // Tokens prefer this copy, so it would outlast a rename.
+        if user.line.username == user.username
+            && let Some(fields) = user.line.app_metadata.as_object_mut()
+        {
+            fields.remove("username");
+        }
         let own = roles::assigned(&user.assignments);
         let all =
             self.realm.hierarchy.effective(own.clone(), user.groups.iter().map(String::as_str));
