@@ -200,4 +200,10 @@ async fn the_groups_of_a_directory_keep_their_roles_and_follow_its_changes() {
     let roles = ["employee", "default-roles-works", "offline_access", "uma_authorization"];
     let held = eve["realm_access"]["roles"].as_array().unwrap().iter().filter_map(Value::as_str);
     assert_eq!(BTreeSet::from_iter(held), BTreeSet::from(roles));
+
+    let promote = Janua::command(["group", "add", "role:realm:payer", "ada"]);
+    promote.against(&node).run().await.expect_success();
+    let import = Janua::command(["users", "import", "--from", "keycloak"]).and(&input);
+    let report = import.against(&node).run().await.expect_success().stdout;
+    assert_eq!(report.matches("is not updated").count(), 1, "{report}");
 }

@@ -117,7 +117,8 @@ impl Imported {
             Detail::new("organizationIds", format!("{id} does not exist, or rejects the member"))
         }));
         losses.extend(outcome.lost_groups.iter().map(|id| {
-            Detail::new("groupIds", format!("{id} does not exist, is managed, or is one too many"))
+            let causes = "the account has changed since its import, or the group is missing, managed or one too many";
+            Detail::new("groupIds", format!("the membership in {id} is not updated: {causes}"))
         }));
         let errors = losses.into_iter().map(|loss| self.list(line, &Error::invalid(vec![loss])));
         let errors = errors.collect();

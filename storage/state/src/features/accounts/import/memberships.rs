@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::{ImportOutcome, ImportedUser};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::view::View;
 use crate::identity::groups::{Group, GroupId, Scope, TenantGroupIds, set_member};
 use crate::identity::organizations::{Member, Organization};
 use crate::identity::roles::{RoleId, SystemRole};
@@ -47,8 +48,7 @@ pub fn remove_former_groups(
     user: &User,
     imported: &ImportedUser,
 ) -> Result<(), ApplyError> {
-    let metadata = imported.app_metadata.as_deref().unwrap_or_default();
-    if !serde_json::from_str::<Value>(metadata).is_ok_and(|all| all["groups"].is_array()) {
+    if !lists_all_groups(imported) {
         return Ok(());
     }
     let ids = TenantGroupIds::read(&context.view(), user.profile.id)?;
@@ -56,6 +56,31 @@ pub fn remove_former_groups(
         set_member(context, id, user.profile.id, false)?;
     }
     Ok(())
+}
+
+/// The groups that only the account or only a complete list has, except those of a directory.
+pub fn differing_groups(
+    view: &View<'_>,
+    user: &User,
+    imported: &ImportedUser,
+) -> Result<Vec<GroupId>, ApplyError> {
+    if !lists_all_groups(imported) {
+        return Ok(Vec::new());
+    }
+    let ids = TenantGroupIds::read(view, user.profile.id)?;
+    let mut differing = imported.groups.clone();
+    differing.retain(|id| !ids.contains(id));
+    for id in ids.into_iter().filter(|id| !imported.groups.contains(id)) {
+        if view.get::<Group>((Scope::Tenant, id))?.is_some_and(|it| !it.source.is_managed()) {
+            differing.push(id);
+        }
+    }
+    Ok(differing)
+}
+
+fn lists_all_groups(imported: &ImportedUser) -> bool {
+    let metadata = imported.app_metadata.as_deref().unwrap_or_default();
+    serde_json::from_str::<Value>(metadata).is_ok_and(|all| all["groups"].is_array())
 }
 
 /// Adds a member. A rejection changes nothing.

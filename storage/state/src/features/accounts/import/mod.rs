@@ -120,7 +120,7 @@ pub struct ImportOutcome {
     pub lost_identities: Vec<String>,
     /// Organizations that do not exist, or whose rules reject the user.
     pub lost_memberships: Vec<OrganizationId>,
-    /// Groups that do not exist, are managed, or exceed the user's limit.
+    /// Groups that do not exist, are managed, or exceed the user's limit. For a changed account, those that differ.
     pub lost_groups: Vec<GroupId>,
     /// True if the account has no second factor, and has changed since the import before.
     pub has_lost_totp: bool,
@@ -215,6 +215,7 @@ impl ImportedUser {
             let mut outcome = ImportOutcome::new(ImportResult::Unchanged, Some(id));
             outcome.has_lost_totp = self.totp_seed.is_some() && !user.profile.mfa_enabled;
             outcome.has_lost_passkey = passkey_owners.iter().any(|owner| *owner != Some(id));
+            outcome.lost_groups = memberships::differing_groups(&view, &user, &self)?;
             if self.suspended == Some(true)
                 && !self.suspends_once
                 && !user.suspended_by.contains(&SuspendedBy::Server)
