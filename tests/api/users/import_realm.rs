@@ -172,7 +172,7 @@ async fn the_groups_of_a_directory_keep_their_roles_and_follow_its_changes() {
     let mappers = json!({ "org.keycloak.storage.ldap.mappers.LDAPStorageMapper": [mapper] });
     let provider = json!({ "id": "corp", "name": "corp", "providerId": "ldap", "config": config, "subComponents": mappers });
     let ada = json!({
-        "id": "former", "username": "ada", "email": "ada@corp.example", "groups": ["/staff"], "enabled": true,
+        "id": "former", "username": "ada", "email": "ada@corp.example", "groups": ["/staff", "/chess"], "enabled": true,
         "federationLink": "corp", "attributes": { "LDAP_ID": ["00616461-0000-0000-0000-000000000000"] },
     });
     let realm = json!({
@@ -187,7 +187,10 @@ async fn the_groups_of_a_directory_keep_their_roles_and_follow_its_changes() {
     let [input, file] = ["realm.json", "realm.yaml"].map(|name| node.directory().join(name));
     fs::write(&input, realm.to_string()).unwrap();
     let import = Janua::command(["users", "import", "--from", "keycloak", "--configuration"]);
-    import.and(&file).and(&input).against(&node).run().await.expect_success();
+    let local = "--local-group=chess";
+    import.and(&file).and(&input).and(local).against(&node).run().await.expect_success();
+    let chess = node.manage(Method::GET, "/groups?search=chess", Value::Null).await;
+    assert_eq!(chess.data()["groups"][0]["memberCount"], 1);
     Janua::command(["apply", "-f"]).and(&file).against(&node).run().await.expect_success();
     let shop = OAuthClient { api: node.api.clone(), id: "shop".into(), secret: SECRET.into() };
     let token = async |name| {
@@ -203,7 +206,7 @@ async fn the_groups_of_a_directory_keep_their_roles_and_follow_its_changes() {
 
     let promote = Janua::command(["group", "add", "role:realm:payer", "ada"]);
     promote.against(&node).run().await.expect_success();
-    let import = Janua::command(["users", "import", "--from", "keycloak"]).and(&input);
+    let import = Janua::command(["users", "import", "--from", "keycloak", local]).and(&input);
     let report = import.against(&node).run().await.expect_success().stdout;
     assert_eq!(report.matches("is not updated").count(), 1, "{report}");
 }

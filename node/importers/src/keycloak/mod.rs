@@ -164,8 +164,9 @@ impl Source for Keycloak {
 impl Keycloak {
     /// Creates a reader. With `needs_users`, it rejects an export that has only the configuration.
     /// `issuer_name` is the last segment of the realm's issuer, if the tenant takes that over.
-    pub fn new(needs_users: bool, issuer_name: Option<String>) -> Self {
-        Self { needs_users, realm: Realm { issuer_name, ..Realm::default() }, ..Self::default() }
+    pub fn new(needs_users: bool, issuer_name: Option<String>, local_groups: Vec<String>) -> Self {
+        let realm = Realm { issuer_name, local_groups, ..Realm::default() };
+        Self { needs_users, realm, ..Self::default() }
     }
 
     /// Converts a user, and adds it to the facts of the realm.

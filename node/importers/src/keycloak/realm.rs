@@ -59,6 +59,8 @@ const TOKEN_NOTES: [&str; 3] = [
 pub struct Realm {
     /// The realm's name in its issuer, if the tenant takes that over.
     pub issuer_name: Option<String>,
+    /// The groups that the operator has declared to come from no directory.
+    pub local_groups: Vec<String>,
     /// The fields of all files, without the users.
     pub fields: Value,
     pub users: UserFacts,
@@ -120,7 +122,7 @@ impl Realm {
             let place = providers
                 .iter()
                 .find_map(|(key, it)| Some((*key, ldap::place_of_group(it, name)?)));
-            match place.filter(|_| may_be_copy) {
+            match place.filter(|_| may_be_copy && !self.local_groups.contains(name)) {
                 _ if is_role_group(name) => {
                     notes.decide(format!("groups: {name}: the name begins like that of a role"));
                 }
@@ -133,7 +135,9 @@ impl Realm {
             }
         }
         let copies = self.directory_groups.keys().map(String::as_str);
-        notes.extend(names("groups that are left to the directory", copies));
+        if let Some(note) = names("groups that are left to the directory", copies) {
+            notes.decide(format!("{note}; if it lacks one, import again with --local-group NAME before you apply the file"));
+        }
         let mut taken = BTreeSet::new();
         (self.groups, self.invalid_groups) = groups
             .into_iter()

@@ -48,6 +48,9 @@ pub struct Import {
     /// Give the tenant the issuer of Keycloak's realm, such as `https://HOST/realms/NAME`, and import passkeys
     #[arg(long, value_name = "URL", value_parser = realm_issuer)]
     issuer: Option<Url>,
+    /// Import this group of Keycloak with its members, because the LDAP directory lacks it; can be repeated
+    #[arg(long = "local-group", value_name = "NAME")]
+    local_groups: Vec<String>,
     /// The number of users that the source has reported; files with another number are rejected. Required for Firebase's CSV
     #[arg(long, value_name = "COUNT")]
     expect_users: Option<u64>,
@@ -141,6 +144,7 @@ impl Import {
             SourceName::Keycloak => Box::new(keycloak::Keycloak::new(
                 self.configuration.is_none(),
                 self.issuer.as_ref().and_then(realm_name),
+                self.local_groups.clone(),
             )),
             SourceName::Supabase => Box::new(supabase::Supabase::default()),
             SourceName::Clerk => Box::new(clerk::Clerk),
