@@ -113,6 +113,7 @@ async fn each_user_keeps_the_name_id() {
         assert_eq!(moved.report.contains(&format!("{id}: it does not force")), id != WIKI);
     }
     moved.expect_note("chat: ACS URL https://wiki.example.com/*: has a wildcard");
+    assert_eq!(moved.document["clients"]["mail"]["requireVerifiedEmail"], true);
     moved.expect_note("no usable RSA key");
     moved.expect_note("lifespan of assertions");
 

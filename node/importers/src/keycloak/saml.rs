@@ -175,7 +175,8 @@ impl Translation<'_> {
             None => format.as_str(),
         };
         if source == "email" && !is_true(&self.realm["verifyEmail"]) {
-            self.notes.decide("a user without a verified email address has no NameID");
+            self.entry["requireVerifiedEmail"] = true.into();
+            self.notes.decide("its NameID needs a verified email address; configure SMTP, so that users can verify theirs");
         }
         let read = |name: &str| {
             mappers.attribute(&json!({ "user.attribute": name })).map(|it| it.expression)
