@@ -116,6 +116,10 @@ async fn each_user_keeps_the_name_id() {
     assert_eq!(moved.document["clients"]["mail"]["requireVerifiedEmail"], true);
     moved.expect_note("no usable RSA key");
     moved.expect_note("lifespan of assertions");
+    for (name, reason) in [("ada", "everyone"), ("eve", "name_id_missing")] {
+        let check = Janua::command(["client", "check", "door", name, "--json"]);
+        assert_eq!(check.against(&moved.node).run().await.json()["reason"], reason);
+    }
 
     let eve = moved.node.manage(Method::GET, "/users?email=eve@example.com", Value::Null).await;
     let path = format!("/users/{}", eve.data()["users"][0]["id"].as_str().expect("an id"));

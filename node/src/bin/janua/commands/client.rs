@@ -269,9 +269,7 @@ pub fn run(command: &ClientCommand, target: &Target) -> Result<(), Failure> {
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
         }
         ClientCommand::Check { id, user } => {
-            let body = json!({ "userId": lookup::user_id(node, user).await? });
-            let path = format!("/clients/{id}/access/check");
-            node.call(Method::POST, &path, Some(body)).await.map(table::of_resource)
+            check(node, id, &lookup::user_id(node, user).await?).await.map(table::of_resource)
         }
         ClientCommand::Preview { id, user, organization, claims } => {
             let user = lookup::user_id(node, user).await?;
@@ -294,6 +292,19 @@ pub fn run(command: &ClientCommand, target: &Target) -> Result<(), Failure> {
             Ok(table::of_deletion("client", id))
         }
     })
+}
+
+/// Checks the access of a user. A NameID may be an expression, which only the preview evaluates.
+async fn check(node: &OperatorClient, id: &str, user: &str) -> Result<Value, Failure> {
+    let (path, body) = (format!("/clients/{id}"), json!({ "userId": user }));
+    let access = node.call(Method::POST, &format!("{path}/access/check"), Some(body)).await?;
+    if access["granted"] == true && node.call(Method::GET, &path, None).await?["saml"].is_object() {
+        let body = json!({ "userId": user, "clientId": id });
+        if node.call(Method::POST, "/claims/preview", Some(body)).await?["assertion"].is_null() {
+            return Ok(json!({ "granted": false, "reason": "name_id_missing" }));
+        }
+    }
+    Ok(access)
 }
 
 /// Adds the URLs of the OpenID provider to a new client. Its secret must be printed, also if they are not available.
