@@ -62,6 +62,9 @@ async fn a_passkey_of_keycloak_signs_in_with_its_own_user_handle() {
     import(&node, &first, &[ISSUER]).await.expect_success();
     assert_eq!(path().await, "/auth/realms/shop");
     assert_eq!(import(&node, &first, &[ISSUER, "--json"]).await.json()["unchanged"], 1);
+    Janua::command(["tenant", "create", "other"]).against(&node).run().await.expect_success();
+    let taken = import(&node, &first, &[ISSUER, "--dry-run", "--tenant=other"]).await;
+    taken.expect_failure(1, "has the host");
 
     let second = realm(&[user("kim", &[(PASSWORDLESS, &laptop), (PASSWORDLESS, &foreign)])]);
     import(&node, &second, &[ISSUER]).await.expect_success();

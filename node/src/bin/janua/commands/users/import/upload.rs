@@ -173,6 +173,7 @@ impl Upload {
         // The default tenant needs no domain of its own to answer at the cluster's URL.
         let origin = Value::from(issuer.origin().ascii_serialization());
         if tenant["id"] != "default" || tenant["publicUrl"] != origin {
+            self.require_free_host(tenant, issuer).await?;
             change["publicUrl"] = origin;
         }
         if !self.is_dry_run {
@@ -180,6 +181,21 @@ impl Upload {
             self.send(Method::PATCH, &path, |request| request.json(&change)).await?;
         }
         print_error(&format!("The import gives the tenant the issuer {issuer}."));
+        Ok(())
+    }
+
+    /// Fails if another tenant has the host of the issuer.
+    async fn require_free_host(&self, tenant: &Value, issuer: &Url) -> Result<(), Failure> {
+        for other in self.node.list("/admin/tenants", &[], None).await?.items {
+            let url = Url::parse(other["publicUrl"].as_str().unwrap_or_default());
+            if other["id"] != tenant["id"] && url.is_ok_and(|it| it.host_str() == issuer.host_str())
+            {
+                return Err(failed(format!(
+                    "the tenant {} has the host of --issuer",
+                    other["slug"]
+                )));
+            }
+        }
         Ok(())
     }
 
