@@ -6,7 +6,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use futures::future::join_all;
 use janua_tests::browser::{location, parameter};
+use janua_tests::cluster::free_address;
 use janua_tests::command::{Backup, Janua};
 use janua_tests::issuer::Issuer;
 use janua_tests::node::answer;
@@ -14,7 +18,9 @@ use janua_tests::oauth_client::{CALLBACK, OAuthClient};
 use janua_tests::program::{janua, workspace};
 use janua_tests::requirements::{Requirement, require};
 use janua_tests::setup::OPERATOR;
-use janua_tests::{App, Browser, Node, Session, Setup, WebhookReceiver};
+use janua_tests::users::PASSWORD;
+use janua_tests::visitor::Visitor;
+use janua_tests::{App, Browser, Node, Session, Setup, WebhookReceiver, wait};
 use reqwest::{Method, Url};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -24,9 +30,9 @@ use tempfile::TempDir;
 const OBSOLETE: &str = "0.1.0";
 const REFUSAL: &str = "has the format of Janua 0.1.0, which later versions cannot read";
 
-/// The files of one release, and the content of its `test-secrets.json`.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
+/// The files of one release, and the content of its `test-secrets.json`. That of 0.1.0 lacks some fields.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
 struct Fixture {
     #[serde(skip)]
     directory: PathBuf,
@@ -35,6 +41,8 @@ struct Fixture {
     _temporary: Option<TempDir>,
     wrapping_key: String,
     recovery_key: String,
+    tenant_recovery_key: String,
+    cluster_secret: String,
     operator_token: String,
     /// The issuer of all OpenID connections. Nothing listens there.
     issuer: String,
@@ -43,8 +51,8 @@ struct Fixture {
 }
 
 /// Ids and secrets of an organization with one record of each kind.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
 struct Customer {
     domain: String,
     user: String,
@@ -59,13 +67,16 @@ struct Customer {
     webhook_secret: String,
     client: String,
     client_secret: String,
+    saml_application: String,
+    /// The tenant's certificate, in base64.
+    saml_certificate: String,
 }
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn the_data_directory_of_every_release_opens() {
+async fn the_data_directories_of_every_release_open() {
     for fixture in Fixture::all() {
-        fixture.expect_content(&fixture.unpack().start().await).await;
+        fixture.expect_content(&start(fixture.unpack_cluster()).await).await;
     }
 }
 
@@ -73,9 +84,11 @@ async fn the_data_directory_of_every_release_opens() {
 #[ignore = "needs `tests/run all`"]
 async fn the_snapshot_and_log_of_every_release_rebuild_its_database() {
     for fixture in Fixture::all() {
-        let setup = fixture.unpack();
-        fs::remove_dir_all(setup.data_dir().join("state")).unwrap();
-        fixture.expect_content(&setup.start().await).await;
+        let setups = fixture.unpack_cluster();
+        for setup in &setups {
+            fs::remove_dir_all(setup.data_dir().join("state")).unwrap();
+        }
+        fixture.expect_content(&start(setups).await).await;
     }
 }
 
@@ -89,7 +102,22 @@ async fn the_backup_of_every_release_can_be_restored() {
         restore.run().await.expect_success();
         let node = setup.start().await;
         Janua::command(["cluster", "resume"]).against(&node).run().await.expect_success();
-        fixture.expect_content(&node).await;
+        fixture.expect_content(&[node]).await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn the_tenant_backup_of_every_release_can_be_restored() {
+    for fixture in Fixture::all() {
+        let nodes = start(fixture.unpack_cluster()).await;
+        // Only the restore brings this client back.
+        let client = format!("/clients/{}", fixture.customers[0].client);
+        nodes[0].manage(Method::DELETE, &client, Value::Null).await.expect_ok(200);
+        let file = fixture.directory.join("tenant-backup");
+        let backup = Backup { file, key: fixture.tenant_recovery_key.clone() };
+        backup.restore_tenant(&nodes[0], "default").and("--replace").run().await.expect_success();
+        fixture.expect_content(&nodes).await;
     }
 }
 
@@ -97,7 +125,7 @@ async fn the_backup_of_every_release_can_be_restored() {
 #[ignore = "needs `tests/run all`"]
 async fn the_data_directory_of_0_1_0_is_refused_untouched() {
     let fixture = Fixture::read(fixtures().join(OBSOLETE));
-    let setup = fixture.unpack();
+    let setup = fixture.unpack("data");
     let before = contents(&setup.data_dir());
     for words in ["serve", "cluster init", "cluster recover --yes", "operator-token reset"] {
         let command = Janua::command(words.split(' '))
@@ -129,6 +157,11 @@ async fn the_backup_of_0_1_0_is_refused_before_anything_is_written() {
 
 fn fixtures() -> PathBuf {
     workspace().join("tests/fixtures")
+}
+
+/// Starts all nodes at once, because none is ready without a quorum.
+async fn start(setups: Vec<Setup>) -> Vec<Node> {
+    join_all(setups.into_iter().map(Setup::start)).await
 }
 
 /// Returns all paths below a directory, with the content of each file.
@@ -182,24 +215,44 @@ impl Fixture {
         Node::with("storage.key_secret", &self.wrapping_key)
             .with(OPERATOR, &self.operator_token)
             .with("outbound.allow_private_addresses", true)
-            .without("cluster.shards")
+            .with("cluster.shards", 4)
     }
 
-    /// Prepares a node with a copy of the data directory.
-    fn unpack(&self) -> Setup {
+    /// Prepares a node with a copy of a data directory.
+    fn unpack(&self, name: &str) -> Setup {
         let setup = self.prepare();
         let mut tar = Command::new("tar");
-        tar.arg("-xzmf").arg(self.directory.join("data.tar.gz")).current_dir(&setup.directory);
+        let archive = self.directory.join(format!("{name}.tar.gz"));
+        tar.arg("-xzmf").arg(archive).current_dir(&setup.directory);
         assert!(tar.status().expect("tar runs").success());
         setup
     }
 
-    async fn expect_content(&self, node: &Node) {
+    /// Prepares the three nodes at new addresses. The first has the cluster secret in its directory.
+    fn unpack_cluster(&self) -> Vec<Setup> {
+        let addresses = [free_address(), free_address(), free_address()];
+        let setups = addresses.iter().enumerate().map(|(index, address)| {
+            let name = format!("node-{}", index + 1);
+            let setup = self.unpack(&name).with("node.name", name).with("cluster.listen", address);
+            let setup = setup.with("cluster.join", addresses.join(","));
+            if index == 0 { setup } else { setup.with("cluster.secret", &self.cluster_secret) }
+        });
+        setups.collect()
+    }
+
+    async fn expect_content(&self, nodes: &[Node]) {
+        let node = &nodes[0];
+        let moved = node.api.for_tenant("moved");
+        for email in ["before@moved.example", "after@moved.example"] {
+            moved.login(email, &self.customers[0].password).await.expect_ok(200);
+        }
+
         node.configure(json!({ "redirectUrls": [CALLBACK] })).await;
         for customer in &self.customers {
             customer.expect_login_with_two_factors(node).await;
             customer.expect_valid_keys(node).await;
             customer.expect_signed_webhook(node).await;
+            customer.expect_signed_assertion(node).await;
         }
 
         let chain = node.manage(Method::GET, "/audit/verify", Value::Null).await.expect_ok(200);
@@ -213,11 +266,18 @@ impl Fixture {
         // The issuer has a new port, so it receives the requests to its old address as a proxy.
         let issuer = Issuer::start().await;
         issuer.set_public_base(&self.issuer);
-        node.restart_with(&["--set", &format!("outbound.proxy={}", issuer.base())]).await;
+        let proxy = format!("outbound.proxy={}", issuer.base());
+        let arguments = ["--set", proxy.as_str()];
+        join_all(nodes.iter().map(|node| node.restart_with(&arguments))).await;
         for customer in &self.customers {
             customer.expect_single_sign_on(node, &issuer).await;
             customer.expect_signed_saml_request(node).await;
         }
+        wait::until("the cluster is healthy", async || {
+            let status = node.operator(Method::GET, "/admin/cluster", None).await;
+            (status.data()["health"] == "healthy").then_some(())
+        })
+        .await;
     }
 }
 
@@ -250,6 +310,20 @@ impl Customer {
         node.manage(Method::PATCH, &path, json!({ "url": receiver.url() })).await.expect_ok(200);
         node.manage(Method::POST, &format!("{path}/test"), json!({})).await.expect_ok(200);
         assert!(receiver.call(0).await.is_signed_with(&self.webhook_secret));
+    }
+
+    /// The assertion needs the tenant's private key, and has the certificate that applications pin.
+    async fn expect_signed_assertion(&self, node: &Node) {
+        let email = format!("{}@reader.example", self.domain);
+        let user = json!({ "email": email, "password": PASSWORD, "emailVerified": true });
+        node.manage(Method::POST, "/users", user).await.expect_ok(201);
+        let mut visitor = Visitor::open(node, "/ui/sign-in").await;
+        visitor.submit("/ui/sign-in", &[("email", email.as_str()), ("password", PASSWORD)]).await;
+        visitor.go_to(&format!("/tenants/default/saml/start/{}", self.saml_application)).await;
+        let field = visitor.page.text.split_once("name=\"SAMLResponse\" value=\"");
+        let (encoded, _) = field.and_then(|(_, rest)| rest.split_once('"')).expect("a response");
+        let xml = String::from_utf8(STANDARD.decode(encoded).expect("base64")).expect("text");
+        assert!(xml.contains("status:Success") && xml.contains(&self.saml_certificate), "{xml}");
     }
 
     /// The stored metadata demands a signature, which needs the connection's private key.
