@@ -292,6 +292,13 @@ async fn passkeys_belong_to_the_host_and_only_force_strands_them() {
     run(&node, "tenant set acme publicUrl=null webauthn.rpId=null --force").await;
 }
 
+/// Restores `acme`, and returns the report as text.
+async fn restore_text(node: &Node, backup: &Backup) -> String {
+    let command = Janua::command(["tenant", "restore", "acme", "--replace", "--no-save"]);
+    let command = command.and(&backup.file).with("JANUA_RECOVERY_KEY", &backup.key);
+    command.against(node).run().await.expect_success().stdout
+}
+
 #[tokio::test]
 async fn a_domain_stays_with_its_tenant_and_never_reaches_a_copy() {
     let node = Node::with("cluster.shards", 4).start().await;
@@ -312,7 +319,8 @@ async fn a_domain_stays_with_its_tenant_and_never_reaches_a_copy() {
     assert_eq!(issuer_at(&api).await, issuer);
     run(&node, "tenant delete acme --purge").await;
     node.give_domain("default").await;
-    restore().run().await.expect_success();
+    let printed = restore_text(&node, &backup).await;
+    assert!(printed.contains(&format!("acme-inc publicUrl={} --force", api.base())), "{printed}");
     assert_eq!(run(&node, "tenant get acme").await["publicUrl"], Value::Null);
 }
 

@@ -25,7 +25,7 @@ use janua_state::cluster::moves::CopiedRecord;
 use janua_state::cluster::restores::{check_record, credential_name};
 use janua_state::frame::ended_secret::EndedSecretKey;
 use janua_state::frame::record::{self, Record, Restoration};
-use janua_state::identity::tenants::Tenant;
+use janua_state::identity::tenants::{PublicAddress, Tenant, TenantDomain};
 use janua_storage::restore::tenant::{Selection, read_tenant};
 use janua_storage::restore::{RestoreError, RestorePoint};
 use reqwest::{Method, StatusCode};
@@ -101,6 +101,7 @@ struct Spool {
     tenant: Option<Tenant>,
     credentials: BTreeMap<&'static str, u64>,
     has_saml_keys: bool,
+    domain: TenantDomain,
 }
 
 impl Spool {
@@ -115,6 +116,7 @@ impl Spool {
             tenant,
             credentials,
             has_saml_keys,
+            domain: TenantDomain::default(),
         })
     }
 
@@ -124,6 +126,7 @@ impl Spool {
         }
         match record::type_of(key).map(|(_, kind)| kind) {
             Some(Tenant::KIND) => self.tenant = Some(record::decode(value)?),
+            Some(TenantDomain::KIND) => self.domain = record::decode(value)?,
             Some(SamlKeys::KIND) => self.has_saml_keys = true,
             _ => {}
         }
@@ -218,6 +221,9 @@ impl RestoreTenant {
         let restored =
             restored.unwrap_or_else(|_| json!({ "id": result["id"], "slug": result["id"] }));
         let (mut restored, mut lines) = report(restored, &result, &spool.credentials);
+        if self.copy.is_none() {
+            lines.extend(missing_domain(&spool.domain.present, &restored));
+        }
         if spool.has_saml_keys && change.is_none() {
             lines += "It signs with the SAML certificate of the backup. Applications that pin a later one reject it.\n";
         }
@@ -448,6 +454,19 @@ fn report(mut tenant: Value, result: &Value, credentials: &BTreeMap<&str, u64>) 
         lines.push(format!("It is suspended until `janua tenant reactivate {slug}`."));
     }
     (tenant, lines.join("\n") + "\n")
+}
+
+/// Describes how to set the parts of the backup's address that the restored tenant lacks.
+fn missing_domain(former: &PublicAddress, tenant: &Value) -> Option<String> {
+    let missing: Vec<_> = [("publicUrl", &former.url), ("issuerPath", &former.issuer_path)]
+        .into_iter()
+        .filter(|(field, _)| tenant[*field].is_null())
+        .filter_map(|(field, value)| Some(format!("{field}={}", value.as_ref()?)))
+        .collect();
+    let (slug, values) = (text(&tenant["slug"]), missing.join(" "));
+    (!missing.is_empty()).then(|| format!(
+        "It lacks the URL of the backup, which its applications and passkeys need. To set it, run `janua tenant set {slug} {values} --force`.\n"
+    ))
 }
 
 fn temporary(error: impl std::fmt::Display) -> Failure {
