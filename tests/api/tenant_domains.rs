@@ -311,7 +311,8 @@ async fn a_domain_stays_with_its_tenant_and_never_reaches_a_copy() {
     restore().and("--as=staging").run().await.expect_success();
     assert_eq!(run(&node, "tenant get staging").await["publicUrl"], Value::Null);
     run(&node, "tenant set acme publicUrl=https://id.acme.localhost").await;
-    restore().and("--replace").run().await.expect_success();
+    let printed = restore_text(&node, &backup).await;
+    assert!(printed.contains("present API keys") && !printed.contains("publicUrl"), "{printed}");
     assert_eq!(run(&node, "tenant get acme").await["publicUrl"], "https://id.acme.localhost");
 
     run(&node, "tenant delete acme --purge").await;

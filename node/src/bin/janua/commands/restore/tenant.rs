@@ -221,6 +221,9 @@ impl RestoreTenant {
         let restored =
             restored.unwrap_or_else(|_| json!({ "id": result["id"], "slug": result["id"] }));
         let (mut restored, mut lines) = report(restored, &result, &spool.credentials);
+        if request["replace"] == true {
+            lines += "It keeps its present API keys.\n";
+        }
         if self.copy.is_none() {
             lines.extend(missing_domain(&spool.domain.present, &restored));
         }
