@@ -2,6 +2,7 @@
 
 use janua_tests::clients::Clients;
 use janua_tests::cluster::{Cluster, SECRET, is_ready};
+use janua_tests::command::Janua;
 use janua_tests::users::PASSWORD;
 use janua_tests::{Node, wait};
 
@@ -107,6 +108,8 @@ async fn a_load_balancer_notices_each_stop_and_removal_before_a_request_fails() 
         ready.text.contains("removed from the cluster").then_some(())
     })
     .await;
+    let status = Janua::command(["cluster", "status"]).against(third);
+    status.run().await.expect_failure(1, "has left the cluster");
     assert_eq!(third.stop().await, Some(0));
     clients.finish().await;
 }

@@ -173,6 +173,9 @@ fn placement(status: &Value) -> String {
 fn print_status(remote: &Remote, json: bool) -> Result<(), Failure> {
     let now = || SystemClock::default().now();
     let mut view = call(remote, Method::GET, "/health/cluster")?;
+    if removal::was_removed(remote) {
+        return Err(failed("this node has left the cluster: stop it, and use another node"));
+    }
     // The warnings name the cause if a shard has stopped. They need a quorum of shard 0, which would be listed first.
     if view["shardsWithoutQuorum"][0].as_u64() > Some(0)
         && let Ok(mut status) = call(remote, Method::GET, "/admin/cluster")

@@ -104,6 +104,10 @@ fn progress(status: &Value, node: u64) -> Option<String> {
         ""
     };
     Some(match (held, leaderless) {
+        // With all nodes reachable, a leader is only changing.
+        (_, 1..) if elements(&status["nodes"]).iter().all(|one| one["reachable"] == true) => {
+            format!("{leaderless} of {} shards wait for a leader", shards.len())
+        }
         (_, 1..) => format!(
             "{leaderless} of {} shards have no leader; start the unreachable nodes, or run `janua cluster recover` if they are lost for good",
             shards.len()
@@ -116,7 +120,7 @@ fn progress(status: &Value, node: u64) -> Option<String> {
 }
 
 /// Checks whether the contacted node is the removed one.
-fn was_removed(remote: &Remote) -> bool {
+pub(super) fn was_removed(remote: &Remote) -> bool {
     let reasons = block_on(async { remote.node()?.readiness().await });
     reasons.is_ok_and(|(_, reasons)| reasons.contains("removed from the cluster"))
 }
@@ -139,5 +143,7 @@ mod tests {
         assert_eq!(left, "1 of 2 shards have a replica on the node");
         assert!(progress(&status(&[shard(0, &[])]), 3).expect("some work").contains("no leader"));
         assert_eq!(progress(&status(&[shard(0, &[1])]), 2), None);
+        let up = json!({ "nodes": [{ "id": 3, "reachable": true }], "shards": [shard(0, &[])] });
+        assert_eq!(progress(&up, 3).expect("some work"), "1 of 1 shards wait for a leader");
     }
 }
