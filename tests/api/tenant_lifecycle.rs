@@ -54,7 +54,9 @@ async fn a_suspended_tenant_serves_only_the_operator_and_continues_afterwards() 
     ] {
         response.expect_error(403, "tenant_suspended");
     }
-    assert_eq!(node.api.get("/ui/sign-in").await.status, 403);
+    let page = node.api.get("/ui/sign-in").await;
+    assert_eq!(page.status, 403);
+    assert!(page.text.contains("is suspended"), "{}", page.text);
     // This request names no tenant, and is not for the default one.
     node.api.refresh(&other).await.expect_ok(200);
     let bob =

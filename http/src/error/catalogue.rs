@@ -104,7 +104,8 @@ catalogue! {
         .form(None);
     /// The operator has suspended or deleted the tenant.
     TenantSuspended(TenantSuspended) = row(S::FORBIDDEN, "tenant_suspended",
-        "The tenant is suspended; ask the operator");
+        "The tenant is suspended; ask the operator")
+        .form(None);
     /// The account waits for approval.
     ApprovalRequired(ApprovalRequired) = row(S::FORBIDDEN, "approval_required",
         "The account waits for the approval of an administrator")
