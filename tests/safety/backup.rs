@@ -67,6 +67,9 @@ async fn a_backup_under_load_contains_all_earlier_writes() {
     let too_early =
         backup.restore(&directory.path().join("data")).and("--at").and("2001-01-01T00:00:00Z");
     too_early.run().await.expect_failure(1, "it reaches back to");
+    let check = Janua::command(["restore", "--check"]).and(&backup.file);
+    let printed = check.with("JANUA_RECOVERY_KEY", &backup.key).run().await.stdout;
+    assert!(printed.contains("earliest time for --at"), "{printed}");
 
     let restored = Restored::of(&backup).await;
     let new = restored.start_restored().await;

@@ -264,6 +264,9 @@ fn contents_report(
         contents.cluster.program,
         contents.signer
     );
+    if contents.earliest() != Timestamp::default() {
+        text.push_str(&format!("  earliest time for --at: {}\n", contents.earliest()));
+    }
     if !lost.is_empty() {
         text.push_str(&format!(
             "  lost tenants, of which it has no records: {}\n",

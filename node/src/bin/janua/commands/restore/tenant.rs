@@ -186,7 +186,8 @@ impl RestoreTenant {
         remove_on_interruption(scratch.path().into())?;
         let (head, mut tenant, mut spool) = self.read(&key, &signers, scratch.path())?;
         drop(scratch);
-        let time = self.at.map(|at| format!(", with its changes up to {at}")).unwrap_or_default();
+        let at = self.at.map(|at| at.min(head.begun));
+        let time = at.map(|at| format!(", with its changes up to {at}")).unwrap_or_default();
         print_error(&format!("restoring {} from the backup of {}{time}", self.tenant, head.begun));
         let has_other_id = self.restored_id(node, &tenant).await? != tenant.id.as_str();
         let mut change = (self.new_key || has_other_id)
