@@ -35,6 +35,12 @@ impl ReturnUrl {
         })
     }
 
+    /// Finds `given` among Janua's own `pages`. They have the scheme of the public URL, so `http` needs no loopback.
+    pub fn find_hosted(pages: &[String], given: &str) -> Option<Self> {
+        let page = pages.iter().find(|page| page.as_str() == given)?;
+        Some(Self { url: Url::parse(page).ok()?, application: None })
+    }
+
     /// The application whose callback this is. Only [`checked_for_page`] finds one.
     pub fn application(&self) -> Option<&Application> {
         self.application.as_deref()

@@ -222,7 +222,8 @@ async fn browsers_are_redirected_to_the_host_of_their_own_tenant() {
     let set = Janua::command(["tenant", "set", "default", "publicUrl=https://a.example"]);
     let printed = set.against(&node).run().await.expect_success().stdout;
     assert!(printed.contains("https://a.example/auth/oauth/idp/callback"), "{printed}");
-    let start = format!("/auth/oauth/idp?tenant_id=acme&redirect_uri={PAGE}");
+    let hosted = api.base() + "/ui/callback";
+    let start = format!("/auth/oauth/idp?tenant_id=acme&redirect_uri={hosted}");
     let mut browser = Browser::new(&api);
     let at_provider = location(&browser.visit(&start).await);
     let back = issuer.approve(&at_provider, &json!({ "sub": "1", "email": "alice@example.com" }));
@@ -236,7 +237,7 @@ async fn browsers_are_redirected_to_the_host_of_their_own_tenant() {
     ] {
         assert_eq!(location(&node.api.get(path).await).as_str(), api.base() + path);
     }
-    assert_ne!(parameter(&browser.follow(back.as_str(), PAGE).await, "code"), "");
+    assert_ne!(parameter(&browser.follow(back.as_str(), &hosted).await, "code"), "");
     assert_eq!(
         node.api.get("/ui/sign-in").await.header("location"),
         "https://a.example/ui/sign-in"

@@ -226,6 +226,7 @@ impl UpstreamLogins<'_> {
         let listed = listed.chain(&hosted);
         let given = given.ok_or_else(|| RequestError::missing("redirect_uri"))?;
         ReturnUrl::find(listed.map(String::as_str), given)
+            .or_else(|| ReturnUrl::find_hosted(&hosted, given))
             .ok_or_else(|| not_listed("redirect_uri", given))
     }
 }
