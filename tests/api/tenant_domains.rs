@@ -269,6 +269,14 @@ async fn a_connection_keeps_its_callback_and_holds_its_domain() {
     let refused = change(&node, "default", json!({ "publicUrl": null })).await;
     let text = refused.expect_error(409, "domain_in_use").text;
     assert!(text.contains(r#"{"field":"connections","message":"1"}"#), "{text}");
+
+    let backup = Backup::of_tenant(&node, "default").await;
+    backup.restore_tenant(&node, "default").and("--as=staging").run().await.expect_success();
+    let list =
+        node.api.request(Method::GET, &format!("/organizations/{}/connections", customer.id));
+    let list = list.bearer_auth(node.keys().operator).header("X-Tenant-ID", "staging");
+    let text = answer(list).await.expect_ok(200).text;
+    assert!(text.contains("/auth/saml/staging/") && !text.contains("acme.localhost"), "{text}");
 }
 
 #[tokio::test]

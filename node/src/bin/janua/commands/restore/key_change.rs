@@ -200,6 +200,10 @@ impl KeyChange {
     }
 
     fn convert_connection(&mut self, connection: &mut Connection) -> Result<(), StorageError> {
+        if self.has_other_id {
+            // The domain stays with the original, and rejects the logins of its copy.
+            connection.base_url = None;
+        }
         match &mut connection.protocol {
             Protocol::Oidc(oidc) => {
                 if let Some(secret) = &mut oidc.client_secret {
