@@ -71,7 +71,8 @@ export class Sessions {
     });
     // The owner of another tenant chooses its addresses and permissions.
     if (!session || claimsOf(session).tid !== this.#settings.client.tenantId) {
-      throw new JanuaError('The code is not from a login of this tenant', { code: 'invalid_token', status: 401 });
+      const message = 'The login is of another tenant. Set JANUA_TENANT_ID to the id, not the slug';
+      throw new JanuaError(message, { code: 'invalid_token', status: 401 });
     }
     return this.#check(await this.#tokensOf(session), options);
   }

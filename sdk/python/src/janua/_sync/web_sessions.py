@@ -70,7 +70,7 @@ class WebSessions:
         tokens = login.session
         # The owner of another tenant chooses its addresses and permissions.
         if tokens is None or claims_of(tokens.access_token).get("tid") != self._settings.tenant_id:
-            raise InvalidTokenError("The code is not from a login of this tenant")
+            raise InvalidTokenError("The login is of another tenant. Set JANUA_TENANT_ID to the id, not the slug")
         return self._check(self._fields_of(tokens), self.server_for(address))
 
     def renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
