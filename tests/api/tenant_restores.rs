@@ -144,6 +144,8 @@ async fn a_replaced_tenant_keeps_its_present_keys_and_status_with_or_without_a_s
         answer(node.server(Method::DELETE, "/clients/blog")).await.expect_ok(200);
         let wiki =
             run(&node, "client create Wiki --client-id wiki --sdk https://wiki.example").await;
+        let listed = Janua::command(["client", "list"]).against(&node).run().await.stdout;
+        assert!(listed.contains(" wiki "), "{listed}");
         let in_grace = run(&node, "client rotate-secret shop").await;
         let rotated = run(&node, "client rotate-secret shop").await;
         let late = node.register("late").await;

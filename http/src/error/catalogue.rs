@@ -197,7 +197,7 @@ catalogue! {
         "This externalId, clientId, entityId, identifier, host or callback URL is in use; choose another one");
     /// Passkeys, connections or SAML clients depend on the tenant's URLs. The details have their numbers.
     DomainInUse(DomainInUse) = row(S::CONFLICT, "domain_in_use",
-        "Passkeys, connections or SAML clients would stop working; set force to change the URL anyway");
+        "Passkeys, connections or SAML clients would stop working; to change the URL anyway, set force, or run `janua tenant set` with --force");
     /// The organization would have no owner.
     LastOwner(LastOwner, OwnerNotDeletable, LastOperator) = row(S::CONFLICT, "last_owner",
         "The organization needs an owner; make another member the owner first")

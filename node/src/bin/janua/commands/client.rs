@@ -35,6 +35,7 @@ Examples:
 
 const COLUMNS: &[Column] = &[
     ("ID", |client| text(&client["id"])),
+    ("CLIENT ID", |client| text(&client["clientId"])),
     ("AUTH METHOD", |client| {
         let kind = ["sdk", "saml"].into_iter().find(|kind| client[*kind].is_object());
         kind.map_or_else(|| text(&client["authMethod"]), String::from)

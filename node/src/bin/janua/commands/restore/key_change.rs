@@ -140,8 +140,7 @@ impl KeyChange {
 
     /// Adds the counts to the report of a restore, and returns them as text.
     pub fn report(&self, report: &mut Value) -> String {
-        let mut text =
-            String::from("It has a new key. A thief of the former one may still know:\n");
+        let mut text = String::from("It has a new key. The backup still reveals:\n");
         for (name, label) in EXPOSED {
             let count = self.exposed.get(name).copied().unwrap_or_default();
             report["exposed"][name] = count.into();
