@@ -60,6 +60,11 @@ pub struct Outcome {
 impl Workload {
     /// Starts `count` users, whose random choices depend on the seed.
     pub async fn start(nodes: &[Api], seed: u64, count: usize) -> Self {
+        Self::with_interval(nodes, seed, count, Duration::ZERO).await
+    }
+
+    /// Like [`Self::start`], with a further pause after each registration. It keeps the data of a long run small.
+    pub async fn with_interval(nodes: &[Api], seed: u64, count: usize, interval: Duration) -> Self {
         let mut users = Vec::new();
         for number in 0..count {
             let user = User::register(nodes[0].clone(), &format!("w{seed}-{number}")).await;
@@ -82,7 +87,7 @@ impl Workload {
                 };
                 match task {
                     0 => tasks.spawn(worker.refresh_tokens()),
-                    1 => tasks.spawn(worker.register(format!("r{seed}-{number}"))),
+                    1 => tasks.spawn(worker.register(format!("r{seed}-{number}"), interval)),
                     _ => tasks.spawn(worker.read_and_write(task)),
                 };
             }
@@ -288,7 +293,7 @@ impl Worker {
 
     /// Registers users, and repeats each request with the same idempotency key until it is
     /// answered.
-    async fn register(mut self, name: String) -> TaskReport {
+    async fn register(mut self, name: String, interval: Duration) -> TaskReport {
         for turn in 0.. {
             let email = format!("{name}-{turn}@example.com");
             while self.is_running() {
@@ -315,6 +320,7 @@ impl Worker {
                 break;
             }
             self.pause().await;
+            tokio::time::sleep(interval).await;
         }
         self.report
     }

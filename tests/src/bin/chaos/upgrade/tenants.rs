@@ -1,6 +1,7 @@
 //! Two tenants under the load of the chaos test, each with a webhook.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use janua_tests::cluster::{Cluster, OPERATOR_TOKEN};
 use janua_tests::command::Janua;
@@ -12,6 +13,9 @@ use reqwest::Method;
 use serde_json::json;
 
 use super::nodes::SHARDS;
+
+/// Pause between two registrations of a client.
+const INTERVAL: Duration = Duration::from_millis(700);
 
 pub struct Tenants {
     tenants: [Tenant; 2],
@@ -37,7 +41,8 @@ impl Tenants {
     pub async fn start_load(&mut self, cluster: &Cluster, random: &mut SeededRandom) {
         for tenant in &mut self.tenants {
             let seed = random.below(1 << 30);
-            tenant.load = Some(Workload::start(&tenant.apis(cluster), seed, 2).await);
+            tenant.load =
+                Some(Workload::with_interval(&tenant.apis(cluster), seed, 2, INTERVAL).await);
         }
     }
 
