@@ -112,6 +112,9 @@ impl Inner {
         topology: Topology,
         nodes: &[Node],
     ) -> Option<ShardMap> {
+        if awaits_replacement(&previous.topology, &topology, nodes) {
+            return None;
+        }
         let absent = self.absent_members(&previous, &topology);
         let is_known = topology == previous.topology && absent == previous.exclusions.absent;
         if topology.members.is_empty() || is_known && previous.exclusions.without_room.is_empty() {
@@ -157,6 +160,17 @@ impl Inner {
     }
 }
 
+/// True if groups would shrink only because the replacement of a member is still joining.
+///
+/// Invariant: a replacement never leaves a single voter, which would acknowledge writes alone until it has caught up.
+fn awaits_replacement(planned: &Topology, present: &Topology, nodes: &[Node]) -> bool {
+    let is_replaced = |old: &Node| {
+        nodes.iter().any(|new| new.state == NodeState::Joining && new.name == old.name)
+    };
+    present.members.len() < present.settings.replicas.map_or(1, usize::from)
+        && nodes.iter().any(|old| planned.members.contains_key(&old.id) && is_replaced(old))
+}
+
 /// Reasons why a node cannot take part in the cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
@@ -166,4 +180,28 @@ pub enum StartError {
     /// The node does not support the agreed version.
     #[error("this node cannot take part: {0}")]
     TooOld(#[from] TooOld),
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::membership::placement::tests::node;
+
+    #[test]
+    fn groups_keep_their_size_while_a_replacement_joins() {
+        let settings = || PlacementSettings { replicas: Some(3), ..Default::default() };
+        for (members, name, state, waits) in [
+            (3, "node-1", NodeState::Joining, true),
+            (3, "node-1", NodeState::Removed, false),
+            (3, "another", NodeState::Joining, false),
+            (4, "node-1", NodeState::Joining, false),
+        ] {
+            let mut nodes: Vec<_> = (1..=members).map(|id| node(id, NodeState::Member)).collect();
+            let planned = Topology::new(&nodes, settings());
+            nodes[0].state = NodeState::Removed;
+            nodes.push(Node { name: name.into(), ..node(9, state) });
+            let present = Topology::new(&nodes, settings());
+            assert_eq!(awaits_replacement(&planned, &present, &nodes), waits);
+        }
+    }
 }
