@@ -719,6 +719,15 @@ class Events(Model):
     """Value of `after` for the next request."""
 
 
+class ExportedDevice(Model):
+    """A device that a user has signed in from."""
+
+    id: str
+    """Unique id of the device."""
+    last_seen_at: AwareDatetime = Field(..., alias="lastSeenAt")
+    """Time of the last login on this device."""
+
+
 class ExportedIdentity(Model):
     """
     An account at an identity provider that is a login method, with the profile data from the
@@ -3492,7 +3501,7 @@ class Exported(Model):
 
     credentials: list[dict[str, Any]] | None = None
     """Keys of the user, without their secrets. Absent if there are none."""
-    devices: list[KnownDevice]
+    devices: list[ExportedDevice]
     """Devices that the user has signed in from."""
     events: list[dict[str, Any]]
     """Events in the audit log about the user, oldest first, up to the requested limit."""

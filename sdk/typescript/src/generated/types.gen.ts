@@ -4840,7 +4840,7 @@ export type Exported = {
     /**
      * Devices that the user has signed in from.
      */
-    devices: Array<KnownDevice>;
+    devices: Array<ExportedDevice>;
     /**
      * Events in the audit log about the user, oldest first, up to the requested limit.
      */
@@ -4881,6 +4881,20 @@ export type Exported = {
      * The account with its profile and custom data.
      */
     user: ManagedUser;
+};
+
+/**
+ * A device that a user has signed in from.
+ */
+export type ExportedDevice = {
+    /**
+     * Unique id of the device.
+     */
+    id: string;
+    /**
+     * Time of the last login on this device.
+     */
+    lastSeenAt: string;
 };
 
 /**
