@@ -262,9 +262,11 @@ impl Connector {
 
     fn set_up(&self, up: bool) {
         self.link.record_connection(self.peer.node, up);
-        if self.peer.up.send_replace(up) && !up {
+        // The time comes first. Without it, `is_lost_for` would report a long outage.
+        if self.peer.is_up() && !up {
             *self.peer.lost.lock() = Some(Instant::now());
         }
+        self.peer.up.send_replace(up);
         self.link.update_shard_latencies();
         self.link.changed();
         if up {
