@@ -2,17 +2,12 @@
 
 mod runs;
 
-use std::time::Duration;
-
 use janua_state::features::{accounts, password_login};
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::passwords::{BeginAttempt, EndAttempt, Lockout};
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::{Status, User};
-use janua_state::testing::{
-    HOUR, POLICY, World, email, encrypted, golden, new_session, replay, user,
-};
+use janua_state::testing::{HOUR, World, email, encrypted, golden, new_session, replay, user};
 
 use crate::{
     AcceptEntry, CAPABILITY, Create, Delete, Entry, LdapConnection, LdapConnectionId, Preset,
@@ -113,45 +108,6 @@ fn a_change_in_the_directory_or_of_the_connection_ends_earlier_proofs() {
     assert_eq!(log_in(world, &ada, 3), Err(Rejection::AccountSuspended));
     world.propose(update(1, true, "")).expect("a change");
     assert_eq!(accept(world, &connection, entry(1, "ada", 1)), Err(Rejection::Stale));
-}
-
-#[test]
-fn a_bind_counts_from_its_beginning_unless_its_password_was_not_wrong() {
-    let mut world = new_world();
-    let begin = || BeginAttempt { counter: "@entry".into(), policy: POLICY };
-    for (rejection, count) in
-        [(None, 0), (Some(Rejection::InvalidCredentials), 1), (Some(Rejection::PasswordExpired), 1)]
-    {
-        let attempt = world.propose(begin()).expect("an attempt");
-        let end =
-            EndAttempt { attempt, user: None, name: "ada".into(), rejection: rejection.clone() };
-        assert_eq!(world.propose(end).err(), rejection);
-        assert_eq!(world.get::<Lockout>("@entry").map_or(0, |one| one.failures.len()), count);
-    }
-    for _ in 1..POLICY.attempts {
-        world.propose(begin()).expect("an attempt that never ends");
-    }
-    assert!(matches!(world.propose(begin()), Err(Rejection::AccountLocked { .. })));
-}
-
-#[test]
-fn late_rejections_lock_an_entry_although_another_attempt_is_always_open() {
-    let mut world = new_world();
-    let begin = || BeginAttempt { counter: "@entry".into(), policy: POLICY };
-    let end =
-        |attempt, rejection| EndAttempt { attempt, user: None, name: "ada".into(), rejection };
-    let wrong = || Some(Rejection::InvalidCredentials);
-    for _ in 1..POLICY.attempts {
-        world.propose(begin()).expect("an attempt that stays counted");
-    }
-    let late = world.propose(begin()).expect("the last attempt");
-    world.propose(end(late.clone(), None)).expect("its timeout");
-    world.pass(Duration::from_secs(3));
-    let open = world.propose(begin()).expect("another attempt");
-    world.pass(Duration::from_secs(1));
-    assert_eq!(world.propose(end(late, wrong())).err(), wrong());
-    world.propose(end(open, None)).expect("its timeout");
-    assert!(matches!(world.propose(begin()), Err(Rejection::AccountLocked { .. })));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::*;
 use crate::features::password_login::RecordRefusedLogin;
 use crate::frame::idempotency::Retention;
-use crate::identity::passwords::RecordFailedReauthentication;
+use crate::identity::passwords::{BeginAttempt, EndAttempt, Lockout, RecordFailedReauthentication};
 use crate::identity::users::DeleteOwnAccount;
 
 const FAILED: Result<(), Rejection> = Err(Rejection::InvalidCredentials);
@@ -117,4 +117,43 @@ fn a_login_with_disabled_passwords_is_recorded_and_locks_nothing() {
     assert_eq!(world.propose(login), Err(Rejection::LoginMethodDisabled));
     assert!(world.has_event("user.login_failed"));
     assert!(world.view().lockout(&email(1)).expect("no fault").is_none());
+}
+
+#[test]
+fn an_attempt_at_another_server_counts_from_its_beginning_unless_its_password_was_not_wrong() {
+    let mut world = World::new();
+    let begin = || BeginAttempt { counter: "@entry".into(), policy: POLICY };
+    for (rejection, count) in
+        [(None, 0), (Some(Rejection::InvalidCredentials), 1), (Some(Rejection::PasswordExpired), 1)]
+    {
+        let attempt = world.propose(begin()).expect("an attempt");
+        let end =
+            EndAttempt { attempt, user: None, name: "ada".into(), rejection: rejection.clone() };
+        assert_eq!(world.propose(end).err(), rejection);
+        assert_eq!(world.get::<Lockout>("@entry").map_or(0, |one| one.failures.len()), count);
+    }
+    for _ in 1..POLICY.attempts {
+        world.propose(begin()).expect("an attempt that never ends");
+    }
+    assert!(matches!(world.propose(begin()), Err(Rejection::AccountLocked { .. })));
+}
+
+#[test]
+fn late_rejections_lock_a_counter_although_another_attempt_is_always_open() {
+    let mut world = World::new();
+    let begin = || BeginAttempt { counter: "@entry".into(), policy: POLICY };
+    let end =
+        |attempt, rejection| EndAttempt { attempt, user: None, name: "ada".into(), rejection };
+    let wrong = || Some(Rejection::InvalidCredentials);
+    for _ in 1..POLICY.attempts {
+        world.propose(begin()).expect("an attempt that stays counted");
+    }
+    let late = world.propose(begin()).expect("the last attempt");
+    world.propose(end(late.clone(), None)).expect("its timeout");
+    world.pass(Duration::from_secs(3));
+    let open = world.propose(begin()).expect("another attempt");
+    world.pass(Duration::from_secs(1));
+    assert_eq!(world.propose(end(late, wrong())).err(), wrong());
+    world.propose(end(open, None)).expect("its timeout");
+    assert!(matches!(world.propose(begin()), Err(Rejection::AccountLocked { .. })));
 }
