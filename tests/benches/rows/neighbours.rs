@@ -16,7 +16,7 @@ use crate::Effort;
 use crate::load::{Measured, Pace, Target, run_on};
 use crate::table::{Table, median, spread};
 
-/// Number of shards. With few of them, few tenants have to be created.
+/// Number of shards: that of the cluster, and two for tenants.
 const SHARDS: u64 = 3;
 
 /// Number of sessions that measure the latency in a tenant, and the interval between the refreshes of each.
@@ -156,16 +156,16 @@ fn target(nodes: &[Node]) -> Target {
 
 /// Creates tenants. Returns the secret keys of `count` in one shard, and of one in another.
 async fn tenants(node: &Node, count: usize) -> (Vec<String>, String) {
-    let (mut keys, mut distant) = (Vec::new(), String::new());
-    for number in 0..count * SHARDS as usize {
-        let tenant = json!({ "name": "Neighbour", "slug": format!("neighbour-{number}") });
-        let request = node.api.request(Method::POST, "/admin/tenants");
-        let request = request.bearer_auth(node.keys().operator).json(&tenant);
-        let key = answer(request).await.expect_ok(201).text_of("secretKey");
-        // Consecutive tenants are in consecutive shards.
-        if number.is_multiple_of(SHARDS as usize) { keys.push(key) } else { distant = key }
+    let create = async |number: usize, shard: u64| {
+        let tenant = json!({ "slug": format!("neighbour-{number}"), "shard": shard });
+        let created = node.operator(Method::POST, "/admin/tenants", Some(tenant)).await;
+        created.expect_ok(201).text_of("secretKey")
+    };
+    let mut keys = Vec::new();
+    for number in 0..count {
+        keys.push(create(number, 1).await);
     }
-    (keys, distant)
+    (keys, create(count, 2).await)
 }
 
 async fn sessions(api: &Api, key: &str, count: usize) -> Vec<Refresh> {
