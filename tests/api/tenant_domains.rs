@@ -335,6 +335,45 @@ async fn a_domain_stays_with_its_tenant_and_never_reaches_a_copy() {
 }
 
 #[tokio::test]
+async fn a_saml_application_keeps_its_provider_through_a_move_a_copy_and_a_restore() {
+    let node = Node::with("cluster.shards", 4).start().await;
+    let (api, key) = acme(&node).await;
+    let create = async |path, body: Value| {
+        let request = api.request(Method::POST, path).header("X-API-Key", &key);
+        answer(request.json(&body)).await.expect_ok(201).text_of("id")
+    };
+    let email = "alice@example.com";
+    create("/users", json!({ "email": email, "password": PASSWORD, "emailVerified": true })).await;
+    let saml = json!({ "entityId": "wiki", "acsUrls": ["https://wiki.example/acs"] });
+    let wiki = create("/clients", json!({ "name": "Wiki", "saml": saml })).await;
+    // The result has the values that an application pins.
+    let sign_in = async |api: &Api, tenant| {
+        let mut browser = Visitor::of(api, &format!("/ui/sign-in?tenant={tenant}")).await;
+        browser.submit("/ui/sign-in", &[("email", email), ("password", PASSWORD)]).await;
+        let xml = browser.start_saml_login(tenant, &wiki).await;
+        ["</saml:Issuer>", "</ds:X509Certificate>", "</saml:NameID>"].map(|end| {
+            let (before, _) = xml.split_once(end).expect("an element");
+            before.rsplit('>').next().expect("a text").to_owned()
+        })
+    };
+    let pinned = sign_in(&api, "acme").await;
+    assert_eq!(pinned[0], issuer_at(&api).await);
+
+    run(&node, "tenant move acme --shard 3").await;
+    assert_eq!(sign_in(&api, "acme").await, pinned);
+
+    let backup = Backup::of_tenant(&node, "acme").await;
+    let restore = || backup.restore_tenant(&node, "acme");
+    restore().and("--as=staging").run().await.expect_success();
+    let [issuer, certificate, _] = sign_in(&node.api, "staging").await;
+    assert!(issuer != pinned[0] && certificate != pinned[1], "{issuer}");
+
+    run(&node, "tenant delete acme --purge").await;
+    restore().run().await.expect_success();
+    assert_eq!(sign_in(&api, "acme").await, pinned);
+}
+
+#[tokio::test]
 async fn a_restored_cluster_finds_a_host_that_its_registry_lacks() {
     let node = Node::with("cluster.shards", 2).start().await;
     let (backup, setup) =

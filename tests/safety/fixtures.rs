@@ -6,8 +6,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use futures::future::join_all;
 use janua_tests::browser::{location, parameter};
 use janua_tests::cluster::free_address;
@@ -319,11 +317,8 @@ impl Customer {
         node.manage(Method::POST, "/users", user).await.expect_ok(201);
         let mut visitor = Visitor::open(node, "/ui/sign-in").await;
         visitor.submit("/ui/sign-in", &[("email", email.as_str()), ("password", PASSWORD)]).await;
-        visitor.go_to(&format!("/tenants/default/saml/start/{}", self.saml_application)).await;
-        let field = visitor.page.text.split_once("name=\"SAMLResponse\" value=\"");
-        let (encoded, _) = field.and_then(|(_, rest)| rest.split_once('"')).expect("a response");
-        let xml = String::from_utf8(STANDARD.decode(encoded).expect("base64")).expect("text");
-        assert!(xml.contains("status:Success") && xml.contains(&self.saml_certificate), "{xml}");
+        let xml = visitor.start_saml_login("default", &self.saml_application).await;
+        assert!(xml.contains(&self.saml_certificate), "{xml}");
     }
 
     /// The stored metadata demands a signature, which needs the connection's private key.

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use reqwest::Method;
 use reqwest::header::{ACCEPT, ACCEPT_LANGUAGE, COOKIE, SET_COOKIE};
 
@@ -138,6 +140,17 @@ impl Visitor {
         let mut tab = self.clone();
         tab.go_to("/ui/account?lang=en").await;
         tab.expect_heading("Your account");
+    }
+
+    /// Opens the `startUrl` of a SAML application, and returns the XML of the successful response.
+    pub async fn start_saml_login(&mut self, tenant: &str, client: &str) -> String {
+        self.go_to(&format!("/tenants/{tenant}/saml/start/{client}")).await;
+        let field = self.page.text.split_once("name=\"SAMLResponse\"");
+        let encoded = field.and_then(|(_, rest)| attribute(rest, "value"));
+        let encoded = encoded.unwrap_or_else(|| panic!("no response in {}", self.page.text));
+        let xml = String::from_utf8(STANDARD.decode(encoded).expect("base64")).expect("text");
+        assert!(xml.contains("status:Success"), "{xml}");
+        xml
     }
 
     /// Asserts that the page contains `text`.

@@ -26,6 +26,7 @@ pub struct Credentials {
     administrator: Administrator,
     social: Issuer,
     saml: (Provider, Connection),
+    saml_application: String,
 }
 
 impl Credentials {
@@ -47,6 +48,8 @@ impl Credentials {
         let create = async |path: String, body| node.manage(Method::POST, &path, body).await;
         let key = create(format!("/users/{}/access-keys", user.id), json!({ "name": "CI" })).await;
         let scim = create(format!("/organizations/{}/scim/token", acme.id), json!({})).await;
+        let wiki = json!({ "entityId": "wiki", "acsUrls": ["https://wiki.example/acs"] });
+        let wiki = create("/clients".into(), json!({ "name": "Wiki", "saml": wiki })).await;
         Self {
             session: user.log_in().await,
             passkey: user.session.register_passkey().await.0,
@@ -56,6 +59,7 @@ impl Credentials {
             scim_token: scim.text_of("token"),
             administrator: Administrator::with_role(node, "operator").await,
             saml: (provider, connection),
+            saml_application: wiki.text_of("id"),
             user,
             second_factors,
             browser,
@@ -72,6 +76,7 @@ impl Credentials {
         let client = self.client.at(node);
         self.browser.switch_to(node);
         client.tokens(&mut self.browser, "openid").await;
+        self.browser.start_saml_login("default", &self.saml_application).await;
         let tokens = client.refresh(&self.client_refresh_token).await.expect_http(200);
         assert!(client.is_active(tokens.member("access_token")).await);
         self.client_refresh_token = tokens.member("refresh_token").into();
