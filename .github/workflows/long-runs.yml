@@ -21,6 +21,8 @@ jobs:
           - name: chaos
             # Each night has new seeds.
             command: tests/peers/provide namespaces && tests/long/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
+          - name: upgrade
+            command: tests/peers/provide xmlsec1 && tests/long/upgrade
           - name: fuzzing
             command: tests/long/fuzz
           - name: mutations
