@@ -76,13 +76,18 @@ impl SharedState {
 impl Clients {
     /// Starts `count` clients for these nodes.
     pub async fn of(nodes: &[Node], count: u64) -> Self {
+        Self::with_interval(nodes, count, INTERVAL).await
+    }
+
+    /// Like [`Self::of`], with another interval between the requests of one client.
+    pub async fn with_interval(nodes: &[Node], count: u64, interval: Duration) -> Self {
         let shared = Arc::new(SharedState::default());
         nodes.iter().for_each(|node| shared.add_node(node));
         let mut tasks = JoinSet::new();
         for number in 0..count {
             let user = nodes[0].register(&format!("client-{number}")).await;
             let (shared, random) = (shared.clone(), SeededRandom::from_seed(number));
-            tasks.spawn(Client { shared, user, random }.run_client());
+            tasks.spawn(Client { shared, user, random }.run_client(interval));
         }
         Self { shared, tasks }
     }
@@ -127,7 +132,7 @@ struct Client {
 }
 
 impl Client {
-    async fn run_client(mut self) {
+    async fn run_client(mut self, interval: Duration) {
         while !self.shared.is_stopped.load(Ordering::Relaxed) {
             let Session { access_token, .. } = self.user.session.clone();
             let (email, password) = (self.user.email.clone(), self.user.password.clone());
@@ -157,7 +162,7 @@ impl Client {
                     self.asks("read", read).await;
                 }
             }
-            tokio::time::sleep(INTERVAL).await;
+            tokio::time::sleep(interval).await;
         }
     }
 

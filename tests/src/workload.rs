@@ -63,7 +63,7 @@ impl Workload {
         Self::with_interval(nodes, seed, count, Duration::ZERO).await
     }
 
-    /// Like [`Self::start`], with a further pause after each registration. It keeps the data of a long run small.
+    /// Like [`Self::start`], with a further pause between the turns of each client. It keeps the data of a long run small.
     pub async fn with_interval(nodes: &[Api], seed: u64, count: usize, interval: Duration) -> Self {
         let mut users = Vec::new();
         for number in 0..count {
@@ -82,12 +82,13 @@ impl Workload {
                     user_state: user_state.clone(),
                     nodes: nodes.iter().map(Api::over_new_connections).collect(),
                     random,
+                    interval,
                     stop: stop.clone(),
                     report: TaskReport::default(),
                 };
                 match task {
                     0 => tasks.spawn(worker.refresh_tokens()),
-                    1 => tasks.spawn(worker.register(format!("r{seed}-{number}"), interval)),
+                    1 => tasks.spawn(worker.register(format!("r{seed}-{number}"))),
                     _ => tasks.spawn(worker.read_and_write(task)),
                 };
             }
@@ -224,6 +225,7 @@ struct Worker {
     user_state: WorkloadUser,
     nodes: Vec<Api>,
     random: SeededRandom,
+    interval: Duration,
     stop: Arc<AtomicBool>,
     report: TaskReport,
 }
@@ -239,7 +241,7 @@ impl Worker {
 
     async fn pause(&mut self) {
         // A pause keeps the history short enough for the check.
-        tokio::time::sleep(Duration::from_millis(20 + self.random.below(60))).await;
+        tokio::time::sleep(self.interval + Duration::from_millis(20 + self.random.below(60))).await;
     }
 
     async fn read_and_write(mut self, task: u64) -> TaskReport {
@@ -293,7 +295,7 @@ impl Worker {
 
     /// Registers users, and repeats each request with the same idempotency key until it is
     /// answered.
-    async fn register(mut self, name: String, interval: Duration) -> TaskReport {
+    async fn register(mut self, name: String) -> TaskReport {
         for turn in 0.. {
             let email = format!("{name}-{turn}@example.com");
             while self.is_running() {
@@ -320,7 +322,6 @@ impl Worker {
                 break;
             }
             self.pause().await;
-            tokio::time::sleep(interval).await;
         }
         self.report
     }

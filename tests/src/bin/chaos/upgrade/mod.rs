@@ -8,7 +8,7 @@ mod nodes;
 mod tenants;
 
 use std::path::{Path, PathBuf};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use janua_tests::clients::Clients;
 use janua_tests::issuer::Issuer;
@@ -18,6 +18,9 @@ use self::credentials::Credentials;
 use self::features::Features;
 use self::nodes::{Nodes, Program};
 use self::tenants::Tenants;
+
+/// Pause of each client. Without it, each move and backup has much more data than the last, and the run does not end.
+const INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Debug, clap::Args)]
 pub struct Options {
@@ -68,7 +71,7 @@ struct Upgrade {
 
 impl Upgrade {
     async fn run(mut self) -> String {
-        let clients = Clients::of(self.nodes.cluster.nodes(), 1).await;
+        let clients = Clients::with_interval(self.nodes.cluster.nodes(), 1, INTERVAL / 5).await;
         for program in [Program::Limited, Program::Old] {
             for number in self.order() {
                 self.exchange(number, program).await;

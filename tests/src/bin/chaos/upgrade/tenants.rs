@@ -1,7 +1,6 @@
 //! Two tenants under the load of the chaos test, each with a webhook.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use janua_tests::cluster::{Cluster, OPERATOR_TOKEN};
 use janua_tests::command::Janua;
@@ -12,10 +11,8 @@ use janua_tests::{Node, SeededRandom, WebhookReceiver, wait};
 use reqwest::Method;
 use serde_json::json;
 
+use super::INTERVAL;
 use super::nodes::SHARDS;
-
-/// Pause between two registrations of a client.
-const INTERVAL: Duration = Duration::from_millis(700);
 
 pub struct Tenants {
     tenants: [Tenant; 2],
