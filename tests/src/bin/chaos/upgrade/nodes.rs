@@ -132,7 +132,7 @@ impl Nodes {
         let mut process = node.setup().start_process();
         let (code, log) = (process.wait_for_exit().await.code(), process.log.text());
         eprintln!("{log}");
-        assert!(code == Some(2) && log.contains("start a newer version"), "{code:?}: {log}");
+        assert!(code == Some(1) && log.contains("start a newer version"), "{code:?}: {log}");
         self.restart(number, Program::New).await;
     }
 }
