@@ -1,11 +1,10 @@
 //! The settings of a tenant, with the sections of all extensions.
 
 use std::collections::BTreeSet;
-use std::{env, fs};
+use std::fs;
 
 use janua_actors::error::RequestError;
 use janua_actors::settings::{GroupMapping, Settings, UpstreamProvider};
-use janua_base::version::{NEWEST, OLDEST};
 use janua_state::frame::added_settings::ADDED_SETTINGS;
 use janua_tests::program::workspace;
 use serde_json::{Value, json};
@@ -78,11 +77,8 @@ fn the_settings_of_the_first_data_version_are_written_alike() {
     let mut keys = BTreeSet::new();
     add_first_keys(&json!(settings), "", &mut keys);
 
+    // The keys of version 0.2.0. The file never changes.
     let file = workspace().join("tests/contract/settings.txt");
-    // Once a second data version exists, the file is final.
-    if env::var_os("UPDATE_GOLDEN").is_some() && NEWEST == OLDEST {
-        fs::write(&file, keys.iter().flat_map(|key| [key, "\n"]).collect::<String>()).unwrap();
-    }
     let released = fs::read_to_string(file).unwrap().lines().map(String::from).collect();
     let changed: Vec<_> = keys.symmetric_difference(&released).collect();
     assert!(
