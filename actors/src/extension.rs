@@ -3,7 +3,7 @@
 //! The use cases of an extension work on a [`TenantRef`], like those of the core. They read its
 //! shard and propose commands to it.
 
-use crate::administrators::Administrators;
+use crate::request::administrators::Administrators;
 use std::any::Any;
 use std::sync::Arc;
 
@@ -19,8 +19,8 @@ use janua_state::frame::view::View;
 use janua_state::identity::users::LdapIdentity;
 use ractor::{ActorCell, SpawnErr};
 
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 use crate::settings::Settings;
 use crate::tenant::{Permit, TenantRef};

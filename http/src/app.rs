@@ -7,9 +7,9 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use http::{HeaderValue, Method};
-use janua_actors::context::Operation;
 use janua_actors::gateway::Gateway;
-use janua_actors::hosts::Hosts;
+use janua_actors::request::context::Operation;
+use janua_actors::routing::hosts::Hosts;
 use janua_actors::runtime::Runtime;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantId;

@@ -1,7 +1,7 @@
 //! Registration of a capability in the HTTP layer.
 
 use futures::future::BoxFuture;
-use janua_actors::context::Context;
+use janua_actors::request::context::Context;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
 use janua_base::secret::Secret;

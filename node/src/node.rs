@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
-use janua_actors::bootstrap::ClusterSecrets;
+use janua_actors::cluster::bootstrap::ClusterSecrets;
 use janua_actors::runtime::Runtime;
 use janua_http::app::App;
 use janua_http::server::Mount;

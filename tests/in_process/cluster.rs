@@ -15,7 +15,7 @@ use futures::{StreamExt, stream};
 use http::Request;
 use http_body_util::StreamBody;
 use hyper::body::{Body, Frame};
-use janua_actors::bootstrap::Bootstrap;
+use janua_actors::cluster::bootstrap::Bootstrap;
 use janua_actors::gateway::MemberLinks;
 use janua_actors::runtime::{Options, Runtime};
 use janua_base::encryption::Key;

@@ -1,8 +1,8 @@
 //! Tests of sessions that end between the authentication of a request and its operation.
 
 use http::Request;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_identity::email_verification::EmailVerification;
 use janua_identity::passkeys::Passkeys;
 use janua_state::frame::authorization::Principal;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use http::Request;
 use http_body_util::BodyExt;
-use janua_actors::bootstrap::Bootstrap;
+use janua_actors::cluster::bootstrap::Bootstrap;
 use janua_actors::gateway::{Links, Peer, Stream};
 use janua_actors::runtime::{Options, Runtime};
 use janua_base::encryption::Key;

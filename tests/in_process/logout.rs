@@ -1,6 +1,6 @@
 //! The cost of a logout for the log.
 
-use janua_actors::context::Context;
+use janua_actors::request::context::Context;
 use janua_base::ids::TenantNumber;
 use janua_base::refresh_token::{RefreshToken, TokenSecrets};
 use janua_base::secret::Secret;

@@ -3,9 +3,9 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use janua_actors::bootstrap::Bootstrap;
+use janua_actors::cluster::bootstrap::Bootstrap;
 use janua_actors::cluster::restore::{Restore, RestoreRequest};
-use janua_actors::context::Context;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::{Options, Runtime};
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use http::Request;
 use http::request::Builder;
-use janua_actors::bootstrap::Bootstrap;
+use janua_actors::cluster::bootstrap::Bootstrap;
 use janua_actors::runtime::{Options, Runtime};
 use janua_base::encryption::Key;
 use janua_base::version::NEWEST;

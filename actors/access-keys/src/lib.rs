@@ -5,9 +5,9 @@ use std::net::IpAddr;
 use janua_access_keys_state::{
     AccessKey, AccessKeyId, Authority, Create, KeySettings, NewSecret, Owner, Rotate,
 };
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;

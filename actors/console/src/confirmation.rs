@@ -3,11 +3,10 @@
 //! Decision: a confirmation is a login that continues the session of its browser. It therefore has the lockouts and
 //! events of a login, and replaces the cookie.
 
-use janua_actors::administrators::AdministratorCaller;
-use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
+use janua_actors::request::administrators::AdministratorCaller;
+use janua_actors::request::context::{Context, DeviceInfo};
 use janua_actors::session::LoggedIn;
-use janua_actors::webauthn::{AssertionResponse, LogInOptions};
 use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
 use janua_base::username::LoginName;
@@ -15,6 +14,7 @@ use janua_identity::mfa::{Factor, LoginResult, Mfa};
 use janua_identity::passkeys::{PasskeyOwner, Passkeys};
 use janua_identity::passwords::{Credentials, Passwords};
 use janua_services::hashing::Plaintext;
+use janua_services::webauthn::{AssertionResponse, LogInOptions};
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 

@@ -11,11 +11,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use janua_actors::administrators::Administrators;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::extension::{Extension, ExtensionFactory};
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::administrators::Administrators;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::{LocalNode, Runtime};
 use janua_actors::settings::{Settings, Webauthn};
 use janua_actors::tenant::TenantRef;

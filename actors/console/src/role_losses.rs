@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::LocalNode;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;

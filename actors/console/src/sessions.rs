@@ -10,9 +10,9 @@ use janua_identity::sessions::Sessions;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use janua_actors::administrators::{AdministratorCaller, Administrators};
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::administrators::{AdministratorCaller, Administrators};
+use janua_actors::request::context::Context;
 use janua_actors::runtime::{LocalNode, SessionCaller};
 use janua_actors::session::{Usage, parse_cookie};
 use janua_actors::settings::{Registration, Settings};

@@ -4,10 +4,10 @@ use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use futures::FutureExt;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::extension::WaitingClient;
 use janua_actors::proposal::idempotency_keys;
+use janua_actors::request::context::Context;
 use janua_base::codec;
 use janua_base::url_source::UrlSource;
 use janua_hooks_state::{Hook, Point};

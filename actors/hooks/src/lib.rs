@@ -10,9 +10,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::extension::{DecisionSource, Extension, ExtensionFactory, PasswordVerifier};
+use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_hooks_state::Hook;
 pub use janua_hooks_state::Point;

@@ -2,9 +2,9 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{PreparedCommand, text};
+use janua_actors::request::context::Context;
 use janua_base::encryption::Key;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::url_source::UrlSource;

@@ -1,9 +1,9 @@
 //! The hook `password`: a former server verifies a password, and Janua stores its own hash.
 
 use futures::future::BoxFuture;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::extension::{ExternalPassword, PasswordVerifier};
+use janua_actors::request::context::Context;
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::ids::UserId;
 use janua_hooks_state::{Hook, MigratePassword, MigratedAddress, Point};

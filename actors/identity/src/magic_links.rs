@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::mail::{MailKind, PostLoginRedirect};
 use janua_actors::proposal::{AcceptedCommand, PreparedCommand, ProofOfWork, ProtectedAction};
-use janua_actors::redirect::{self, ReturnUrl};
+use janua_actors::request::context::{Context, DeviceInfo};
 use janua_actors::settings::Settings;
+use janua_actors::settings::redirect::{self, ReturnUrl};
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::ids::{MagicLinkId, UserId};

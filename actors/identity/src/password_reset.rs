@@ -5,10 +5,10 @@
 
 use std::time::Duration;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::mail::{MailKind, PostLoginRedirect};
 use janua_actors::proposal::{PreparedCommand, ProofOfWork, ProtectedAction};
+use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use janua_actors::context::Context;
 use janua_actors::error::{Detail, RequestError};
 use janua_actors::outbox::TextMessage;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::{CachedTenant, TenantRef};
 use janua_state::features::phones::{Confirm, SendCode};

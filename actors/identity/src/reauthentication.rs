@@ -1,7 +1,7 @@
 //! Checks that protect sensitive actions from a stolen session.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::{Permit, TenantRef};
 use janua_services::hashing::Plaintext;

@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::tenant::{LimitKey, Permit};
 use janua_base::ids::UserId;
 use janua_ldap_state::LdapConnection;
@@ -72,7 +72,7 @@ impl Ldap<'_> {
     /// Invariant: a directory that delays only its rejections does not disable the lockout.
     fn count_late_rejection(self, context: Context, mut client: Client, end: EndAttempt) {
         let tenant = self.tenant.clone();
-        janua_actors::payer::spawn(async move {
+        janua_actors::request::payer::spawn(async move {
             if let Ok(_slot) = Ldap::of(&tenant).slot().await
                 && client
                     .bind_result(LATE_RESULT)

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use futures::future::{BoxFuture, join_all};
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::extension::{Directory, DirectoryLogin};
+use janua_actors::request::context::Context;
 use janua_actors::tenant::{Permit, TenantRef};
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;

@@ -1,8 +1,8 @@
 //! Management of the LDAP connections of a tenant.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{PreparedCommand, text};
+use janua_actors::request::context::Context;
 use janua_actors::tenant::LimitKey;
 use janua_base::encryption::Encrypted;
 use janua_base::secret::SecretHash;

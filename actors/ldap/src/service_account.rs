@@ -108,7 +108,7 @@ impl Ldap<'_> {
             return Ok(open.await?);
         }
         // The task records a rejection even if the caller has left.
-        let task = janua_actors::payer::spawn(async move {
+        let task = janua_actors::request::payer::spawn(async move {
             let opened = open.await;
             let is_rejected = matches!(opened, Err(LdapError::ServiceBind { .. }));
             *guard = Some(LastBind {

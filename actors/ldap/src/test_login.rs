@@ -1,7 +1,7 @@
 //! The test of a connection: the steps of a login, without an account or a session.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_base::ids::UserId;
 use janua_ldap_state::{LdapConnection, LdapConnectionId};
 use janua_services::hashing::Plaintext;
@@ -53,7 +53,7 @@ impl Ldap<'_> {
     ) -> Result<Vec<TestStep>, RequestError> {
         let connection = self.get(id).await?;
         let (tenant, context, slot) = (self.tenant.clone(), context.for_step(), self.slot().await?);
-        let task = janua_actors::payer::spawn(async move {
+        let task = janua_actors::request::payer::spawn(async move {
             let _slot = slot;
             let mut test = Test { ldap: Ldap::of(&tenant), steps: Vec::new() };
             match Box::pin(test.run(&context, connection, name.trim(), &password)).await {

@@ -2,8 +2,8 @@
 
 use std::ops::ControlFlow;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::UserId;
 use janua_base::payer::Payer;

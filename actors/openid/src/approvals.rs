@@ -1,8 +1,8 @@
 //! The steps of an authorization request that read or change records.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_openid_state::{

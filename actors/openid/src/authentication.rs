@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use janua_actors::context::Context;
+use janua_actors::request::context::Context;
 use janua_base::secret::{Secret, SecretHash};
 use janua_openid_state::{AuthMethod, Client};
 use serde::Deserialize;

@@ -1,7 +1,7 @@
 //! Metadata of self-registered clients (RFC 7591 §2), from a registration or a document.
 
-use janua_actors::context::Context;
 use janua_actors::error::{Detail, RequestError};
+use janua_actors::request::context::Context;
 use janua_base::secret::Secret;
 use janua_base::url_source::UrlSource;
 use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};

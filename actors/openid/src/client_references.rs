@@ -1,7 +1,7 @@
 //! The resources of the tenant that the settings of a client name.
 
-use janua_actors::custom_claims;
 use janua_actors::error::RequestError;
+use janua_actors::tokens::custom_claims;
 use janua_openid_state::{
     ClientResource, ClientSettings, ExchangeRule, ResourceServer, TrustedIssuer,
 };

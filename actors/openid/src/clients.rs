@@ -2,9 +2,9 @@
 
 use std::ops::ControlFlow;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
+use janua_actors::request::context::Context;
 use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::network::Network;

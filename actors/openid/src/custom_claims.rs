@@ -2,10 +2,10 @@
 
 use std::borrow::Cow;
 
-use janua_actors::custom_claims::{
+use janua_actors::error::RequestError;
+use janua_actors::tokens::custom_claims::{
     ClaimInputs, ClaimResults, CustomClaims, MAX_OUTPUT_BYTES, TokenKind,
 };
-use janua_actors::error::RequestError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_openid_state::{Client, ClientSettings, LiveFamily, ResourceServer, UserClaims, scopes};
 use janua_state::frame::command::Rejection;

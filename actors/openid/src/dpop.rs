@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use janua_actors::context::Context;
+use janua_actors::request::context::Context;
 use janua_openid_state::SpendInLogin;
 use janua_services::upstream::jws::ProviderKeys;
 use serde::Deserialize;

@@ -1,7 +1,7 @@
 //! Token exchange (RFC 8693): a client obtains a token for another API, on behalf of a user.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_base::codec;
 use janua_openid_state::{
     Denial, Exchange, FamilyKey, LiveExchange, LiveFamily, UserClaims, Verdict, scopes,

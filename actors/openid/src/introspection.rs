@@ -1,8 +1,8 @@
 //! Introspection (RFC 7662) and revocation (RFC 7009) of tokens. The form of a token identifies its kind.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{

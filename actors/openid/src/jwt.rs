@@ -2,9 +2,9 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{Spend, SpentId};

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::tokens::algorithm_name;
 use janua_base::ids::TenantNumber;
 use janua_openid_state::{AddKeys, Client, IssuerKeys};

@@ -1,7 +1,7 @@
 //! The provider of a tenant with `issuerPath`, which stands in for a realm of Keycloak.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_openid_state::{Client, Family};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::sessions::LogOut;

@@ -2,11 +2,11 @@
 
 use std::ops::ControlFlow;
 
-use janua_actors::context::Context;
-use janua_actors::custom_claims;
-use janua_actors::custom_claims::TokenKind;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::settings::Settings;
+use janua_actors::tokens::custom_claims;
+use janua_actors::tokens::custom_claims::TokenKind;
 use janua_base::error::StorageError;
 use janua_openid_state::{
     CreateResourceServer, ResourceServer, ResourceServerId, Scope, UpdateResourceServer,

@@ -1,7 +1,7 @@
 //! The claims `realm_access` and `resource_access`, and their audiences.
 
-use janua_actors::custom_claims::{MAX_CLAIMS, is_name};
 use janua_actors::error::RequestError;
+use janua_actors::tokens::custom_claims::{MAX_CLAIMS, is_name};
 use janua_openid_state::{GroupRole, RoleClaim, RoleClaimName, RoleClaims};
 use janua_state::identity::groups::is_in_claims;
 use janua_state::identity::tenants::claims::ClaimTarget;

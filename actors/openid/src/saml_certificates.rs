@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;

@@ -1,7 +1,7 @@
 //! Rules for a client with `saml`.
 
-use janua_actors::custom_claims::MAX_CLAIMS;
 use janua_actors::error::{Detail, REQUIRED, RequestError};
+use janua_actors::tokens::custom_claims::MAX_CLAIMS;
 use janua_expressions::Expression;
 use janua_openid_state::{ClientSettings, Saml, SamlAttribute};
 use janua_saml::identity_provider::Application;

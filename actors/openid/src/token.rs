@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::pkce;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
+use janua_actors::request::pkce;
 use janua_actors::tokens::TokenDigest;
 use janua_base::ids::SessionId;
 use janua_base::refresh_token::{RefreshToken, TokenSecrets};

@@ -2,8 +2,8 @@
 
 use std::ops::ControlFlow;
 
-use janua_actors::context::Context;
 use janua_actors::error::{REQUIRED, RequestError};
+use janua_actors::request::context::Context;
 use janua_base::url_source::UrlSource;
 use janua_openid_state::{
     KeySource, TrustedIssuer, TrustedIssuerId, UpdateTrustedIssuer, same_identifier,

@@ -15,6 +15,7 @@ use janua_base::rate::{Counter, Rate};
 use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::SharedClock;
+use janua_services::counters::Counters;
 use janua_state::frame::administrator::Role;
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::{Class, Rejection};
@@ -22,7 +23,6 @@ use janua_state::frame::level::{Bucket, Level};
 use janua_state::frame::view::View;
 use janua_state::space::TenantStorage;
 
-use crate::counters::Counters;
 use crate::runtime::LocalNode;
 use crate::tenant::TenantRef;
 

@@ -16,10 +16,10 @@ use janua_state::identity::users::RecordActivity;
 
 use super::capacity::Window;
 use super::{Grant, Ticket};
-use crate::bootstrap::Bootstrap;
-use crate::context::Context;
+use crate::cluster::bootstrap::Bootstrap;
 use crate::error::RequestError;
 use crate::fixture::start_runtime;
+use crate::request::context::Context;
 use crate::runtime::Runtime;
 use crate::tenant::{LimitKey, TenantRef};
 
@@ -152,7 +152,11 @@ async fn a_full_queue_loses_no_failed_attempt() {
         drop((flood, blocked));
     };
     let _ = tokio::join!(
-        crate::payer::scope(sender, None, fixture.tenant.record_failure(&context, &command)),
+        crate::request::payer::scope(
+            sender,
+            None,
+            fixture.tenant.record_failure(&context, &command)
+        ),
         release
     );
     assert_eq!(fixture.position(), before + 1, "and cancelled commands are not written");

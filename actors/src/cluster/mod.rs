@@ -3,6 +3,7 @@
 //! This file has the changes by an operator. Each is proposed with its principal, for the audit log.
 
 pub mod backup;
+pub mod bootstrap;
 pub mod certificates;
 pub mod load;
 pub mod moves;
@@ -15,8 +16,8 @@ use janua_base::secret::Secret;
 use janua_state::cluster::Cluster;
 use janua_state::frame::command::Command;
 
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::runtime::Runtime;
 
 impl Runtime {

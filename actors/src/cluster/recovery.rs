@@ -7,6 +7,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::payer::Payer;
 use janua_base::records::Records;
 use janua_state::cluster::copies::{Content, Correction, Inventories, TenantCopy};
 use janua_state::cluster::recovery::{EndReindex, IndexTenant, PendingReindex, Reinstate};
@@ -21,12 +22,11 @@ use tokio::sync::Mutex;
 
 use crate::error::RequestError;
 use crate::gateway::Kind;
-use crate::hosts::Hosts;
+use crate::routing::hosts::Hosts;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::erasure;
 use crate::tokens;
-use janua_base::payer::Payer;
 
 /// Maximum number of sessions that one command ends.
 const AT_ONCE: u32 = 500;

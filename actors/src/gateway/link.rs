@@ -171,7 +171,7 @@ impl PeerLink {
         let permit = self.calls.try_acquire().map_err(|_| CallError::Busy)?;
         let free_bytes = MAX_BYTES.saturating_sub(self.bytes.load(Ordering::Relaxed));
         let free = self.calls.available_permits().min(free_bytes / BYTES_PER_PLACE);
-        let (sender, mut places) = (crate::payer::current().0, self.places.lock());
+        let (sender, mut places) = (crate::request::payer::current().0, self.places.lock());
         let held = places.entry(sender).or_default();
         if sender != Party::Backend && *held > free * PER_FREE_PLACE {
             return Err(CallError::Busy);

@@ -51,8 +51,8 @@ use self::link::PeerLink;
 pub use self::receiving_node::ReceivingNode;
 use crate::cluster::moves::release::report_copy;
 use crate::cluster::recovery;
-use crate::context::Operation;
 use crate::error::RequestError;
+use crate::request::context::Operation;
 use crate::runtime::LocalNode;
 use crate::{mail, session};
 

@@ -229,7 +229,8 @@ async fn one_sender_leaves_calls_for_others() {
     let pair = pair().await;
     pair.worker.cancel_call.forget_permits(Semaphore::MAX_PERMITS);
     let visitor = |last: u8| Party::Network(Network::of([192, 0, 2, last].into()));
-    let call = |last| Box::pin(crate::payer::scope(visitor(last), None, pair.call("x", LONG)));
+    let call =
+        |last| Box::pin(crate::request::payer::scope(visitor(last), None, pair.call("x", LONG)));
     let mut flood: Vec<_> = (0..link::MAX_CALLS).map(|_| call(1)).collect();
     flood.retain_mut(|call| futures::FutureExt::now_or_never(call).is_none());
     assert!(futures::poll!(call(2)).is_pending());

@@ -7,13 +7,13 @@ use janua_base::ids::MessageId;
 use janua_base::timestamp::Timestamp;
 use janua_services::smtp;
 use janua_services::texts::{Catalogue, MailTexts, Texts, count, fill};
+use janua_services::theme::Colour;
 use janua_state::identity::users::User;
 use serde_json::{Value, json};
 
 use super::message::MailContent;
 use crate::error::RequestError;
 use crate::settings::{Mail, Settings};
-use crate::theme::Colour;
 
 /// Sender, if neither the tenant nor the deployment configures one.
 const SENDER: &str = "Janua <no-reply@localhost>";

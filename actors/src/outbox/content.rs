@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
 use crate::error::RequestError;
-use crate::recent_traces::DeliveryCause;
+use crate::proposal::recent_traces::DeliveryCause;
 use crate::tenant::TenantRef;
 
 impl TenantRef {

@@ -12,9 +12,9 @@ use quick_cache::sync::Cache;
 
 use super::queue::SLOTS;
 use super::text_message;
-use crate::context::Context;
 use crate::error::RequestError;
 use crate::mail::{Rendered, TenantMailer};
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 use crate::tenant::{CachedTenant, TenantInner, TenantRef};
 

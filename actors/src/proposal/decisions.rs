@@ -5,9 +5,9 @@ use janua_state::frame::command::{Outcome, Proposal, Rejection};
 use janua_state::frame::decision::Decisions;
 
 use crate::admission::Ticket;
-use crate::context::Context;
 use crate::error::RequestError;
 use crate::extension::DecisionSource;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 use crate::tenant::TenantRef;
 

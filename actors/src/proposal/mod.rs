@@ -5,7 +5,9 @@
 
 mod command;
 mod decisions;
+mod jobs;
 mod proof_of_work;
+pub mod recent_traces;
 
 use std::sync::Arc;
 
@@ -27,9 +29,9 @@ pub use self::command::{AcceptedCommand, PreparedCommand};
 pub(crate) use self::proof_of_work::RecentRequests;
 pub use self::proof_of_work::{ProofOfWork, ProtectedAction};
 use crate::admission::{Billing, Ticket};
-use crate::context::Context;
 use crate::error::RequestError;
-use crate::recent_traces::DeliveryCause;
+use crate::proposal::recent_traces::DeliveryCause;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::{LimitKey, Permit, TenantRef};

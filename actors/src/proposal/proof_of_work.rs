@@ -12,8 +12,8 @@ use janua_state::frame::command::{Rejection, Reply};
 use janua_state::frame::proof_of_work::SolvedChallenge;
 
 use super::{AcceptedCommand, PreparedCommand};
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::settings::BotProtection;
 use crate::tenant::TenantRef;
 

@@ -1,5 +1,7 @@
 //! Handle of the actors of a node. Errors name the shard of a tenant that another node leads.
 
+mod deliveries;
+mod health;
 mod options;
 
 use std::net::SocketAddr;
@@ -30,30 +32,30 @@ use ractor::ActorRef;
 
 pub use self::options::Options;
 use crate::admission::{AdmissionOptions, Budgets};
-use crate::api_keys::KeyUses;
 use crate::cluster::backup::{ActiveBackups, Schedule};
 use crate::cluster::certificates::{AcmeOptions, CertificateState};
 use crate::cluster::load::Meters;
 use crate::cluster::moves::{ActiveMoves, Moves};
 use crate::cluster::recovery::require_not_lost;
-use crate::custom_claims::ClaimCache;
 use crate::error::RequestError;
-use crate::event_notifier::EventNotifier;
+use crate::events::notifier::EventNotifier;
+use crate::events::open_streams::OpenStreams;
 use crate::extension::Extension;
 use crate::gateway::{Gateway, Links};
-use crate::hosts::HostCache;
 use crate::mail::{self, MailHealth, MailLimits};
-use crate::open_streams::OpenStreams;
 use crate::outbox::OutboxSenderMessage;
-use crate::recent_traces::RecentTraces;
+use crate::proposal::recent_traces::RecentTraces;
 use crate::replica_reads::ReadBatches;
 use crate::replica_reads::scope::{self, ScopedClock};
+use crate::request::api_keys::KeyUses;
 use crate::routing::RemoteTenants;
+use crate::routing::hosts::HostCache;
 use crate::session::{ActiveSession, SessionActors};
 use crate::settings::{Catalogues, Settings};
 use crate::shard::ShardHandles;
 use crate::supervisor::{Supervisor, SupervisorMessage};
 use crate::tenant::{Mailboxes, Scans, TenantInner, TenantRef};
+use crate::tokens::custom_claims::ClaimCache;
 use crate::tokens::{SignaturePool, TokenCache};
 
 /// State that all actors of a node share.

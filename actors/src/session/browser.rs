@@ -13,8 +13,8 @@ use janua_state::identity::sessions::{
 };
 use zeroize::Zeroizing;
 
-use crate::context::{Context, HostedLogin};
 use crate::error::RequestError;
+use crate::request::context::{Context, HostedLogin};
 use crate::runtime::SessionCaller;
 use crate::session::Usage;
 use crate::tenant::TenantRef;

@@ -25,8 +25,8 @@ pub use self::rights::PresentRights;
 pub use self::tokens::{LoggedIn, Tokens};
 pub(crate) use self::watch::serve_watcher;
 pub use self::watch::{SessionKey, SessionWatch};
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::tenant::TenantRef;
 
 /// The effect of a request on the activity of its session.

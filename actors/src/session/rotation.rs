@@ -8,9 +8,9 @@ use janua_state::identity::applications::ApplicationId;
 use janua_state::identity::sessions::{Claims, Refresh};
 
 use super::registry::Demand;
-use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;
+use crate::request::context::Context;
 use crate::session::Tokens;
 use crate::tenant::TenantRef;
 use crate::tokens::key_of;

@@ -12,10 +12,10 @@ use janua_state::identity::users::{Activity, NewUser, Registration};
 use tokio::time::{sleep, timeout};
 
 use super::registry::Demand;
-use crate::bootstrap::Bootstrap;
-use crate::context::{Context, DeviceInfo};
+use crate::cluster::bootstrap::Bootstrap;
 use crate::fixture::start_runtime;
 use crate::mail::{MailKind, PostLoginRedirect};
+use crate::request::context::{Context, DeviceInfo};
 use crate::runtime::{Runtime, SessionCaller};
 use crate::session::Tokens;
 

@@ -18,11 +18,11 @@ use janua_state::identity::users::Profile;
 use sha2::{Digest, Sha256};
 
 use super::SessionCookie;
-use crate::context::{Context, DeviceInfo};
-use crate::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
 use crate::error::RequestError;
+use crate::request::context::{Context, DeviceInfo};
 use crate::runtime::Runtime;
 use crate::tenant::TenantRef;
+use crate::tokens::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
 use crate::tokens::{OrganizationClaims, TokenDigest, with_issue_of};
 
 /// Tokens of a session, as its client receives them.

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::open_streams::StreamPermit;
 use bytes::Bytes;
 use futures::{StreamExt, stream};
 use janua_base::codec;
@@ -21,9 +20,10 @@ use tokio::time::{Instant, sleep};
 
 use super::actor::{IDLE, SessionMessage};
 use super::registry::Demand;
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::events::open_streams::StreamPermit;
 use crate::gateway::{Kind, ReplyContent};
+use crate::request::context::Context;
 use crate::routing::Leader;
 use crate::runtime::{LocalNode, Runtime, SessionCaller};
 use crate::tenant::TenantRef;

@@ -1,11 +1,11 @@
 //! Appearance of a tenant's hosted pages and mails.
 
 use janua_services::outbound::is_loopback;
+use janua_services::theme::Colour;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
 use crate::error::RequestError;
-use crate::theme::Colour;
 
 /// Maximum length of a URL, in bytes. Every page contains it.
 const MAX_URL_LENGTH: usize = 2048;

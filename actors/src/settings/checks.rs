@@ -11,7 +11,7 @@ use super::branding::check_link;
 use super::{MAX_ACCESS_TTL, Passwords, Registration, Settings, UpstreamProvider};
 use crate::error::RequestError;
 use crate::mail;
-use crate::redirect::{self, is_listable};
+use crate::settings::redirect::{self, is_listable};
 
 /// Maximum length of the audience of access tokens, in bytes.
 const MAX_AUDIENCE_LENGTH: usize = 256;

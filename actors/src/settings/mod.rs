@@ -378,6 +378,7 @@ mod checks;
 mod group_mapping;
 mod mail;
 mod policy;
+pub mod redirect;
 mod secrets;
 mod sections;
 #[cfg(test)]

@@ -36,7 +36,7 @@ impl State {
 mod tests {
     use janua_base::ids::TenantNumber;
 
-    use crate::bootstrap::Bootstrap;
+    use crate::cluster::bootstrap::Bootstrap;
     use crate::error::RequestError;
     use crate::fixture::start_runtime;
     use crate::tenant::LimitKey;

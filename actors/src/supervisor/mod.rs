@@ -16,14 +16,14 @@ use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::oneshot;
 
 use self::sweeper::Sweeper;
-use crate::api_keys::KeyUses;
 use crate::cluster::moves::Moves;
 use crate::cluster::recovery::RecoveryJobs;
 use crate::cluster::{backup, certificates, load};
-use crate::context::Context;
 use crate::error::RequestError;
 use crate::extension::Extension;
 use crate::outbox::OutboxSender;
+use crate::request::api_keys::KeyUses;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 use crate::tenant::{Mailbox, TenantActor, TenantInner, TenantRef, erasure};
 
@@ -310,7 +310,7 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bootstrap::Bootstrap;
+    use crate::cluster::bootstrap::Bootstrap;
     use crate::fixture::start_runtime;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

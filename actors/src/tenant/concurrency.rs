@@ -9,13 +9,13 @@ use std::collections::{HashMap, VecDeque};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use janua_base::payer::Party;
 use janua_base::secret::SecretHash;
 use ractor::ActorRef;
 use tokio::sync::oneshot;
 
 use super::{TenantMessage, TenantRef};
 use crate::error::RequestError;
-use janua_base::payer::Party;
 
 /// Maximum number of requests of a tenant that wait for its permits.
 const MAX_WAITING: usize = 8192;
@@ -146,7 +146,7 @@ impl TenantRef {
     /// Waits for a permit of `key`, which admits `max` requests at the same time.
     pub fn enter(&self, key: LimitKey, max: usize) -> BoxFuture<'_, Result<Permit, RequestError>> {
         Box::pin(async move {
-            let sender = crate::payer::current().0;
+            let sender = crate::request::payer::current().0;
             let permit = self
                 .send(|permit| TenantMessage::RequestPermit { key, max, sender, permit })
                 .await?;
@@ -161,7 +161,7 @@ mod tests {
     use janua_base::ids::{TenantNumber, UserId};
 
     use super::*;
-    use crate::bootstrap::Bootstrap;
+    use crate::cluster::bootstrap::Bootstrap;
     use crate::fixture::start_runtime;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -179,7 +179,7 @@ mod tests {
         let error = surplus.err();
         assert!(matches!(error, Some(RequestError::Overloaded { .. })), "{error:?}");
         let mut quiet =
-            Box::pin(crate::payer::scope(Party::User(UserId::new(1, 1)), None, enter()));
+            Box::pin(crate::request::payer::scope(Party::User(UserId::new(1, 1)), None, enter()));
         assert!(futures::FutureExt::now_or_never(&mut quiet).is_none());
         drop((first, others.remove(0)));
         assert!(quiet.await.is_ok(), "it waits for one request of the other sender");

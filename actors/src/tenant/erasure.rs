@@ -13,8 +13,8 @@ use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::{Erase, Suspension, Tenant};
 
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 
 /// Maximum number of records that one command erases, so that no other command waits long.

@@ -10,8 +10,8 @@ use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
 
 use super::TenantRef;
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::runtime::Runtime;
 
 /// Number of slots of a node. A tenant itself can hold two, an organization or a user one.
@@ -89,7 +89,7 @@ mod tests {
     use janua_base::ids::UserId;
 
     use super::*;
-    use crate::bootstrap::Bootstrap;
+    use crate::cluster::bootstrap::Bootstrap;
     use crate::fixture::start_runtime;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

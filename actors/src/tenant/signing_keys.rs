@@ -4,8 +4,8 @@ use janua_state::frame::command::Rejection;
 use janua_state::identity::tenants::{RotateSigningKey, SigningKey};
 use serde_json::Value;
 
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::settings::MAX_ACCESS_TTL;
 use crate::tenant::{CachedTenant, TenantRef};
 

@@ -3,6 +3,7 @@
 
 mod authentication;
 mod cache;
+pub mod custom_claims;
 mod keys;
 mod organization;
 mod signatures;

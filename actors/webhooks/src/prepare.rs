@@ -1,7 +1,7 @@
 //! Validation of the fields of a webhook, and the commands that store them.
 
-use janua_actors::context::Context;
 use janua_actors::error::{Detail, RequestError};
+use janua_actors::request::context::Context;
 use janua_base::encryption::Key;
 use janua_base::secret::{Secret, SecretHash};
 use janua_identity::organizations::Organizations;

@@ -168,7 +168,7 @@ async fn log_in(
 ) -> Result<Data<PasskeyLogIn>, Error> {
     let context = call.login_context(body.device_token.as_deref());
     let signed = body.read()?;
-    let device = janua_actors::context::DeviceInfo::default();
+    let device = janua_actors::request::context::DeviceInfo::default();
     let result = Passkeys::of(call.tenant()?).log_in(&context, &signed, &device).await?;
     let (profile, session, progress) = LoginProgress::split(result);
     Ok(Data(PasskeyLogIn {

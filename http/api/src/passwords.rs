@@ -1,8 +1,8 @@
 //! Registration and login with a password.
 
 use garde::Validate;
-use janua_actors::context;
 use janua_actors::mail::PostLoginRedirect;
+use janua_actors::request::context;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_base::username::LoginName;

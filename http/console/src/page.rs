@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::header::SET_COOKIE;
 use http::{HeaderMap, HeaderValue, StatusCode};
-use janua_actors::context::{Context, HostedLogin};
+use janua_actors::request::context::{Context, HostedLogin};
 use janua_actors::session::{LoggedIn, MAX_COOKIE_LIFETIME, SessionCookie};
 use janua_http::browser::language;
 use janua_http::call::Call;

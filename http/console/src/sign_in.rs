@@ -2,7 +2,7 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_actors::context::DeviceInfo;
+use janua_actors::request::context::DeviceInfo;
 use janua_actors::session::LoggedIn;
 use janua_base::secret::Secret;
 use janua_base::username::LoginName;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use janua_actors::error::RequestError;
-use janua_actors::pkce;
+use janua_actors::request::pkce;
 use janua_base::ids::UserId;
 use janua_base::pkce::Challenge;
 use janua_openid_actors::{

@@ -4,9 +4,9 @@
 
 use http::StatusCode;
 use janua_actors::error::RequestError;
-use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::Usage;
+use janua_actors::settings::redirect::ReturnUrl;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::Secret;
 use janua_http::call::Call;

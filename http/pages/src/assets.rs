@@ -4,13 +4,13 @@
 use std::sync::LazyLock;
 
 use bytes::Bytes;
-use janua_actors::theme::Colour;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::document::Document;
 use janua_http::response::output::Raw;
+use janua_services::theme::Colour;
 
 use crate::icons::Icon;
 

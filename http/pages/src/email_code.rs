@@ -2,7 +2,7 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_actors::context::Context;
+use janua_actors::request::context::Context;
 use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
 use janua_http::call::Call;

@@ -2,15 +2,15 @@
 
 use http::StatusCode;
 use http::header::{ACCEPT, ALLOW, RETRY_AFTER};
-use janua_actors::redirect::NOT_LISTED;
 use janua_actors::settings::Settings;
-use janua_actors::unlisted;
+use janua_actors::settings::redirect::NOT_LISTED;
 use janua_http::app::App;
 use janua_http::browser::language;
 use janua_http::endpoint::{Access, Endpoint};
 use janua_http::error::{Code, Error};
 use janua_http::request::request_head::RequestHead;
 use janua_http::response::output::Response;
+use janua_services::unlisted;
 use janua_state::frame::command::Rejection;
 
 use super::frame::Frame;

@@ -2,8 +2,8 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_actors::context::DeviceInfo;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::DeviceInfo;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};

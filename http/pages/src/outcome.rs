@@ -2,9 +2,9 @@
 
 use http::header::REFRESH;
 use http::{HeaderValue, StatusCode};
-use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::{MAX_COOKIE_LIFETIME, SessionCookie};
+use janua_actors::settings::redirect::ReturnUrl;
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::response::output::{Raw, Response};

@@ -4,10 +4,8 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use http::header::ORIGIN;
-use janua_actors::context::DeviceInfo;
+use janua_actors::request::context::DeviceInfo;
 use janua_actors::session::SessionCookie;
-use janua_actors::unlisted;
-use janua_actors::webauthn::{AssertionResponse, AttestationResponse};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -18,6 +16,8 @@ use janua_http::types::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
 use janua_identity::passkeys::{PasskeyOwner, Passkeys};
+use janua_services::unlisted;
+use janua_services::webauthn::{AssertionResponse, AttestationResponse};
 use janua_state::identity::users::Passkey;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

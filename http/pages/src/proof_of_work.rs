@@ -1,8 +1,8 @@
 //! Challenges for the forms that `botProtection` covers. The script fetches one when a form is submitted, so none
 //! expires while the visitor types.
 
-use janua_actors::context::Context;
 use janua_actors::proposal::{ProofOfWork, ProtectedAction};
+use janua_actors::request::context::Context;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::Error;

@@ -3,11 +3,10 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::context::DeviceInfo;
 use janua_actors::extension::WaitingClient;
+use janua_actors::request::context::DeviceInfo;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
-use janua_actors::theme::Colour;
 use janua_base::ids::ConnectionId;
 use janua_base::username::LoginName;
 use janua_http::call::Call;
@@ -21,6 +20,7 @@ use janua_identity::passwords::{Credentials, Passwords};
 use janua_identity::single_sign_on::Connections;
 use janua_identity::upstream::UpstreamLogins;
 use janua_identity::users::Users;
+use janua_services::theme::Colour;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

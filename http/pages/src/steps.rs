@@ -2,7 +2,7 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_actors::context::DeviceInfo;
+use janua_actors::request::context::DeviceInfo;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};

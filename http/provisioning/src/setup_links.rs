@@ -2,7 +2,7 @@
 
 use futures::future::BoxFuture;
 use garde::Validate;
-use janua_actors::context::Context;
+use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;

@@ -4,7 +4,7 @@
 //! and the API needs a header that no form can send. Pages below `/console/` have a token in their forms instead.
 
 use http::{HeaderMap, HeaderName, HeaderValue};
-use janua_actors::administrators::AdministratorCaller;
+use janua_actors::request::administrators::AdministratorCaller;
 use janua_actors::session::Usage;
 use janua_base::secret::Secret;
 

@@ -16,9 +16,9 @@ use std::time::Duration;
 
 use http::HeaderMap;
 use http::header::AUTHORIZATION;
-use janua_actors::administrators::AdministratorCaller;
-use janua_actors::api_keys::ApiKeyCaller;
 use janua_actors::error::{RequestError, VerifiedCredentials};
+use janua_actors::request::administrators::AdministratorCaller;
+use janua_actors::request::api_keys::ApiKeyCaller;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::Usage;
 use janua_actors::settings::Settings;

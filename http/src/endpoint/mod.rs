@@ -365,7 +365,7 @@ impl Endpoint {
         body: Bytes,
     ) -> impl Future<Output = Result<Response, Error>> + use<> {
         let (party, parent) = call.payer();
-        janua_actors::payer::scope(
+        janua_actors::request::payer::scope(
             party,
             parent,
             if body.len() < LARGE_BODY {

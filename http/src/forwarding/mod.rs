@@ -254,7 +254,7 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         let sender = Party::Network(Network::of(self.request.client));
         let replied = tokio::select! {
             biased;
-            replied = janua_actors::payer::scope(sender, None, async {
+            replied = janua_actors::request::payer::scope(sender, None, async {
                 if lines {
                     let mut body = OutgoingBody(self.body, settings);
                     gateway.forward_chunks(peer, head, &mut body, left).await

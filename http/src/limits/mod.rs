@@ -9,11 +9,11 @@ pub mod visitors;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use janua_actors::counters::Counters;
 pub use janua_base::rate;
 use janua_base::rate::Counter;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::SharedClock;
+use janua_services::counters::Counters;
 use serde::{Deserialize, Serialize};
 
 use crate::endpoint::Limit;

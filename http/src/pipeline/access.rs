@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use http::{HeaderMap, HeaderName};
-use janua_actors::administrators::AdministratorCaller;
+use janua_actors::request::administrators::AdministratorCaller;
 use janua_base::ids::OrganizationId;
 use janua_state::frame::administrator::Role;
 use janua_state::frame::command::Rejection;

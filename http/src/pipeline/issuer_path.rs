@@ -5,7 +5,7 @@
 
 use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Uri};
-use janua_actors::hosts::Hosts;
+use janua_actors::routing::hosts::Hosts;
 use janua_state::cluster::hosts::TenantHost;
 
 use crate::app::App;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use http::header::{HOST, LOCATION, SET_COOKIE};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, StatusCode, Uri};
-use janua_actors::hosts::Hosts;
+use janua_actors::routing::hosts::Hosts;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantId;
 use janua_base::secret::{Purpose, Secret};

@@ -2,7 +2,7 @@
 //! apply it.
 
 use http::{HeaderMap, HeaderName, Method};
-use janua_actors::context::ClientIdempotencyKey;
+use janua_actors::request::context::ClientIdempotencyKey;
 use sha2::{Digest, Sha256};
 
 use crate::caller::Caller;

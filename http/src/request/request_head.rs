@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use http::{HeaderMap, HeaderValue, Method, Uri};
-use janua_actors::context::Operation;
+use janua_actors::request::context::Operation;
 
 use crate::app::Listener;
 

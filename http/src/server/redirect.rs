@@ -4,7 +4,7 @@ use http::header::{HOST, LOCATION};
 use http::request::Parts;
 use http::{HeaderValue, StatusCode};
 use janua_actors::cluster::certificates::Certificates;
-use janua_actors::hosts::Hosts;
+use janua_actors::routing::hosts::Hosts;
 use janua_state::identity::tenants::host_of;
 use tokio::time::timeout;
 use url::Url;

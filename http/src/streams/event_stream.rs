@@ -13,7 +13,7 @@ use futures::{StreamExt, stream};
 use http::header::CONTENT_TYPE;
 use http::{Extensions, HeaderName, HeaderValue};
 use janua_actors::error::RequestError;
-use janua_actors::event_stream::{EventStream, StreamRequest};
+use janua_actors::events::stream::{EventStream, StreamRequest};
 use janua_state::frame::event::{Event, EventType};
 use janua_state::identity::audit;
 use utoipa::openapi::schema::{SchemaType, Type};

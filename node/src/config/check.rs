@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-use janua_actors::redirect::is_listable;
+use janua_actors::settings::redirect::is_listable;
 use janua_base::ids::TenantId;
 use janua_http::server::tls_expiry;
 use janua_http::settings::TlsFiles;

@@ -17,7 +17,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use janua_actors::bootstrap::{Bootstrap, ClusterSecrets, cluster_exists};
+use janua_actors::cluster::bootstrap::{Bootstrap, ClusterSecrets, cluster_exists};
 use janua_actors::gateway::MemberLinks;
 use janua_actors::runtime::Runtime;
 use janua_base::encryption::Key;

@@ -1,8 +1,8 @@
 //! Events behind a position, for polling and for streams.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::event_stream::StreamRequest;
+use janua_actors::events::stream::StreamRequest;
+use janua_actors::request::context::Context;
 use janua_engine::View as ShardView;
 use janua_state::features::audit::{EventBatch, EventFilter};
 use janua_state::frame::authorization::Authorization;

@@ -1,11 +1,11 @@
 //! Completion of a login with a second factor.
 
-use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::webauthn::AssertionResponse;
+use janua_actors::request::context::{Context, DeviceInfo};
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
+use janua_services::webauthn::AssertionResponse;
 use janua_state::features::mfa::{Disown, EnrollAtLogin, NewFactor, Proof, VerifySecondFactor};
 use janua_state::features::passkeys::CeremonyPurpose;
 use janua_state::frame::command::Rejection;

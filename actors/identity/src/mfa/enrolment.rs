@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::personal_data::SecondFactors;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::SessionCookie;
 use janua_base::encryption::Encrypted;
@@ -15,6 +14,7 @@ use janua_services::hashing::Plaintext;
 use janua_state::features::mfa::{
     Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, Totp, VERIFICATION_TTL,
 };
+use janua_state::features::personal_data::SecondFactors;
 use janua_state::frame::command::Rejection;
 use zeroize::Zeroizing;
 

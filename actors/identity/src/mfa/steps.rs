@@ -1,11 +1,11 @@
 //! The steps of an unfinished login: enrolment of a factor, a new password, and acceptance of the terms.
 
-use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::webauthn::AttestationResponse;
+use janua_actors::request::context::{Context, DeviceInfo};
 use janua_base::secret::{Secret, SecretHash};
 use janua_services::hashing::Plaintext;
+use janua_services::webauthn::AttestationResponse;
 use janua_state::features::mfa::{EnrollAtLogin, NewFactor, PrepareAppAtLogin};
 use janua_state::features::passkeys::CeremonyPurpose;
 use janua_state::frame::command::Rejection;

@@ -1,7 +1,7 @@
 //! Features of organizations, for pages and for checks before outgoing calls. The commands decide again.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_state::frame::feature_set::Features;
 
 use super::Organizations;

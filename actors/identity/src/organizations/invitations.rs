@@ -3,10 +3,10 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::mail::{InvitationText, sender_text};
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::{Context, DeviceInfo};
 use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Registration;
 use janua_actors::tenant::{LimitKey, TenantRef};

@@ -1,7 +1,7 @@
 //! Creation, changes and deletion of organizations.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Creation;
 use janua_base::ids::{OrganizationId, UserId};

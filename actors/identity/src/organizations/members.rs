@@ -1,7 +1,7 @@
 //! Members of organizations.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::command::Rejection;

@@ -1,8 +1,8 @@
 //! Selection of the organization in which a session acts.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;

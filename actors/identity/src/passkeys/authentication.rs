@@ -1,11 +1,11 @@
 //! Login by passkey.
 
-use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::webauthn::{AssertionResponse, LogInOptions};
+use janua_actors::request::context::{Context, DeviceInfo};
 use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
+use janua_services::webauthn::{AssertionResponse, LogInOptions};
 use janua_state::features::passkeys::{
     AllowedUser, Assertion, CeremonyPurpose, LogIn, POSSIBLE_CLONE,
 };

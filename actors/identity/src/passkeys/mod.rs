@@ -7,9 +7,9 @@ mod relying_party;
 
 pub use authentication::PasskeyOwner;
 pub use foreign::ForeignPasskey;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::{LimitKey, Permit, TenantRef};
 use janua_base::ids::{CredentialId, UserId};

@@ -1,14 +1,14 @@
 //! Registration of passkeys.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::SessionCookie;
-use janua_actors::webauthn::{AttestationResponse, RegistrationOptions};
 use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::{Secret, SecretHash};
 use janua_services::hashing::Plaintext;
+use janua_services::webauthn::{AttestationResponse, RegistrationOptions};
 use janua_state::features::passkeys::{CeremonyPurpose, Register};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::sessions::Step;

@@ -3,9 +3,9 @@
 mod attempt;
 mod policy;
 
-use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::{Context, DeviceInfo};
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantNumber;

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use janua_actors::error::RequestError;
-use janua_actors::organization_selection::SELECTOR;
+use janua_actors::request::organization_selection::SELECTOR;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::named_enum;

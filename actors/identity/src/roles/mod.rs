@@ -4,8 +4,8 @@ mod check;
 mod resources;
 
 pub use check::{DenialReason, PermissionCheck, PermissionResult};
-use janua_actors::context::Context;
 use janua_actors::error::{Detail, RequestError};
+use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};

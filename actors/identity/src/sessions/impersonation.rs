@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::redirect::{self, ReturnUrl};
+use janua_actors::request::context::{Context, DeviceInfo};
 use janua_actors::session::SessionCookie;
+use janua_actors::settings::redirect::{self, ReturnUrl};
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::{Purpose, Secret};

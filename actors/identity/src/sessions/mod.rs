@@ -5,9 +5,9 @@ pub mod impersonation;
 use std::net::IpAddr;
 use std::ops::ControlFlow;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::SessionCookie;
 use janua_actors::tenant::TenantRef;

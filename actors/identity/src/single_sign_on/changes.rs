@@ -1,8 +1,8 @@
 //! Validation of the values of a connection.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::redirect;
+use janua_actors::request::context::Context;
+use janua_actors::settings::redirect;
 use janua_base::encryption::Encrypted;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::Secret;

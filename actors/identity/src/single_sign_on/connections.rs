@@ -2,9 +2,9 @@
 
 use std::ops::ControlFlow;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{PreparedCommand, text};
+use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::Secret;

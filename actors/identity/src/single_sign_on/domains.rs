@@ -4,9 +4,9 @@ use std::ops::ControlFlow;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::email::{EmailDomain, ascii_domain};
 use janua_base::ids::OrganizationId;

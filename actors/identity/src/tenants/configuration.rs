@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use janua_actors::cluster::recovery::Recovery;
-use janua_actors::context::Context;
-use janua_actors::entity_tag::is_same_version;
 use janua_actors::error::RequestError;
-use janua_actors::hosts::Hosts;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
+use janua_actors::routing::hosts::Hosts;
 use janua_actors::settings::{Settings, decrypt_setting, encrypt_settings, merge};
 use janua_actors::tenant::{CachedTenant, TenantRef};
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::secret::Secret;
+use janua_services::entity_tag::is_same_version;
 use janua_services::smtp;
 use janua_services::texts::Catalogue;
 use janua_state::cluster::hosts::{ReleaseHosts, TenantHost};

@@ -1,8 +1,8 @@
 //! The operator's control of a tenant: suspension, deletion with a waiting time, and moves.
 
 use janua_actors::cluster::moves::Moves;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::LocalNode;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::ShardId;

@@ -1,7 +1,7 @@
 //! The logos that a tenant has uploaded.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::tenants::{Logo, SetLogo};
 

@@ -11,10 +11,10 @@ mod provider_secrets;
 mod tenant_registry;
 mod texts;
 
-use janua_actors::custom_claims;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::{LocalNode, Runtime};
 use janua_actors::settings::Settings;
+use janua_actors::tokens::custom_claims;
 use janua_base::url_source::UrlSource;
 use janua_state::identity::tenants::PublicAddress;
 use serde_json::Value;

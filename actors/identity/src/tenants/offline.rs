@@ -1,9 +1,9 @@
 //! Changes of a stopped cluster: its fork after a restore or a recovery, and a new operator token.
 
 use janua_actors::cluster::recovery::Recovery;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::hosts::Hosts;
+use janua_actors::request::context::Context;
+use janua_actors::routing::hosts::Hosts;
 use janua_actors::tenant::erasure::erase;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::{Purpose, Secret};

@@ -3,10 +3,10 @@
 //! Both change two shards, in steps that can be repeated. The sweeper removes tenants that were
 //! left incomplete.
 
-use janua_actors::bootstrap::api_key_record;
-use janua_actors::context::Context;
+use janua_actors::cluster::bootstrap::api_key_record;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::idempotency_keys;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::LocalNode;
 use janua_actors::settings::{Settings, encrypt_settings, merge};
 use janua_actors::tenant::TenantRef;

@@ -1,8 +1,8 @@
 //! The result at the provider of a claimed flow: an account, or an error.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::text;
+use janua_actors::request::context::Context;
 use janua_base::secret::Secret;
 use janua_base::upstream_account::Account;
 use janua_saml::Reason;

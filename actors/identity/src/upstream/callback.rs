@@ -6,12 +6,12 @@
 //! links that log a user in to another person's account (login CSRF, RFC 9700 §4.7). A link is
 //! completed only in the session that requested it: with its access token, or with the cookie.
 
-use janua_actors::context::{Context, DeviceInfo, HostedLogin};
 use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::redirect::ReturnUrl;
+use janua_actors::request::context::{Context, DeviceInfo, HostedLogin};
 use janua_actors::runtime::SessionCaller;
+use janua_actors::settings::redirect::ReturnUrl;
 use janua_base::pkce::Proof;
 use janua_base::secret::{self, Secret};
 use janua_services::upstream::Provider;

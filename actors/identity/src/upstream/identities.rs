@@ -1,8 +1,8 @@
 //! Accounts at providers that are login methods of a user.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_services::hashing::Plaintext;
 use janua_state::features::upstream::Unlink;

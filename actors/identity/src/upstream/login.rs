@@ -1,8 +1,8 @@
 //! Result of a login through a provider, returned directly or for a one-time code.
 
-use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
+use janua_actors::request::context::{Context, DeviceInfo};
 use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Registration;
 use janua_base::ids::UserId;

@@ -2,12 +2,12 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::pkce;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::redirect::{ReturnUrl, not_listed};
+use janua_actors::request::context::Context;
+use janua_actors::request::pkce;
 use janua_actors::runtime::SessionCaller;
+use janua_actors::settings::redirect::{ReturnUrl, not_listed};
 use janua_actors::tenant::TenantUrls;
 use janua_base::pkce::Challenge;
 use janua_base::secret::{self, Secret};

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::payer;
 use janua_actors::proposal::text;
+use janua_actors::request::context::Context;
+use janua_actors::request::payer;
 use janua_actors::tenant::TenantRef;
 use janua_base::encryption::Key;
 use janua_base::ids::UserId;

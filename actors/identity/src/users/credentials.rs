@@ -1,7 +1,7 @@
 //! Export of all users with their credentials, for an import into another tenant.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_base::ids::UserId;
 use janua_base::secret::Secret;
 use janua_state::features::mfa::Factors;

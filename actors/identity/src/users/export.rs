@@ -3,9 +3,9 @@
 use std::ops::ControlFlow;
 
 use janua_actors::error::RequestError;
-use janua_actors::personal_data::Export;
 use janua_actors::runtime::SessionCaller;
 use janua_base::payer::Payer;
+use janua_state::features::personal_data::Export;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::{ACTOR, Event};
 use janua_state::frame::pagination::PageRequest;

@@ -13,9 +13,9 @@
 use std::collections::HashMap;
 use std::time::Instant;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{FirstAttempt, IdempotencyCheck, PreparedCommand};
+use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::encryption::mac;
 use janua_base::ids::{CredentialId, UserId};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::tenant::LimitKey;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;

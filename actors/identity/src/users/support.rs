@@ -1,14 +1,14 @@
 //! Support for users who cannot sign in: their login methods, and mails on their behalf.
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
-use janua_actors::personal_data::SecondFactors;
+use janua_actors::request::context::Context;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::audit::EventFilter;
 use janua_state::features::login_check::Blocker;
+use janua_state::features::personal_data::SecondFactors;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
 use janua_state::identity::applications::ApplicationBlocker;

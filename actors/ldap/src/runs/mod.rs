@@ -4,8 +4,8 @@ mod actors;
 mod scan;
 mod work;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_base::ids::LdapConnectionId;
 use janua_ldap_state::LdapConnection;
 use janua_ldap_state::runs::{Run, StartRun};

@@ -7,8 +7,8 @@ mod steps;
 
 use std::time::Duration;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::named_enum;

@@ -3,8 +3,8 @@
 //! Invariant: every header is present, also without a value. Some proxies would otherwise pass a forged one on.
 
 use http::HeaderName;
-use janua_actors::custom_claims::CustomClaims;
 use janua_actors::error::RequestError;
+use janua_actors::tokens::custom_claims::CustomClaims;
 use janua_openid_state::{UserClaims, scopes};
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};

@@ -5,9 +5,9 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_base::encryption::mac;
 use janua_base::pkce::{Challenge, Proof};
 use janua_base::secret::{Purpose, Secret};

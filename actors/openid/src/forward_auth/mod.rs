@@ -9,8 +9,8 @@ pub(crate) mod rules;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::session::Usage;
 use janua_base::refresh_token::RefreshToken;
 use janua_base::secret::{Purpose, Secret, SecretHash};

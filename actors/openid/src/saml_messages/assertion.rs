@@ -1,8 +1,8 @@
 //! The NameID and the attributes of a user, for a login and for the preview.
 
-use janua_actors::context::Context;
-use janua_actors::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
+use janua_actors::tokens::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
 use janua_base::ids::SessionId;
 use janua_openid_state::{
     Approval, AttributeFormat, Client, IssueAssertion, MfaRule, NameIdFormat, Saml,

@@ -1,6 +1,5 @@
 //! Computation of the change that one operation requests.
 
-use janua_actors::entity_tag::is_same_version;
 use janua_actors::error::RequestError;
 use janua_base::ids::UserId;
 use janua_provisioning_state::scim::{Change, ScimAccount, UserData};
@@ -9,6 +8,7 @@ use janua_scim::normalize;
 use janua_scim::patch::{self, PatchOperation};
 use janua_scim::path::Attributes;
 use janua_scim::schema::{Mutability, ResourceType};
+use janua_services::entity_tag::is_same_version;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::groups::{Group, GroupId};
 use janua_state::identity::users::Changes;

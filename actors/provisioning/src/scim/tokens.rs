@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::Runtime;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::OrganizationId;

@@ -23,9 +23,9 @@ pub use schedule::Schedule;
 pub(crate) use schedule::run_background_jobs;
 use zeroize::Zeroizing;
 
-use crate::context::Context;
 use crate::error::RequestError;
 use crate::gateway::backup::part_of;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 
 /// Context under which the authentication key of backups is encrypted.

@@ -13,7 +13,7 @@ use janua_state::cluster::backups::{BackupHistory, BackupResult, FinishBackup};
 use parking_lot::Mutex;
 
 use super::ClusterBackups;
-use crate::context::Context;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 
 /// Time without progress after which a backup fails. Until then, it holds the former copies of tenants.

@@ -15,9 +15,9 @@ use tokio::sync::Mutex;
 
 use super::{ClusterBackups, reason};
 use crate::cluster::recovery::Recovery;
-use crate::context::Context;
 use crate::error::RequestError;
 use crate::outbox::millis;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 
 /// A backup that is due within this time starts in the present round, so that short intervals are kept.

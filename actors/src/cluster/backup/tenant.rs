@@ -13,8 +13,8 @@ use janua_state::frame::view::View;
 use janua_state::identity::tenants::RecordBackup;
 
 use super::ClusterBackups;
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::shard::answers_for;
 use crate::tenant::TenantRef;
 

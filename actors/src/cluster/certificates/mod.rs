@@ -20,9 +20,9 @@ use url::Url;
 use zeroize::Zeroizing;
 
 pub(crate) use self::orders::run_background_jobs;
-use crate::context::Context;
 use crate::error::RequestError;
-use crate::hosts::Hosts;
+use crate::request::context::Context;
+use crate::routing::hosts::Hosts;
 use crate::runtime::LocalNode;
 
 /// Configuration of automatic certificates.

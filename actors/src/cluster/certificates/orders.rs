@@ -18,8 +18,8 @@ use tokio::sync::{Mutex, Semaphore};
 use tokio::time::sleep;
 
 use super::Certificates;
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 
 /// Maximum number of hosts with requests to the authority in progress.

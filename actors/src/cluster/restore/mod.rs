@@ -33,11 +33,11 @@ use zeroize::Zeroizing;
 pub use self::plan::RestoreRequest;
 use self::plan::{Plan, require_undisputed, reservation};
 use super::recovery::Recovery;
-use crate::bootstrap::api_key_record;
+use crate::cluster::bootstrap::api_key_record;
 use crate::cluster::moves::{Moves, STEP_BYTES, STEP_RECORDS, residence};
-use crate::context::Context;
 use crate::error::RequestError;
-use crate::hosts::Hosts;
+use crate::request::context::Context;
+use crate::routing::hosts::Hosts;
 use crate::runtime::LocalNode;
 
 /// Maximum number of commands that erase or end records in one request.

@@ -24,8 +24,8 @@ use super::Restore;
 use crate::cluster::backup::ClusterBackups;
 use crate::cluster::moves::residence;
 use crate::cluster::recovery::Recovery;
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 
 /// Number of searches for a shard without a held copy, and the pause after each. A release normally takes less.

@@ -9,7 +9,7 @@ use askama::Template;
 use http::StatusCode;
 use janua_access_keys_actors::AccessKeys;
 use janua_access_keys_state::{AccessKey, Authority, KeySettings, Owner, READ, Revoke};
-use janua_actors::context::Context;
+use janua_actors::request::context::Context;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::capability::{AccountPage, Capability};

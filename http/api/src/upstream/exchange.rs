@@ -2,7 +2,7 @@
 //! link.
 
 use garde::Validate;
-use janua_actors::pkce;
+use janua_actors::request::pkce;
 use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};

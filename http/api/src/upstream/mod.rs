@@ -9,7 +9,7 @@ mod posted;
 
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::pkce;
+use janua_actors::request::pkce;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::browser::{cookies, flow_cookie, posting_page};
 use janua_http::call::Call;

@@ -6,8 +6,8 @@
 use askama::Template;
 use http::header::CONTENT_SECURITY_POLICY;
 use http::{HeaderValue, StatusCode};
-use janua_actors::redirect;
 use janua_actors::runtime::SessionCaller;
+use janua_actors::settings::redirect;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};

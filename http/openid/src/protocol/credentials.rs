@@ -122,7 +122,7 @@ pub(crate) async fn authenticate(
         Err(error) => Err(error),
     };
     if authenticated.as_ref().is_ok_and(Client::is_trusted) {
-        janua_actors::payer::pass_to_backend();
+        janua_actors::request::payer::pass_to_backend();
     }
     authenticated.map_err(|error| {
         if !matches!(error, OAuthError::Rejected(ErrorCode::InvalidClient, _)) {

@@ -5,9 +5,9 @@
 //! be the callback of an application.
 
 use janua_actors::mail::PostLoginRedirect;
-use janua_actors::pkce;
-use janua_actors::redirect::{self, ReturnUrl};
+use janua_actors::request::pkce;
 use janua_actors::settings::Settings;
+use janua_actors::settings::redirect::{self, ReturnUrl};
 use janua_base::ids::TenantId;
 use janua_base::pkce::Challenge;
 use janua_base::secret::Secret;

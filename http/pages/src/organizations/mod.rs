@@ -11,8 +11,8 @@ mod settings;
 
 use askama::Template;
 use http::StatusCode;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_actors::settings::Creation;
 use janua_base::ids::OrganizationId;
 use janua_http::call::Call;

@@ -14,7 +14,6 @@ use std::time::Duration;
 
 use http::StatusCode;
 use http::header::{ETAG, IF_MATCH, IF_NONE_MATCH};
-use janua_actors::entity_tag::is_same_version;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{self, Access, Endpoint, Limit};
@@ -30,6 +29,7 @@ use janua_provisioning_actors::scim::write::{Action, Operation};
 use janua_provisioning_actors::scim::{SERVICE_PATH, ScimService};
 use janua_scim::projection::Projection;
 use janua_scim::schema::ResourceType;
+use janua_services::entity_tag::is_same_version;
 use janua_state::frame::permission::Permission;
 
 use self::message::{Scim, ScimBody};

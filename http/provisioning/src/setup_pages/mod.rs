@@ -10,8 +10,8 @@ mod update;
 
 use askama::Template;
 use http::StatusCode;
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::capability::Capability;

@@ -20,7 +20,7 @@ use std::sync::Arc;
 use http::header::{ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_REQUEST_METHOD};
 use http::{HeaderMap, HeaderValue, Method};
 use janua_actors::settings::Settings;
-use janua_actors::unlisted;
+use janua_services::unlisted;
 
 use super::{
     allow_origin, allow_preflight, allows_an_origin, announces_tenant_header, is_preflight,

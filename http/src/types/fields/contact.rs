@@ -1,8 +1,8 @@
 //! Email addresses, usernames and phone numbers.
 
-use janua_actors::phone::PhoneNumber;
 use janua_base::email::EmailAddress;
 use janua_base::username;
+use janua_services::phone::PhoneNumber;
 use janua_services::texts::language_tag;
 use utoipa::openapi::Schema;
 

@@ -1,5 +1,5 @@
 //! Schemas of the two fields of a PKCE code challenge (RFC 7636). They depend on each other, so
-//! [`janua_actors::pkce`] parses them together.
+//! [`janua_actors::request::pkce`] parses them together.
 
 use utoipa::openapi::Object;
 use utoipa::openapi::schema::{SchemaType, Type};

@@ -1,8 +1,8 @@
 //! Export of all personal data that is stored about a user.
 
-use janua_actors::personal_data::Export;
 use janua_base::ids::DeviceId;
 use janua_base::timestamp::Timestamp;
+use janua_state::features::personal_data::Export;
 use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::users::Device;
 use serde::Serialize;

@@ -1,8 +1,8 @@
 //! Representation of the second factors of a user.
 
-use janua_actors::personal_data::SecondFactors;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::mfa::SecondFactor;
+use janua_state::features::personal_data::SecondFactors;
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -1,7 +1,7 @@
 //! Credentials that clients send (WebAuthn §5.1.8 and §5.1.9, in JSON).
 
 use garde::Validate;
-use janua_actors::webauthn::{AssertionResponse, AttestationResponse};
+use janua_services::webauthn::{AssertionResponse, AttestationResponse};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use garde::Validate;
-use janua_actors::webauthn::{LogInOptions, RegistrationOptions};
+use janua_services::webauthn::{LogInOptions, RegistrationOptions};
 use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
 

@@ -2,7 +2,7 @@
 //!
 //! Invariant: every expression in the result compiles. A part that does not fit is left out, and has a note.
 
-use janua_actors::custom_claims::{MAX_CLAIMS, TokenKind, is_name};
+use janua_actors::tokens::custom_claims::{MAX_CLAIMS, TokenKind, is_name};
 use janua_expressions::Expression;
 use janua_openid_state::scopes::{EMAIL, ORGANIZATION};
 use janua_state::identity::tenants::claims::ClaimTarget;

@@ -2,7 +2,7 @@
 //!
 //! Invariant: a NameID comes from nothing that users can change in Janua. Their attributes are in `appMetadata`.
 
-use janua_actors::custom_claims::MAX_CLAIMS;
+use janua_actors::tokens::custom_claims::MAX_CLAIMS;
 use janua_base::secret::SecretHash;
 use janua_expressions::Expression;
 use janua_openid_state::ClientId;

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use janua_actors::custom_claims::is_name;
+use janua_actors::tokens::custom_claims::is_name;
 use janua_openid_state::scopes::{GROUPS, OFFLINE_ACCESS, OPENID, ORGANIZATION, STANDARD};
 use janua_state::identity::tenants::claims::ClaimTarget;
 use serde_json::Value;

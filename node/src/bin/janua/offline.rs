@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use janua::config::Config;
 use janua::serve::wiring;
-use janua_actors::bootstrap::cluster_exists;
+use janua_actors::cluster::bootstrap::cluster_exists;
 use janua_actors::runtime::{self, Runtime};
 use janua_engine::{Components, Options, Shards, shards_of};
 use janua_services::clock::{SharedClock, SystemClock};

@@ -9,5 +9,6 @@ pub mod mfa;
 pub mod passkeys;
 pub mod password_login;
 pub mod password_reset;
+pub mod personal_data;
 pub mod phones;
 pub mod upstream;

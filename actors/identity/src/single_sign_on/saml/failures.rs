@@ -1,6 +1,6 @@
 //! The failures of a connection that no response to a flow stores.
 
-use janua_actors::context::Context;
+use janua_actors::request::context::Context;
 use janua_base::upstream_account::Account;
 use janua_state::features::upstream::RecordFailure;
 use janua_state::frame::command::Rejection;

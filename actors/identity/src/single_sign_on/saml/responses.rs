@@ -6,11 +6,11 @@
 
 use std::sync::Arc;
 
-use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::payer;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::redirect::ReturnUrl;
+use janua_actors::request::context::Context;
+use janua_actors::request::payer;
+use janua_actors::settings::redirect::ReturnUrl;
 use janua_actors::tenant::LimitKey;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::{Purpose, Secret};

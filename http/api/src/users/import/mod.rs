@@ -4,7 +4,7 @@ mod line;
 mod summary;
 
 use garde::Validate;
-use janua_actors::context::Context;
+use janua_actors::request::context::Context;
 use janua_http::call::Call;
 use janua_http::error::{Code, Detail, Error};
 use janua_http::request::input::{Input, Schemas};

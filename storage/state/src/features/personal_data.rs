@@ -3,12 +3,13 @@
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::mfa::Factors;
-use janua_state::frame::view::View;
-use janua_state::identity::linked_accounts::Identity;
-use janua_state::identity::sessions::Session;
-use janua_state::identity::users::{Device, ManagedUser, Passkey};
 use serde_json::Value;
+
+use crate::features::mfa::Factors;
+use crate::frame::view::View;
+use crate::identity::linked_accounts::Identity;
+use crate::identity::sessions::Session;
+use crate::identity::users::{Device, ManagedUser, Passkey};
 
 /// All data about a user.
 #[derive(Debug)]

@@ -19,8 +19,8 @@ use janua_state::identity::tenants::{Configure, PublicAddress, Tenant, TenantDom
 use parking_lot::RwLock;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::routing::Leader;
 use crate::runtime::LocalNode;
 

@@ -7,6 +7,9 @@
 //! leader of shard 0 can confirm that a record is missing. Only the leader of the tenant's own
 //! shard validates tenants, sessions and keys, or a replica at its commit position (`replica_reads`).
 
+pub mod hosts;
+mod issuer;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,9 +25,9 @@ use quick_cache::sync::Cache;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-use crate::api_keys::tenant_number_of;
 use crate::error::RequestError;
 use crate::replica_reads::scope;
+use crate::request::api_keys::tenant_number_of;
 use crate::runtime::{LocalNode, Runtime};
 use crate::settings::Settings;
 use crate::tenant::{CachedTenant, TenantInner};

@@ -17,8 +17,8 @@ pub(crate) use self::cache::ClaimCache;
 use self::cache::CompiledClaim;
 pub use self::inputs::ClaimInputs;
 pub use self::rules::{MAX_CLAIMS, TokenKind, is_name, validate, validate_setting};
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::tenant::TenantRef;
 
 /// Maximum length of all custom claims of a response, as the members of a JSON object.

@@ -15,7 +15,7 @@ use janua_state::identity::organizations::access;
 use janua_state::identity::sessions::Session;
 use ractor::concurrency::JoinHandle;
 
-use crate::context::Context;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 use crate::tenant::TenantRef;
 

@@ -5,12 +5,12 @@
 use std::sync::Arc;
 
 use janua_services::outbound::is_loopback;
+use janua_services::unlisted;
 use janua_state::identity::applications::Application;
 use url::Url;
 
 use crate::error::RequestError;
 use crate::settings::Settings;
-use crate::unlisted;
 
 /// A permitted redirect URL.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -7,8 +7,8 @@ use janua_state::frame::idempotency::RecordedOutcome;
 use janua_state::frame::one_time_token::OneTimeToken;
 use janua_state::frame::view::View;
 
-use crate::context::ClientIdempotencyKey;
 use crate::error::RequestError;
+use crate::request::context::ClientIdempotencyKey;
 use crate::runtime::Runtime;
 use crate::tenant::TenantRef;
 

@@ -20,8 +20,8 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 
 use crate::error::RequestError;
-use crate::event_notifier::Subscription;
-use crate::open_streams::StreamPermit;
+use crate::events::notifier::Subscription;
+use crate::events::open_streams::StreamPermit;
 use crate::runtime::{LocalNode, Runtime};
 use crate::shard::ShardHandle;
 

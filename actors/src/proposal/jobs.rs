@@ -7,8 +7,8 @@ use janua_state::frame::job::{Job, JobId, QueuedJob, RunJobs};
 use janua_state::identity::users::Erasure;
 
 use crate::admission::Ticket;
-use crate::context::Context;
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::TenantRef;
