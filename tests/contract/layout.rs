@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use janua_tests::program::workspace;
 
-use crate::floors::FLOORS;
+use crate::layers::LAYERS;
 
 const MAX_FILE_LINES: usize = 600;
 
@@ -72,7 +72,7 @@ fn a_capability_has_the_same_name_in_every_crate() {
     let untested: Vec<_> = decided.difference(&behaviour).cloned().collect();
     assert!(untested.is_empty(), "decisions without tests/api: {untested:?}");
     let recorded =
-        FLOORS.iter().flat_map(|floor| nouns(&format!("storage/state/src/{floor}"))).collect();
+        LAYERS.iter().flat_map(|layer| nouns(&format!("storage/state/src/{layer}"))).collect();
     let decided: Vec<_> = decided.difference(&recorded).cloned().collect();
     assert!(decided.is_empty(), "actors decide on {decided:?}, which storage does not record");
 }
@@ -146,12 +146,12 @@ fn each_command_runs_in_a_test_of_the_state_machine() {
     let tests: String = tests.iter().flat_map(|directory| sources(directory)).map(read).collect();
     let directory = workspace().join("storage/state/src");
     let mut missing = Vec::new();
-    for path in FLOORS.iter().flat_map(|floor| sources(&directory.join(floor))) {
-        // The modules of the cluster's floor are private, but for two.
+    for path in LAYERS.iter().flat_map(|layer| sources(&directory.join(layer))) {
+        // The modules of the cluster's layer are private, but for two.
         let name = path.strip_prefix(&directory).unwrap();
-        let is_of_floor = name.starts_with("cluster")
+        let is_of_layer = name.starts_with("cluster")
             && !["backups.rs", "tenant_registry.rs"].iter().any(|file| name.ends_with(file));
-        let capability = name.iter().nth(usize::from(!is_of_floor)).unwrap();
+        let capability = name.iter().nth(usize::from(!is_of_layer)).unwrap();
         let capability = capability.to_str().unwrap().trim_end_matches(".rs").to_owned() + "::";
         let text = read(path);
         let commands = text.lines().filter_map(|line| line.strip_prefix("impl Command for "));

@@ -1,4 +1,4 @@
-//! The floor of the cluster: nodes, placement, backups and the registry of tenants. Their records are in shard 0, which
+//! The layer of the cluster: nodes, placement, backups and the registry of tenants. Their records are in shard 0, which
 //! every node follows. No rule of identity imports them.
 //!
 //! Invariant: the number of a node is never reused. A node that returns without its data receives a

@@ -1,4 +1,4 @@
-//! The top floor: the list of capabilities, and the state machine that runs their commands.
+//! The top layer: the list of capabilities, and the state machine that runs their commands.
 
 mod change_notices;
 pub mod state_machine;

@@ -1,4 +1,4 @@
-//! The third floor: capabilities that build on identity.
+//! The layer of features: capabilities that build on identity.
 
 pub mod accounts;
 pub mod audit;

@@ -1,4 +1,4 @@
-//! The lowest floor: the types of commands, records, events and registration, and the services that all capabilities use.
+//! The lowest layer: the types of commands, records, events and registration, and the services that all capabilities use.
 
 pub mod acting_party;
 pub mod added_settings;

@@ -1,5 +1,5 @@
-//! The floor of identity: users, sessions, organizations, connections, API keys, and the rules of trust between them.
-//! These modules use the frame, the quotas and each other. Their `records` import only other `records` of this floor.
+//! The layer of identity: users, sessions, organizations, connections, API keys, and the rules of trust between them.
+//! These modules use the frame, the quotas and each other. Their `records` import only other `records` of this layer.
 
 pub mod api_keys;
 pub mod applications;

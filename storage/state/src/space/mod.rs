@@ -1,4 +1,4 @@
-//! The floor of space: the quotas of tenants and organizations, and the commands that each state of space accepts.
+//! The layer of space: the quotas of tenants and organizations, and the commands that each state of space accepts.
 //!
 //! Invariant: `apply` computes the use of a quota from the writes of each command, so no command counts anything itself.
 

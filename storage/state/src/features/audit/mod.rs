@@ -1,4 +1,4 @@
-//! Queries of the audit log. The floor below writes its events and indexes.
+//! Queries of the audit log. The layer below writes its events and indexes.
 
 mod candidates;
 mod query;

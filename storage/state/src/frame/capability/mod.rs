@@ -3,7 +3,7 @@
 //! A capability declares its parts in a constant. A module of the core adds that constant to `CORE`. An extension is a
 //! crate of its own, and the program passes its constant to [`register`].
 //!
-//! Decision: `CORE` and [`Hooks`] are the frame's only imports from higher floors. Without them, each program would have
+//! Decision: `CORE` and [`Hooks`] are the frame's only imports from higher layers. Without them, each program would have
 //! to register the core, and a capability could be registered without its hooks.
 
 mod registry;

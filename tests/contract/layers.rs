@@ -1,4 +1,4 @@
-//! The floors of `storage/state`: each uses only itself and those below it. In `identity`, the records are below
+//! The layers of `storage/state`: each uses only itself and those below it. In `identity`, the records are below
 //! the commands.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,10 +8,10 @@ use janua_tests::program::workspace;
 
 use crate::layout::sources;
 
-/// The floors, from the lowest to the highest.
-pub const FLOORS: [&str; 6] = ["frame", "space", "identity", "cluster", "features", "composition"];
+/// The layers, from the lowest to the highest.
+pub const LAYERS: [&str; 6] = ["frame", "space", "identity", "cluster", "features", "composition"];
 
-/// The imports from a higher floor. None of them is a single capability. ARCHITECTURE.md explains them.
+/// The imports from a higher layer. None of them is a single capability. ARCHITECTURE.md explains them.
 const CYCLES: [&str; 2] = [
     "frame/capability/mod.rs uses identity::hooks::Hooks",
     "frame/capability/registry.rs uses composition::CORE",
@@ -31,16 +31,16 @@ fn paths(text: &str) -> impl Iterator<Item = &str> {
 }
 
 #[test]
-fn a_floor_imports_nothing_from_above_but_the_named_cycles() {
+fn a_layer_imports_nothing_from_above_but_the_named_cycles() {
     let root = workspace().join("storage/state/src");
     let mut found = BTreeSet::new();
-    for (number, floor) in FLOORS.iter().enumerate() {
-        // A list at the root could hide a floor.
+    for (number, layer) in LAYERS.iter().enumerate() {
+        // A list at the root could hide a layer.
         let is_above = |path: &&str| {
             path.starts_with('{')
-                || FLOORS[number + 1..].iter().any(|above| path.starts_with(above))
+                || LAYERS[number + 1..].iter().any(|above| path.starts_with(above))
         };
-        for file in sources(&root.join(floor)) {
+        for file in sources(&root.join(layer)) {
             let name = file.strip_prefix(&root).unwrap();
             if name.with_extension("").iter().any(|part| part == "tests") {
                 continue;
@@ -55,11 +55,11 @@ fn a_floor_imports_nothing_from_above_but_the_named_cycles() {
 }
 
 #[test]
-fn each_module_of_the_state_is_on_a_floor() {
+fn each_module_of_the_state_is_in_a_layer() {
     for entry in fs::read_dir(workspace().join("storage/state/src")).unwrap() {
         let name = entry.unwrap().file_name();
-        let mut known = FLOORS.iter().chain(&["lib.rs", "testing"]);
-        assert!(known.any(|known| name == *known), "{} is on no floor", name.display());
+        let mut known = LAYERS.iter().chain(&["lib.rs", "testing"]);
+        assert!(known.any(|known| name == *known), "{} is in no layer", name.display());
     }
 }
 
