@@ -53,7 +53,7 @@ impl Record for Family {
     }
 
     /// The family remains if its session was extended.
-    fn remove(mut self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+    fn on_expiry(mut self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         match context.get::<Session>(self.session_key())? {
             Some(session) if session.expires > context.now => {
                 self.expires = session.expires;

@@ -65,7 +65,7 @@ impl Record for IdleCheck {
     }
 
     /// The record remains if the session was active.
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+    fn on_expiry(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         context.delete::<Self>(self.session);
         if !expire_session(context, self.session)?
             && let Some(session) = context.get::<Session>(self.session)?

@@ -48,12 +48,16 @@ impl Record for Schedule {
         self.next
     }
 
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        let (id, tenant) = (self.connection, context.tenant);
-        if context.contains::<LdapConnection>(id)? {
+    fn on_expiry(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        if context.contains::<LdapConnection>(self.connection)? {
             self.start(context, false, None)?;
             return Ok(());
         }
+        self.remove(context, key)
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        let (id, tenant) = (self.connection, context.tenant);
         let mut keys = context.first_keys(&record::range::<Run>(tenant, id), STEP)?;
         keys.extend(context.first_keys(&record::range::<Absence>(tenant, id), STEP)?);
         keys.extend(context.first_keys(&record::range::<GroupAlias>(tenant, id), STEP)?);

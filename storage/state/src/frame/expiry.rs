@@ -47,7 +47,7 @@ impl Record for Entry {
     type Key<'a> = (Timestamp, &'a [u8]);
 }
 
-/// Removes records that have expired. The time of the shard decides whether they have.
+/// Removes expired records, and runs due timers. The time of the shard decides which these are.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveExpired {
     /// Entries of the index: time, and key of the record.
@@ -136,14 +136,14 @@ impl Command for RemoveExpired {
             if context.cost() >= MAX_COST || !context.has_room() {
                 break;
             }
-            removed.push(remove(context, at, &key)?);
+            removed.push(expire(context, at, &key)?);
         }
         Ok(removed)
     }
 }
 
-/// Removes the record of an entry if it has expired. Returns true if it has.
-fn remove(
+/// Calls [`Record::on_expiry`] for the record of an entry, if it has expired. Returns true if that has removed it.
+fn expire(
     context: &mut ApplyContext<'_, '_>,
     at: Timestamp,
     key: &[u8],
@@ -163,8 +163,8 @@ fn remove(
             Some(expires) if expires > context.now => context.add_expiry(expires, key)?,
             Some(_) => {
                 context.tenant = tenant;
-                record_type.remove(context, key, &value)?;
-                // A record with many dependent records is removed in several steps.
+                record_type.on_expiry(context, key, &value)?;
+                // A timer may remain. A record with many dependent records is removed in several steps.
                 if context.records().get(key)?.is_some() {
                     let next = next_turn(context, &entry_key(at, key), kind)?;
                     context.delete_key(entry_key(at, key));

@@ -135,13 +135,19 @@ pub trait Record: Serialize + DeserializeOwned {
             .map(|organization| QuotaShare { organization, bytes: key.len() + value.len() }))
     }
 
-    /// Time from which the record may be removed.
+    /// Time from which [`Self::on_expiry`] is due.
     fn expires(&self) -> Option<Timestamp> {
         None
     }
 
-    /// Removes the record and its dependent data: after its expiry, or with the person to whom it
-    /// belongs. A record that remains afterwards is removed in several steps.
+    /// Handles the expiry, by default with a removal. A timer does its work here, and then deletes itself or stores
+    /// its next time.
+    fn on_expiry(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        self.remove(context, key)
+    }
+
+    /// Removes the record and its dependent data: after its expiry, with its person or organization, or in a
+    /// restore. A record that remains afterwards is removed in several steps.
     fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
         context.delete_key(key.to_vec());
         Ok(())

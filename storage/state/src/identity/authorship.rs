@@ -72,7 +72,7 @@ impl Record for Authorship {
         Some(self.next_check)
     }
 
-    fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+    fn on_expiry(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
         if context.records().get(&record::in_tenant(context.tenant, &self.key))?.is_some() {
             return Self { next_check: context.now.after(CHECK_INTERVAL), ..self }.save(context);
         }

@@ -91,7 +91,8 @@ pub struct RecordType {
     /// True if its records belong to an organization, with which their keys begin.
     pub of_organization: bool,
     expires: fn(&[u8]) -> Result<Option<Timestamp>, StorageError>,
-    remove: RemoveRecord,
+    on_expiry: RecordHandler,
+    remove: RecordHandler,
     /// Returns the number of its fields with an encrypted value.
     #[cfg(any(test, debug_assertions))]
     pub encrypted_values: fn() -> usize,
@@ -100,7 +101,7 @@ pub struct RecordType {
 }
 
 /// Called with the key and the value of the record.
-type RemoveRecord = fn(&mut ApplyContext<'_, '_>, &[u8], &[u8]) -> Result<(), ApplyError>;
+type RecordHandler = fn(&mut ApplyContext<'_, '_>, &[u8], &[u8]) -> Result<(), ApplyError>;
 
 /// Called with the key and the value of the record.
 type ReadShare = fn(&[u8], &[u8]) -> Result<Option<QuotaShare>, StorageError>;
@@ -122,6 +123,7 @@ impl RecordType {
             restoration: R::RESTORATION,
             of_organization: R::OF_ORGANIZATION,
             expires: |value| Ok(record::decode::<R>(value)?.expires()),
+            on_expiry: |context, key, value| record::decode::<R>(value)?.on_expiry(context, key),
             remove: |context, key, value| record::decode::<R>(value)?.remove(context, key),
             #[cfg(any(test, debug_assertions))]
             encrypted_values: janua_base::golden::sampler::encrypted_values::<R>,
@@ -130,9 +132,19 @@ impl RecordType {
         }
     }
 
-    /// Time from which an encoded record may be removed.
+    /// Time at which an encoded record expires.
     pub(crate) fn expires(&self, value: &[u8]) -> Result<Option<Timestamp>, StorageError> {
         (self.expires)(value)
+    }
+
+    /// Handles the expiry of an encoded record.
+    pub(crate) fn on_expiry(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        key: &[u8],
+        value: &[u8],
+    ) -> Result<(), ApplyError> {
+        (self.on_expiry)(context, key, value)
     }
 
     /// Removes an encoded record and what depends on it.

@@ -65,7 +65,7 @@ impl Checkpoint {
     }
 }
 
-/// The retention of a tenant's events. It expires when the next events do; its removal removes them.
+/// The retention of a tenant's events. It expires when the next events do, and then removes them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Retention {
     days: u32,
@@ -81,7 +81,7 @@ impl Record for Retention {
         Some(self.next)
     }
 
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+    fn on_expiry(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let mut checkpoint = context.view().audit_checkpoint()?;
         let mut list_entries = 0;
         for _ in 0..REMOVED_AT_ONCE {

@@ -411,7 +411,7 @@ impl Record for ProviderEnd {
         Some(self.due)
     }
 
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+    fn on_expiry(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         Ok(self.end_sessions(context)?)
     }
 }

@@ -260,7 +260,7 @@ impl Record for RefreshTimer {
     }
 
     /// Invariant: the timer remains until a result is recorded, so a failed leader loses no refresh.
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+    fn on_expiry(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let due = context.now.after(RETRY);
         Ok(context.put::<Self>(self.connection, &Self { due, ..self })?)
     }

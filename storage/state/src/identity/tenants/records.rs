@@ -165,7 +165,7 @@ impl Record for Suspension {
         self.purge_again.or(self.purge_at)
     }
 
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+    fn on_expiry(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         Ok(context.put((), &Self { purge_again: Some(context.now.after(PURGE_AGAIN)), ..self })?)
     }
 }

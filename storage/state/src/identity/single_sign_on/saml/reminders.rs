@@ -43,7 +43,7 @@ impl Record for CertificateReminder {
         ))
     }
 
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+    fn on_expiry(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let remaining = self.certificate_expires.since(context.now);
         if !remaining.is_zero() {
             self.remind(context)?;
