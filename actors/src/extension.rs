@@ -62,9 +62,13 @@ pub trait Extension: Any + Send + Sync {
         Ok(())
     }
 
-    /// Counts the SAML applications of a tenant. They stop working when its issuer changes.
-    fn count_saml_clients(&self, _view: &View<'_>) -> Result<usize, RequestError> {
-        Ok(0)
+    /// Counts the resources that stop working when the tenant's issuer changes. Each count has the name of its detail
+    /// in the rejection `DomainInUse`.
+    fn count_issuer_dependents(
+        &self,
+        _view: &View<'_>,
+    ) -> Result<Vec<(&'static str, usize)>, RequestError> {
+        Ok(Vec::new())
     }
 
     /// Continues unfinished work. Each node calls it periodically, when it maintains its tenants.

@@ -280,8 +280,11 @@ impl Extension for Shared {
         })
     }
 
-    fn count_saml_clients(&self, view: &View<'_>) -> Result<usize, RequestError> {
-        Ok(view.list::<EntityIdOwner>(())?.len())
+    fn count_issuer_dependents(
+        &self,
+        view: &View<'_>,
+    ) -> Result<Vec<(&'static str, usize)>, RequestError> {
+        Ok(vec![("samlClients", view.list::<EntityIdOwner>(())?.len())])
     }
 
     fn check_settings(&self, view: &View<'_>, settings: &Settings) -> Result<(), RequestError> {

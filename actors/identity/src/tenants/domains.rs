@@ -30,7 +30,7 @@ pub(super) fn changed_address(
     Ok(PublicAddress { url, issuer_path })
 }
 
-/// Rejects another address with `DomainInUse` if passkeys, connections or SAML clients depend on the present one.
+/// Rejects another address with `DomainInUse` if passkeys, connections or extensions depend on the present one.
 ///
 /// Decision: `apply` does not repeat this count, which has no bound.
 pub(super) async fn require_unused(
@@ -59,9 +59,8 @@ pub(super) async fn require_unused(
         })?;
         let mut counts = vec![("passkeys", passkeys), ("connections", connections)];
         for extension in owner.node().extensions() {
-            if let clients @ 1.. = extension.count_saml_clients(&view)? {
-                counts.push(("samlClients", clients));
-            }
+            let dependents = extension.count_issuer_dependents(&view)?;
+            counts.extend(dependents.into_iter().filter(|(_, count)| *count > 0));
         }
         Ok(counts)
     };
