@@ -111,7 +111,8 @@ impl Call {
         }
     }
 
-    /// Proposes a command that needs no preparation to the tenant of the request.
+    /// Proposes a command to the tenant of the request. A command that needs more than the values of the request
+    /// belongs in a use case.
     pub async fn propose<C: Command>(&self, command: C) -> Result<C::Reply, Error> {
         Ok(self.tenant()?.propose(&self.context(), command).await?)
     }

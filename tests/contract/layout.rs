@@ -137,6 +137,24 @@ fn is_declared(path: &Path) -> bool {
         .any(|text| text.lines().any(|line| line.trim_end().ends_with(&declaration)))
 }
 
+#[test]
+fn a_handler_proposes_at_most_one_command_and_prepares_none() {
+    let preparations = [".propose_", ".prepare_", ".new_id(", ".random", ".now()"];
+    let mut proposals = 0;
+    for path in sources(&workspace().join("http")) {
+        let text = fs::read_to_string(&path).unwrap();
+        for function in text.split("fn ").filter(|function| function.contains(".propose")) {
+            proposals += 1;
+            let (before, _) = function.split_once(".propose(").unwrap_or((function, ""));
+            let is_prepared = preparations.iter().any(|call| before.contains(call));
+            let is_single = function.matches(".propose").count() == 1;
+            let name = function.split('(').next().unwrap();
+            assert!(is_single && !is_prepared, "{name} in {} needs a use case", path.display());
+        }
+    }
+    assert!(proposals > 0, "the test misses proposals");
+}
+
 /// These tests check that each change has an event.
 #[test]
 fn each_command_runs_in_a_test_of_the_state_machine() {

@@ -6,7 +6,8 @@ use janua_actors::error::{REQUIRED, RequestError};
 use janua_actors::request::context::Context;
 use janua_base::url_source::UrlSource;
 use janua_openid_state::{
-    KeySource, TrustedIssuer, TrustedIssuerId, UpdateTrustedIssuer, same_identifier,
+    CreateTrustedIssuer, KeySource, TrustedIssuer, TrustedIssuerId, UpdateTrustedIssuer,
+    same_identifier,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -75,6 +76,16 @@ impl Provider {
         let max_ttl = fields.max_ttl.unwrap_or(DEFAULT_MAX_TTL);
         let is_enabled = fields.is_enabled.unwrap_or(true);
         Ok(TrustedIssuer { id, issuer, keys, max_ttl, is_enabled, created })
+    }
+
+    /// Creates a trusted issuer.
+    pub async fn create_trusted_issuer(
+        &self,
+        context: &Context,
+        fields: TrustedIssuerFields,
+    ) -> Result<TrustedIssuer, RequestError> {
+        let new = self.prepare_trusted_issuer(None, fields).await?;
+        self.tenant.propose(context, CreateTrustedIssuer(new)).await
     }
 
     /// Changes a trusted issuer.

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
 use janua_services::texts::{Catalogue, Entries, placeholders};
-use janua_state::identity::tenants::{OwnLanguages, OwnTexts};
+use janua_state::identity::tenants::{OwnLanguages, OwnTexts, SetTexts};
 
 use super::TenantConfiguration;
 
@@ -39,6 +40,17 @@ impl TenantConfiguration<'_> {
         }
         let texts = layers.insert(language.to_owned(), Entries::new()).unwrap_or_default();
         Ok(LanguageTexts { texts, defaults: editable(&Catalogue::new(&layers), language) })
+    }
+
+    /// Replaces the tenant's own texts of a language, unless [`Self::check_texts`] rejects them.
+    pub async fn set_texts(
+        self,
+        context: &Context,
+        language: String,
+        texts: Entries,
+    ) -> Result<(), RequestError> {
+        Self::check_texts(&texts)?;
+        self.tenant.propose(context, SetTexts { language, texts: OwnTexts(texts) }).await
     }
 
     /// Rejects unknown keys, unknown placeholders, and texts beyond the limits.

@@ -114,8 +114,8 @@ async fn show(call: Call, _: Empty) -> Result<Data<Texts>, Error> {
 
 async fn replace(call: Call, Json(body): Json<SetTextsRequest>) -> Result<Data<Texts>, Error> {
     let language = language(&call)?;
-    TenantConfiguration::check_texts(&body.texts)?;
-    call.propose(SetTexts { language, texts: OwnTexts(body.texts) }).await?;
+    let configuration = TenantConfiguration::of(call.tenant()?);
+    configuration.set_texts(&call.context(), language, body.texts).await?;
     read(&call).await
 }
 

@@ -146,8 +146,8 @@ async fn create(
     call: Call,
     StrictJson(body, _): StrictJson<TrustedIssuerRequest, TrustedIssuer>,
 ) -> Result<Created<TrustedIssuer>, Error> {
-    let new = provider(&call)?.prepare_trusted_issuer(None, body.into()).await?;
-    Ok(Created(call.propose(CreateTrustedIssuer(new)).await?.into()))
+    let created = provider(&call)?.create_trusted_issuer(&call.context(), body.into()).await?;
+    Ok(Created(created.into()))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<TrustedIssuer>, Error> {
