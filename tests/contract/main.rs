@@ -14,6 +14,7 @@ mod layers;
 mod layout;
 mod links;
 mod members;
+mod openapi;
 mod readme;
 mod records;
 mod reference;

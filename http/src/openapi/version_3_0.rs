@@ -72,7 +72,9 @@ fn types(schema: &mut Map<String, Value>) {
         let only = only.clone();
         schema.insert("type".into(), only);
         schema.insert("nullable".into(), true.into());
-        if let Some(Value::Array(values)) = schema.get_mut("enum") {
+        if let Some(Value::Array(values)) = schema.get_mut("enum")
+            && !values.contains(&Value::Null)
+        {
             values.push(Value::Null);
         }
     }
@@ -170,6 +172,12 @@ mod tests {
         assert_eq!(text, json!({ "type": "string", "nullable": true, "maxLength": 3 }));
         let one_of_two = turned(json!({ "type": ["string", "null"], "enum": ["a"] }));
         assert_eq!(one_of_two, json!({ "type": "string", "nullable": true, "enum": ["a", null] }));
+    }
+
+    #[test]
+    fn an_enum_lists_null_once() {
+        let schema = turned(json!({ "type": ["string", "null"], "enum": ["a", null] }));
+        assert_eq!(schema["enum"], json!(["a", null]));
     }
 
     #[test]

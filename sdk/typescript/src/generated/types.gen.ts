@@ -2261,7 +2261,7 @@ export type ConfigureRequest = {
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
-                registration?: 'open' | 'closed' | null | null;
+                registration?: 'open' | 'closed' | null;
                 /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
@@ -3292,7 +3292,7 @@ export type CreateTenantRequest = {
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
-                registration?: 'open' | 'closed' | null | null;
+                registration?: 'open' | 'closed' | null;
                 /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
@@ -3945,7 +3945,7 @@ export type CurrentTenant = Tenant & {
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
-                registration: 'open' | 'closed' | null | null;
+                registration: 'open' | 'closed' | null;
                 /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
@@ -9475,7 +9475,7 @@ export type Tenant = {
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
-                registration: 'open' | 'closed' | null | null;
+                registration: 'open' | 'closed' | null;
                 /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
@@ -10043,7 +10043,7 @@ export type TenantWithKeys = {
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
-                registration: 'open' | 'closed' | null | null;
+                registration: 'open' | 'closed' | null;
                 /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
@@ -11490,7 +11490,7 @@ export type ConfigureRequestWritable = {
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
-                registration?: 'open' | 'closed' | null | null;
+                registration?: 'open' | 'closed' | null;
                 /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
@@ -11922,7 +11922,7 @@ export type CreateTenantRequestWritable = {
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
-                registration?: 'open' | 'closed' | null | null;
+                registration?: 'open' | 'closed' | null;
                 /**
                  * True if ID tokens must contain `nonce`; true by default.
                  */
