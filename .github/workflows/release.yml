@@ -14,7 +14,20 @@ defaults:
     shell: bash
 
 jobs:
+  # Unlike .ci/run, this job fails if the database of advisories is unreachable.
+  advisories:
+    runs-on: ubuntu-24.04
+    container: rust:1.95-bookworm
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: cargo install --locked cargo-deny@0.19.0
+      - run: cargo deny --locked fetch db
+      - run: cargo deny --locked check --deny index-failure advisories
+
   build:
+    needs: advisories
     strategy:
       matrix:
         # The container sets the oldest C library with which the program runs: that of Debian 12.
