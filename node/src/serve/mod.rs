@@ -50,7 +50,7 @@ use crate::error::{Error, failed};
 use crate::node::Node;
 
 /// Timeout for recording the version of a new cluster before it serves requests.
-const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(2);
+const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Starts a node. Its requests wait until `Node::admit_requests` is called.
 pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Result<Node, Error> {
@@ -257,6 +257,7 @@ impl Storage {
             data_dir: directory.clone(),
             identity: self.identity.clone(),
             founded: keys.is_some(),
+            max_data_version: wiring::max_data_version(config),
             supersedes: data_dir::superseded(directory),
             replicas: wiring::replicas(config),
             removal_delay: config.http.shutdown_delay.0,
@@ -274,7 +275,7 @@ impl Storage {
         if founds {
             // A single node agrees with itself immediately, so that new features work from the
             // start.
-            drop(timeout(AGREEMENT_TIMEOUT, shards.data_versions().fully_agreed()).await);
+            drop(timeout(AGREEMENT_TIMEOUT, membership.wait_for_target_version()).await);
         }
         app.set_membership(Arc::new(membership));
         Ok(keys)

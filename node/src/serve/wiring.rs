@@ -60,7 +60,12 @@ pub fn storage_options(config: &Config, node_identity: Option<&NodeIdentity>) ->
 
 /// Returns the newest version of commands and records that the node supports.
 pub fn supported_version(config: &Config) -> u16 {
-    config.cluster.max_data_version.map_or(version::NEWEST, saturate)
+    max_data_version(config).unwrap_or(version::NEWEST)
+}
+
+/// Returns the setting `cluster.max_data_version`.
+pub fn max_data_version(config: &Config) -> Option<u16> {
+    config.cluster.max_data_version.map(saturate)
 }
 
 /// Returns the initial number of replicas per shard.

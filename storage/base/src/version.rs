@@ -14,6 +14,8 @@ use tokio::sync::watch;
 
 /// Newest data version that this program supports: that of its newest command, field or rule.
 pub const NEWEST: u16 = 1;
+/// Newest data version of a release. The formats and rules of a later one may still change.
+pub const RELEASED: u16 = 1;
 /// The oldest supported data version, with which every cluster starts.
 pub const OLDEST: u16 = 1;
 
@@ -40,7 +42,8 @@ pub fn required_by<T>(work: impl FnOnce() -> T) -> (T, u16) {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
     "this needs data version {needed}, and the cluster has agreed on version {agreed}: \
-     finish the upgrade of the nodes that `janua cluster status` names"
+     finish the upgrade of the nodes that `janua cluster status` names; \
+     an unreleased version also needs cluster.max_data_version = {needed}"
 )]
 pub struct TooNew {
     /// The required version.
@@ -91,12 +94,6 @@ impl DataVersions {
         self.agreed.send_if_modified(|known| agreed > std::mem::replace(known, agreed.max(*known)));
     }
 
-    /// Returns when the cluster has agreed on the newest version that this node supports.
-    pub async fn fully_agreed(&self) {
-        // The sender exists as long as `self`, so waiting cannot fail.
-        drop(self.agreed.subscribe().wait_for(|agreed| *agreed >= self.supported).await);
-    }
-
     /// Returns when the cluster has agreed on a newer version than this one.
     pub async fn agreed_above(&self, supported: u16) {
         // The sender exists as long as `self`, so waiting cannot fail.
@@ -130,5 +127,11 @@ mod tests {
         data_versions.record_agreed(1);
         assert_eq!(data_versions.agreed(), 2);
         assert_eq!(data_versions.check_node(1), Err(TooOld { supported: 1, agreed: 2 }));
+    }
+
+    #[test]
+    fn the_error_of_a_newer_command_names_the_setting() {
+        let text = TooNew { needed: 2, agreed: 1 }.to_string();
+        assert!(text.contains("cluster.max_data_version = 2"), "{text}");
     }
 }

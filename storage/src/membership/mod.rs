@@ -88,6 +88,8 @@ pub struct NodeOptions {
     pub identity: Option<NodeIdentity>,
     /// The node has just created the cluster.
     pub founded: bool,
+    /// The setting `cluster.max_data_version`.
+    pub max_data_version: Option<u16>,
     /// Clusters from which a new one was recovered.
     pub supersedes: Vec<[u8; 16]>,
     /// Number of replicas of each shard, until it is recorded.

@@ -8,7 +8,7 @@ use janua_base::node_clock::NodeClock;
 use janua_base::records::Records;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::transaction::Transaction;
-use janua_base::version::{NEWEST, OLDEST, TooNew, TooOld};
+use janua_base::version::{NEWEST, OLDEST, RELEASED, TooNew, TooOld};
 use janua_engine::link::ProcessInfo;
 use janua_engine::{ClusterListener, Components, Logic, Options, Payload};
 use janua_state::cluster::Join;
@@ -111,19 +111,26 @@ struct Member {
 }
 
 impl Member {
-    /// Starts a node that supports this version.
+    /// Starts a node that supports this version, and names it in its setting.
     async fn start(directory: TempDir, identity: NodeIdentity, supported: u16) -> Self {
         let program = match supported {
             LATER => Components::new(LaterRules { since: LATER }),
             _ => Components::new(StateMachine),
         };
-        Self::start_with(directory, identity, supported, program).await
+        Self::start_with(directory, identity, supported, Some(supported), program).await
+    }
+
+    /// Starts the later program without `cluster.max_data_version`.
+    async fn start_without_setting(directory: TempDir, identity: NodeIdentity) -> Self {
+        let program = Components::new(LaterRules { since: LATER });
+        Self::start_with(directory, identity, LATER, None, program).await
     }
 
     async fn start_with(
         directory: TempDir,
         identity: NodeIdentity,
         supported: u16,
+        max_data_version: Option<u16>,
         program: Components,
     ) -> Self {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
@@ -155,7 +162,8 @@ impl Member {
             http_address: String::new(),
             public_url: String::new(),
             data_dir: directory.path().into(),
-            founded: identity.founded,
+            founded: identity.founded && identity.incarnation == 0,
+            max_data_version,
             supersedes: Vec::new(),
             identity: Some(identity),
             replicas: 1,
@@ -171,13 +179,23 @@ impl Member {
 
     /// Stops the node and starts it again with a newer program.
     async fn upgrade(self) -> Self {
+        let (directory, identity) = self.stop().await;
+        Self::start(directory, identity, LATER).await
+    }
+
+    async fn restart_without_setting(self) -> Self {
+        let (directory, identity) = self.stop().await;
+        Self::start_without_setting(directory, identity).await
+    }
+
+    async fn stop(self) -> (TempDir, NodeIdentity) {
         let Self { membership, directory, .. } = self;
         let shards = membership.inner.shards.clone();
         drop(membership);
         shards.close().await;
         drop(shards);
         let identity = NodeIdentity::read(directory.path()).expect("a file").expect("an identity");
-        Self::start(directory, identity, LATER).await
+        (directory, identity)
     }
 
     async fn join(&self, name: &str, supported: u16) -> Result<Joined, JoinError> {
@@ -285,6 +303,45 @@ async fn a_newer_command_waits_until_every_node_supports_it() {
     );
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_existing_cluster_rises_to_an_unreleased_version_only_with_the_setting() {
+    let directory = || tempfile::tempdir().expect("a directory");
+    let first = Member::start(directory(), identity(1, BTreeMap::new()), OLDEST).await;
+    until("the first node is a member", || first.has_versions(OLDEST, &[OLDEST])).await;
+    let first = first.restart_without_setting().await;
+    until("it runs the later program", || first.has_versions(RELEASED, &[LATER])).await;
+    let joined = first.join("node-2", LATER).await.expect("a place");
+    let second =
+        Member::start_without_setting(directory(), identity(joined.node, joined.peers)).await;
+    // The leader proposes a possible version before it plans a shard map.
+    until("the shard map has both nodes", || {
+        second.membership.inner.shard_map.borrow().topology.members.len() == 2
+    })
+    .await;
+    let status = first.membership.status().await.expect("a status");
+    assert_eq!((status.agreed, status.version_advice()), (RELEASED, None));
+    assert!(first.awaited_nodes().await.is_empty());
+
+    // Only the follower receives the setting.
+    let nodes = [first, second.upgrade().await];
+    propose_on_each(&nodes, LATER).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_cluster_has_an_unreleased_version_and_needs_no_setting_to_restart_or_grow() {
+    let directory = || tempfile::tempdir().expect("a directory");
+    let first = Member::start_without_setting(directory(), identity(1, BTreeMap::new())).await;
+    timeout(WAIT_LIMIT, first.membership.wait_for_target_version()).await.expect("an agreement");
+    let advice = first.membership.status().await.expect("a status").version_advice();
+    assert!(advice.is_some_and(|text| text.contains(&format!("{LATER} is unreleased"))));
+
+    let first = first.restart_without_setting().await;
+    let joined = first.join("node-2", LATER).await.expect("a place");
+    let second =
+        Member::start_without_setting(directory(), identity(joined.node, joined.peers)).await;
+    propose_on_each(&[first, second], LATER).await;
+}
+
 /// Starts an old node, and a new one whose changed rule applies from this version on.
 async fn old_and_new(since: u16) -> [Member; 2] {
     let directory = || tempfile::tempdir().expect("a directory");
@@ -292,7 +349,13 @@ async fn old_and_new(since: u16) -> [Member; 2] {
     until("the first node is a member", || old.has_versions(OLDEST, &[OLDEST])).await;
     let joined = old.join("node-2", LATER).await.expect("a place");
     let program = Components::new(LaterRules { since });
-    let new = Member::start_with(directory(), identity(joined.node, joined.peers), LATER, program);
+    let new = Member::start_with(
+        directory(),
+        identity(joined.node, joined.peers),
+        LATER,
+        Some(LATER),
+        program,
+    );
     let nodes = [old, new.await];
     propose_on_each(&nodes, OLDEST).await;
     nodes

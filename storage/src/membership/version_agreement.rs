@@ -2,13 +2,15 @@
 //! that every node supports, and the records store it. It also proposes each new shard map.
 //!
 //! Invariant: a node that does not support the agreed version cannot join, and does not start.
+//!
+//! Invariant: an existing cluster rises to an unreleased version only if the setting of a node names it.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
-use janua_base::version::{OLDEST, TooOld};
+use janua_base::version::{OLDEST, RELEASED, TooOld};
 use janua_state::cluster::{
     self, AgreeOnVersion, Exclusions, Node, NodeState, PlacementSettings, SetPlacement,
     SetShardMap, ShardMap, Topology,
@@ -19,7 +21,7 @@ use tokio::time::sleep;
 
 use super::exclusions::members_without_room;
 use super::run::{NOW_AND_THEN, SOON};
-use super::{Inner, planner};
+use super::{Inner, Membership, planner};
 
 /// Pause after a failed proposal.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
@@ -42,7 +44,11 @@ pub async fn agree(inner: Arc<Inner>) {
     loop {
         let known = nodes.borrow_and_update().clone().unwrap_or_default();
         let leads = leadership.borrow_and_update().leads;
-        let wait = if leads { inner.propose_settings(&known).await } else { NOW_AND_THEN };
+        let wait = if leads {
+            inner.propose_settings(&known).await
+        } else {
+            inner.propose_unreleased_version(&known).await
+        };
         tokio::select! {
             // The sender lives as long as this task.
             _ = nodes.changed() => {}
@@ -54,7 +60,40 @@ pub async fn agree(inner: Arc<Inner>) {
     }
 }
 
+impl Membership {
+    /// Returns when the cluster has agreed on the version to which this node raises it.
+    pub async fn wait_for_target_version(&self) {
+        self.inner.shards.data_versions().agreed_above(self.inner.target_version() - 1).await;
+    }
+}
+
 impl Inner {
+    /// Returns the data version to which this node raises the cluster. The node may support a newer one.
+    pub(super) fn target_version(&self) -> u16 {
+        if self.options.founded {
+            self.shards.data_versions().supported()
+        } else {
+            self.options.max_data_version.unwrap_or(RELEASED)
+        }
+    }
+
+    /// Proposes an unreleased target version through the leader, and returns the time until the next check.
+    ///
+    /// Decision: the setting of one node suffices. If only the leader's counted, an election could raise the version.
+    async fn propose_unreleased_version(&self, nodes: &[Node]) -> Duration {
+        let version = self.target_version();
+        if version <= RELEASED.max(self.shards.data_versions().agreed()) {
+            return NOW_AND_THEN;
+        }
+        if version <= self.supported_by_all(nodes) {
+            match self.propose(&AgreeOnVersion { version }).await {
+                Ok(()) => tracing::info!(version, "the cluster has agreed on a version"),
+                Err(error) => tracing::debug!(%error, "the version of the cluster was not raised"),
+            }
+        }
+        RETRY_DELAY
+    }
+
     /// Returns the cluster-wide settings, as far as this node has replicated them.
     pub(super) fn cluster_settings(&self) -> Result<ClusterSettings, StorageError> {
         let records = self.shards.shard(ShardId(0)).follow();
@@ -69,10 +108,10 @@ impl Inner {
     /// Proposes settings that can be recorded now, and returns the time until the next check.
     async fn propose_settings(&self, nodes: &[Node]) -> Duration {
         let Ok(settings) = self.cluster_settings() else { return SOON };
-        let supported = self.supported_by_all(nodes);
+        let version = self.supported_by_all(nodes).min(self.target_version());
         let topology = Topology::new(nodes, settings.placement);
-        let command = if supported > settings.version {
-            EncodedCommand::new(&AgreeOnVersion { version: supported })
+        let command = if version > settings.version {
+            EncodedCommand::new(&AgreeOnVersion { version })
         } else if topology.settings.replicas.is_none() {
             let replicas = u8::try_from(self.options.replicas).ok();
             EncodedCommand::new(&SetPlacement { replicas, is_initial: true, ..Default::default() })
@@ -89,8 +128,8 @@ impl Inner {
         self.shards.data_versions().record_agreed(settings.version);
         match self.propose_exclusively(command).await.map(|outcome| outcome.result) {
             Ok(Ok(_)) => {
-                if supported > settings.version {
-                    tracing::info!(version = supported, "the cluster has agreed on a version");
+                if version > settings.version {
+                    tracing::info!(version, "the cluster has agreed on a version");
                 }
                 SOON
             }

@@ -114,7 +114,8 @@ impl Restore {
         let RestoreRequest { source, key, id, slug, name, replace, .. } = request;
         let (cluster, data_version) = ClusterBackups::of(node).cluster_and_version().await?;
         if request.data_version > data_version {
-            let problem = "is newer than this cluster; upgrade all nodes first";
+            let problem = "is newer than this cluster; upgrade all nodes first, and set \
+                           cluster.max_data_version if that version is unreleased";
             return Err(RequestError::field("dataVersion", problem));
         }
         if node.defaults.with(&source.settings).is_err() {

@@ -285,6 +285,7 @@ impl Cluster {
                 "a single replica tolerates no failure: run `janua cluster replicas 3`".into(),
             );
         }
+        advice.extend(status.version_advice());
         let node = |(connection, facts): &(Reachability, NodeFacts)| {
             let node = &connection.node;
             let [major, minor, patch] = node.version.program;

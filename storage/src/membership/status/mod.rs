@@ -276,6 +276,7 @@ impl Membership {
             tolerated_zone_failures: tolerated_zones.into_iter().min().unwrap_or_default(),
             warnings: [
                 differences,
+                problems::awaited_nodes(&recorded, inner.target_version()),
                 warnings(&nodes, &shards, &reports),
                 room_warnings,
                 zone_warnings,

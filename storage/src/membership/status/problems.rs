@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use janua_base::version::NEWEST;
+use janua_base::version::{NEWEST, RELEASED};
 use janua_engine::Shards;
 use janua_state::cluster::Node;
 
-use super::{Reports, ShardStatus};
+use super::{Reports, ShardStatus, Status};
 use crate::membership::Reachability;
 use crate::membership::repair::name_of;
 
@@ -46,16 +46,38 @@ pub(super) fn warnings(
     if has_mixed_versions(nodes) {
         all.push("the nodes run different versions of the program".into());
     }
-    let newest = nodes.iter().map(|one| one.node.version.data).fold(NEWEST, u16::max);
-    for one in nodes.iter().filter(|one| one.node.version.data < newest) {
-        let name = &one.node.name;
-        all.push(format!(
-            "data version {newest} waits for {name}: start it with the new program and without \
-             cluster.max_data_version; if it is lost, run `janua cluster remove {name}`"
-        ));
-    }
     all.extend(differing_settings(nodes, reports));
     all
+}
+
+/// Describes the nodes that prevent the next data version. `target` is that of the answering node.
+pub(super) fn awaited_nodes(nodes: &[Node], target: u16) -> Vec<String> {
+    let version = awaited_version(nodes.iter().map(|node| node.version.data), target, NEWEST);
+    let describe = |Node { name, .. }: &Node| {
+        format!(
+            "data version {version} waits for {name}: start it with the new program and no lower \
+             cluster.max_data_version; if it is lost, run `janua cluster remove {name}`"
+        )
+    };
+    nodes.iter().filter(|node| node.version.data < version).map(describe).collect()
+}
+
+/// Returns the version that all nodes should support. One beyond this program's `newest` counts as released.
+fn awaited_version(supported: impl IntoIterator<Item = u16>, target: u16, newest: u16) -> u16 {
+    supported.into_iter().filter(|version| *version > newest).fold(target.max(RELEASED), u16::max)
+}
+
+impl Status {
+    /// Returns the advice for a cluster with an unreleased data version.
+    pub fn version_advice(&self) -> Option<String> {
+        (self.agreed > RELEASED).then(|| {
+            format!(
+                "data version {} is unreleased, so a later program may not open this data: for production, \
+                 create the cluster with a release, or with cluster.max_data_version = {RELEASED}",
+                self.agreed
+            )
+        })
+    }
 }
 
 fn has_mixed_versions(nodes: &[Reachability]) -> bool {
@@ -145,4 +167,16 @@ fn list(shards: &[ShardStatus], holds: impl Fn(&ShardStatus) -> bool) -> Option<
     let ids: Vec<_> = found.map(|shard| shard.id.to_string()).collect();
     let noun = if ids.len() == 1 { "shard" } else { "shards" };
     (!ids.is_empty()).then(|| format!("{noun} {}", ids.join(", ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unreleased_version_is_awaited_only_with_the_setting() {
+        let next = RELEASED + 1;
+        assert_eq!(awaited_version([RELEASED, next], RELEASED, next), RELEASED);
+        assert_eq!(awaited_version([RELEASED, next], next, next), next);
+    }
 }
