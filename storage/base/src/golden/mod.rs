@@ -2,7 +2,7 @@
 //! programs read what earlier ones have written.
 //!
 //! To add the lines of a new type, run its test: it prints them. `UPDATE_GOLDEN=1` makes the test
-//! write the whole file again, which must change no line of a released type.
+//! write the unreleased lines again. It never changes a released line.
 
 pub mod sampler;
 
@@ -13,6 +13,9 @@ use serde::de::DeserializeOwned;
 
 use crate::codec;
 use crate::error::StorageError;
+
+/// The line before the unreleased lines. The next version of the program treats them as released.
+const UNRELEASED: &str = concat!("#added-after-", env!("CARGO_PKG_VERSION"), "\n");
 
 /// Decodes a value of any version and encodes it.
 type Recode = fn(&[u8]) -> Result<Vec<u8>, StorageError>;
@@ -50,24 +53,29 @@ pub fn from_hex(text: &str) -> Vec<u8> {
     (0..text.len()).step_by(2).map(digits).collect()
 }
 
-/// Replaces a golden file.
-fn write(path: &str, formats: &[(&str, Format)]) {
-    let mut text = String::new();
-    for (name, format) in formats {
-        text.extend((format.samples)().iter().map(|sample| format!("{name} {}\n", to_hex(sample))));
-    }
-    fs::create_dir_all("golden").expect("a directory for golden files");
-    fs::write(path, text).expect("a writable golden file");
+/// Returns a golden file with new unreleased lines. Panics if a released format has changed.
+fn update(golden: &str, formats: &[(&str, Format)]) -> String {
+    let released = golden.split_once(UNRELEASED).map_or(golden, |(released, _)| released);
+    let added = missing_lines(released, formats);
+    if added.is_empty() { released.to_owned() } else { format!("{released}{UNRELEASED}{added}") }
 }
 
 /// Panics unless each line of a golden file is read and written alike, and each sample has a line.
 /// The path is relative to the crate under test.
 pub fn check(path: &str, formats: &[(&str, Format)]) {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
-        write(path, formats);
+        let text = update(&fs::read_to_string(path).unwrap_or_default(), formats);
+        fs::create_dir_all("golden").expect("a directory for golden files");
+        fs::write(path, text).expect("a writable golden file");
     }
     let golden = fs::read_to_string(path).expect("a golden file; UPDATE_GOLDEN=1 creates it");
-    let mut missing = Vec::new();
+    let missing = missing_lines(&golden, formats);
+    assert!(missing.is_empty(), "not in {path}:\n{missing}");
+}
+
+/// Returns the lines of the samples that a file lacks. Panics unless its lines are read and written alike.
+fn missing_lines(golden: &str, formats: &[(&str, Format)]) -> String {
+    let mut missing = String::new();
     for &(name, format) in formats {
         let known: Vec<_> = golden
             .lines()
@@ -84,7 +92,28 @@ pub fn check(path: &str, formats: &[(&str, Format)]) {
             }
         }
         let new = samples.iter().filter(|sample| !known.contains(sample));
-        missing.extend(new.map(|sample| format!("{name} {}", to_hex(sample))));
+        missing.extend(new.map(|sample| format!("{name} {}\n", to_hex(sample))));
     }
-    assert!(missing.is_empty(), "not in {path}:\n{}", missing.join("\n"));
+    missing
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FORMATS: &[(&str, Format)] = &[("frame", Format::of_samples(|| vec![vec![1], vec![2]]))];
+
+    #[test]
+    fn an_update_replaces_only_unreleased_lines() {
+        let released = "removed 07\n#added-after-0.1.0\nframe 01\n";
+        let expected = format!("{released}{UNRELEASED}frame 02\n");
+        assert_eq!(update(released, FORMATS), expected);
+        assert_eq!(update(&format!("{released}{UNRELEASED}frame 03\n"), FORMATS), expected);
+    }
+
+    #[test]
+    #[should_panic(expected = "no longer written as 03")]
+    fn an_update_refuses_to_change_a_released_line() {
+        update("frame 03\n", FORMATS);
+    }
 }

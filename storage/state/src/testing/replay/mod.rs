@@ -1,7 +1,7 @@
 //! Recorded logs, in `golden/vN.log.gz`: proposals of a crate's tests, each with the digest of its reply and its changes.
 //! A rule that changes without a new data version changes a digest.
 //!
-//! `RECORD_LOG=1` makes the test record the log of the newest version again. The log of a released version never changes.
+//! `RECORD_LOG=1` makes the test record the log of the newest version again, unless that version is released.
 
 pub(super) mod recording;
 #[cfg(test)]
@@ -16,7 +16,7 @@ use flate2::read::GzDecoder;
 use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::transaction::Transaction;
-use janua_base::version::{NEWEST, OLDEST};
+use janua_base::version::{NEWEST, OLDEST, RELEASED};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -59,7 +59,7 @@ struct Entry {
 pub fn check() {
     let directory = Path::new(".");
     if std::env::var_os(recording::REQUEST).is_some() {
-        recording::record(&file(directory, NEWEST));
+        recording::record(&unreleased_file(directory, NEWEST));
     }
     // An extension has no logs of the versions before its first release.
     let earlier = (OLDEST..NEWEST).filter(|version| file(directory, *version).exists());
@@ -81,6 +81,15 @@ pub fn effective_commands(directory: &Path) -> BTreeSet<String> {
 
 fn file(directory: &Path, version: u16) -> PathBuf {
     directory.join(format!("golden/v{version}.log.gz"))
+}
+
+/// Returns the path of a log that may be recorded again. Panics if its version is released.
+fn unreleased_file(directory: &Path, version: u16) -> PathBuf {
+    assert!(
+        version > RELEASED,
+        "data version {version} is released, so its log never changes: raise NEWEST first"
+    );
+    file(directory, version)
 }
 
 fn read(directory: &Path, version: u16) -> Vec<Scenario> {

@@ -65,3 +65,9 @@ fn a_refresh_that_writes_another_record_fails_the_recorded_log() {
     let difference = replay(&excerpt(), NEWEST, rules).expect_err("a difference");
     assert!(difference.contains("(sessions.refresh)"), "{difference}");
 }
+
+#[test]
+#[should_panic(expected = "its log never changes")]
+fn the_recorded_log_of_a_released_version_cannot_be_replaced() {
+    unreleased_file(Path::new("."), RELEASED);
+}
