@@ -22,7 +22,8 @@ jobs:
             # Each night has new seeds.
             command: tests/peers/provide namespaces && tests/long/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
           - name: upgrade
-            command: tests/peers/provide xmlsec1 && tests/long/upgrade
+            # Another user owns the checkout.
+            command: git config --global --add safe.directory "$PWD" && tests/peers/provide xmlsec1 && tests/long/upgrade
           - name: fuzzing
             command: tests/long/fuzz
           - name: mutations
@@ -51,6 +52,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The upgrade builds the last release from the history.
+          fetch-depth: ${{ matrix.name == 'upgrade' && '0' || '1' }}
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -15,6 +15,7 @@ use crate::node::{Api, Node, send};
 use crate::random::SeededRandom;
 use crate::response::Response;
 use crate::users::{Session, User};
+use crate::write_budget::WriteBudget;
 
 /// Timeout of a request.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -76,18 +77,18 @@ impl SharedState {
 impl Clients {
     /// Starts `count` clients for these nodes.
     pub async fn of(nodes: &[Node], count: u64) -> Self {
-        Self::with_interval(nodes, count, INTERVAL).await
+        Self::with_budget(nodes, count, &WriteBudget::unlimited()).await
     }
 
-    /// Like [`Self::of`], with another interval between the requests of one client.
-    pub async fn with_interval(nodes: &[Node], count: u64, interval: Duration) -> Self {
+    /// Like [`Self::of`], with a limit on the writes and logins.
+    pub async fn with_budget(nodes: &[Node], count: u64, budget: &WriteBudget) -> Self {
         let shared = Arc::new(SharedState::default());
         nodes.iter().for_each(|node| shared.add_node(node));
         let mut tasks = JoinSet::new();
         for number in 0..count {
             let user = nodes[0].register(&format!("client-{number}")).await;
             let (shared, random) = (shared.clone(), SeededRandom::from_seed(number));
-            tasks.spawn(Client { shared, user, random }.run_client(interval));
+            tasks.spawn(Client { shared, user, random }.run_client(budget.clone()));
         }
         Self { shared, tasks }
     }
@@ -132,13 +133,13 @@ struct Client {
 }
 
 impl Client {
-    async fn run_client(mut self, interval: Duration) {
+    async fn run_client(mut self, budget: WriteBudget) {
         while !self.shared.is_stopped.load(Ordering::Relaxed) {
             let Session { access_token, .. } = self.user.session.clone();
             let (email, password) = (self.user.email.clone(), self.user.password.clone());
             let number = self.random.below(1_000_000);
             match self.random.below(3) {
-                0 => {
+                0 if budget.try_spend() => {
                     let body = json!({ "firstName": format!("v{number}") });
                     let write = |api: &Api| {
                         let request = api.request(Method::PUT, "/users/me");
@@ -146,7 +147,7 @@ impl Client {
                     };
                     self.asks("write", write).await;
                 }
-                1 => {
+                1 if budget.try_spend() => {
                     let body = json!({ "email": email, "password": password });
                     let log_in = |api: &Api| api.request(Method::POST, "/auth/login").json(&body);
                     // The limit of 200 sessions would end the oldest one, so the client uses the
@@ -162,7 +163,7 @@ impl Client {
                     self.asks("read", read).await;
                 }
             }
-            tokio::time::sleep(interval).await;
+            tokio::time::sleep(INTERVAL).await;
         }
     }
 

@@ -73,6 +73,7 @@ pub mod wait;
 pub mod webhook_receiver;
 pub mod webhook_verifier;
 pub mod workload;
+pub mod write_budget;
 pub mod write_records;
 
 pub use authenticator::Authenticator;

@@ -17,6 +17,7 @@ use crate::node::{Api, send};
 use crate::random::SeededRandom;
 use crate::response::Response;
 use crate::users::{PASSWORD, Session, User};
+use crate::write_budget::WriteBudget;
 
 /// Timeout of a request.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -60,11 +61,11 @@ pub struct Outcome {
 impl Workload {
     /// Starts `count` users, whose random choices depend on the seed.
     pub async fn start(nodes: &[Api], seed: u64, count: usize) -> Self {
-        Self::with_interval(nodes, seed, count, Duration::ZERO).await
+        Self::with_budget(nodes, seed, count, &WriteBudget::unlimited()).await
     }
 
-    /// Like [`Self::start`], with a further pause between the turns of each client. It keeps the data of a long run small.
-    pub async fn with_interval(nodes: &[Api], seed: u64, count: usize, interval: Duration) -> Self {
+    /// Like [`Self::start`], with a limit on the writes.
+    pub async fn with_budget(nodes: &[Api], seed: u64, count: usize, budget: &WriteBudget) -> Self {
         let mut users = Vec::new();
         for number in 0..count {
             let user = User::register(nodes[0].clone(), &format!("w{seed}-{number}")).await;
@@ -82,7 +83,7 @@ impl Workload {
                     user_state: user_state.clone(),
                     nodes: nodes.iter().map(Api::over_new_connections).collect(),
                     random,
-                    interval,
+                    budget: budget.clone(),
                     stop: stop.clone(),
                     report: TaskReport::default(),
                 };
@@ -225,7 +226,7 @@ struct Worker {
     user_state: WorkloadUser,
     nodes: Vec<Api>,
     random: SeededRandom,
-    interval: Duration,
+    budget: WriteBudget,
     stop: Arc<AtomicBool>,
     report: TaskReport,
 }
@@ -241,7 +242,15 @@ impl Worker {
 
     async fn pause(&mut self) {
         // A pause keeps the history short enough for the check.
-        tokio::time::sleep(self.interval + Duration::from_millis(20 + self.random.below(60))).await;
+        tokio::time::sleep(Duration::from_millis(20 + self.random.below(60))).await;
+    }
+
+    /// Waits until the budget allows a write; returns false once the workload is stopped.
+    async fn wait_for_budget(&mut self) -> bool {
+        while self.is_running() && !self.budget.try_spend() {
+            self.pause().await;
+        }
+        self.is_running()
     }
 
     async fn read_and_write(mut self, task: u64) -> TaskReport {
@@ -251,7 +260,7 @@ impl Worker {
             }
             let node = self.node();
             match self.random.below(3) {
-                0 => {
+                0 if self.budget.try_spend() => {
                     self.user_state.write_profile(&node, task * 1_000_000 + turn).await;
                     // A stale read is most likely right after a write.
                     let other = self.node();
@@ -268,7 +277,7 @@ impl Worker {
     /// successor.
     async fn refresh_tokens(mut self) -> TaskReport {
         let mut token = self.user_state.user.session.refresh_token.clone();
-        while self.is_running() {
+        while self.wait_for_budget().await {
             let (one, other) = (self.node(), self.node());
             let (one, other) = tokio::join!(refresh(&one, &token), refresh(&other, &token));
             let successors: Vec<_> = [&one, &other]
@@ -298,7 +307,7 @@ impl Worker {
     async fn register(mut self, name: String) -> TaskReport {
         for turn in 0.. {
             let email = format!("{name}-{turn}@example.com");
-            while self.is_running() {
+            while self.wait_for_budget().await {
                 let node = self.node();
                 let request = node.request(Method::POST, "/auth/register").timeout(TIMEOUT);
                 let body = json!({ "email": email, "password": PASSWORD });

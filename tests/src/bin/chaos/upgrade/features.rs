@@ -68,6 +68,7 @@ async fn expect_unavailable(session: &Session, is_old: bool, has_old_leader: boo
     for refusal in refusals {
         let text = refusal.expect_error(503, "service_unavailable").text;
         assert!(text.contains("finish the upgrade"), "{text}");
+        assert!(text.contains("cluster.max_data_version"), "{text}");
     }
     assert_eq!(profile(session).await, [Value::Null, "A".into(), Value::Null]);
 }

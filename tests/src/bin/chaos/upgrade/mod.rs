@@ -8,10 +8,11 @@ mod nodes;
 mod tenants;
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use janua_tests::clients::Clients;
 use janua_tests::issuer::Issuer;
+use janua_tests::write_budget::WriteBudget;
 use janua_tests::{SeededRandom, program};
 
 use self::credentials::Credentials;
@@ -19,17 +20,19 @@ use self::features::Features;
 use self::nodes::{Nodes, Program};
 use self::tenants::Tenants;
 
-/// Pause of each client. Without it, each move and backup has much more data than the last, and the run does not end.
-const INTERVAL: Duration = Duration::from_millis(500);
+/// Number of writes during each step between two exchanges.
+///
+/// Decision: these steps take longer with more data. With unlimited writes, the run would not end.
+const WRITES_PER_STEP: isize = 150;
 
 #[derive(Debug, clap::Args)]
 pub struct Options {
-    /// The earlier program [default: the present one]
+    /// The program of the last release
     #[arg(long, value_name = "PROGRAM")]
-    from: Option<PathBuf>,
-    /// The later program, built with the patches in tests/fixtures
+    from: PathBuf,
+    /// The later program, built with the patches in tests/fixtures [default: the present one]
     #[arg(long, value_name = "PROGRAM")]
-    to: PathBuf,
+    patched: Option<PathBuf>,
     /// Seed of the first run; it selects the order of the nodes and the requests
     #[arg(long, default_value_t = 1)]
     seed: u64,
@@ -44,7 +47,8 @@ pub async fn run(options: &Options) {
         let found = path.canonicalize();
         Box::leak(found.unwrap_or_else(|error| panic!("{}: {error}", path.display())).into())
     };
-    let (old, new) = (options.from.as_deref().map_or_else(program::janua, find), find(&options.to));
+    let (old, new) =
+        (find(&options.from), options.patched.as_deref().map_or_else(program::janua, find));
     for seed in options.seed..options.seed.saturating_add(options.runs) {
         let (started, issuer) = (Instant::now(), Issuer::start().await);
         let nodes = Nodes::start(old, new, &issuer).await;
@@ -52,7 +56,12 @@ pub async fn run(options: &Options) {
         let upgrade = Upgrade {
             tenants: Tenants::create(first).await,
             credentials: Credentials::issue(first, issuer).await,
-            features: Features::of(first).await,
+            features: if options.patched.is_some() {
+                Some(Features::of(first).await)
+            } else {
+                None
+            },
+            budget: WriteBudget::unlimited(),
             random: SeededRandom::from_seed(seed),
             nodes,
         };
@@ -65,14 +74,16 @@ struct Upgrade {
     nodes: Nodes,
     tenants: Tenants,
     credentials: Credentials,
-    features: Features,
+    /// `None` if the later program has no patches.
+    features: Option<Features>,
+    budget: WriteBudget,
     random: SeededRandom,
 }
 
 impl Upgrade {
     async fn run(mut self) -> String {
-        let clients = Clients::with_interval(self.nodes.cluster.nodes(), 1, INTERVAL / 5).await;
-        for program in [Program::Limited, Program::Old] {
+        let clients = Clients::with_budget(self.nodes.cluster.nodes(), 1, &self.budget).await;
+        for program in [Program::WithoutSetting, Program::Old] {
             for number in self.order() {
                 self.exchange(number, program).await;
             }
@@ -97,10 +108,11 @@ impl Upgrade {
         numbers
     }
 
-    /// Exchanges the program of one node under load, and uses the cluster in its new mix.
+    /// Exchanges the program of one node under full load, and uses the cluster in its new mix.
     async fn exchange(&mut self, number: usize, program: Program) {
         eprintln!("node-{number} receives the program {program:?}");
-        self.tenants.start_load(&self.nodes.cluster, &mut self.random).await;
+        self.budget.remove_limit();
+        self.tenants.start_load(&self.nodes.cluster, &self.budget, &mut self.random).await;
         assert_eq!(self.nodes.cluster.node(number).stop().await, Some(0));
         self.nodes.restart(number, program).await;
         self.tenants.revoke_sessions(&self.nodes.cluster, &mut self.random).await;
@@ -118,12 +130,19 @@ impl Upgrade {
     async fn operate(&mut self, leader: usize, follower: usize) {
         eprintln!("  node-{leader} leads, and node-{follower} forwards");
         let nodes = &self.nodes;
+        self.budget.set(WRITES_PER_STEP);
         nodes.purge_log(leader).await;
         nodes.lead_at(leader).await;
-        self.features.check(nodes, leader).await;
+        nodes.expect_agreed_version().await;
+        if let Some(features) = &self.features {
+            features.check(nodes, leader).await;
+        }
+        self.budget.set(WRITES_PER_STEP);
         self.tenants.move_next(nodes.cluster.node(follower)).await;
         self.credentials.check(nodes.cluster.node(follower)).await;
+        self.budget.set(WRITES_PER_STEP);
         nodes.back_up_and_restore(follower, leader).await;
+        self.budget.set(WRITES_PER_STEP);
         nodes.send_snapshots(leader, follower).await;
     }
 }

@@ -19,6 +19,9 @@ pub enum Program {
     Old,
     /// The new program with `cluster.max_data_version = 1`.
     Limited,
+    /// The new program without that setting. It does not raise the cluster to its unreleased version.
+    WithoutSetting,
+    /// The new program with `cluster.max_data_version = 2`.
     New,
 }
 
@@ -62,7 +65,8 @@ impl Nodes {
         program::substitute(Some(if self.is_old(number) { self.old } else { self.new }));
         match self.programs[number - 1] {
             Program::Limited => &["--set", "cluster.max_data_version=1"],
-            Program::Old | Program::New => &[],
+            Program::New => &["--set", "cluster.max_data_version=2"],
+            Program::Old | Program::WithoutSetting => &[],
         }
     }
 
@@ -119,12 +123,25 @@ impl Nodes {
         }
     }
 
+    /// Checks the agreed version in the status of each node, with its advice and warnings.
+    pub async fn expect_agreed_version(&self) {
+        let version = if self.is_upgraded() { 2 } else { 1 };
+        for (number, program) in (1..).zip(self.programs) {
+            let is_expected = |status: &Status| {
+                status.0["agreedVersion"] == version
+                    && status.0["advice"].to_string().contains("unreleased") == self.is_upgraded()
+                    && (program != Program::WithoutSetting || !status.warns("data version"))
+            };
+            self.cluster.status_when(number, "it has the expected version", is_expected).await;
+        }
+    }
+
     pub async fn expect_agreement_waits_for(&self, number: usize) {
         let warning = format!("data version 2 waits for node-{number}");
         self.cluster.status_when(number % 3 + 1, &warning, |status| status.warns(&warning)).await;
     }
 
-    /// Starts the old program with upgraded data, and then the new one again.
+    /// Starts the old program with upgraded data, and then the new one, which no longer needs the setting.
     pub async fn expect_old_program_refuses(&mut self, number: usize) {
         let node = self.cluster.node(number);
         node.stop().await;
@@ -133,7 +150,7 @@ impl Nodes {
         let (code, log) = (process.wait_for_exit().await.code(), process.log.text());
         eprintln!("{log}");
         assert!(code == Some(1) && log.contains("start a newer version"), "{code:?}: {log}");
-        self.restart(number, Program::New).await;
+        self.restart(number, Program::WithoutSetting).await;
     }
 }
 

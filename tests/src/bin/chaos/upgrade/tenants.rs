@@ -7,11 +7,11 @@ use janua_tests::command::Janua;
 use janua_tests::node::{Api, answer};
 use janua_tests::restored_tenant::expect_valid_audit_log;
 use janua_tests::workload::Workload;
+use janua_tests::write_budget::WriteBudget;
 use janua_tests::{Node, SeededRandom, WebhookReceiver, wait};
 use reqwest::Method;
 use serde_json::json;
 
-use super::INTERVAL;
 use super::nodes::SHARDS;
 
 pub struct Tenants {
@@ -35,11 +35,15 @@ impl Tenants {
         Self { tenants, responses: 0, moves: 0 }
     }
 
-    pub async fn start_load(&mut self, cluster: &Cluster, random: &mut SeededRandom) {
+    pub async fn start_load(
+        &mut self,
+        cluster: &Cluster,
+        budget: &WriteBudget,
+        random: &mut SeededRandom,
+    ) {
         for tenant in &mut self.tenants {
             let seed = random.below(1 << 30);
-            tenant.load =
-                Some(Workload::with_interval(&tenant.apis(cluster), seed, 2, INTERVAL).await);
+            tenant.load = Some(Workload::with_budget(&tenant.apis(cluster), seed, 2, budget).await);
         }
     }
 
