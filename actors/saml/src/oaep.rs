@@ -1,10 +1,8 @@
 //! RSA-OAEP (RFC 8017 §7.1.2, XML Encryption §5.5.2).
 //!
 //! Decision: the Rust interface of AWS-LC needs the same hash for digest and mask. Providers also combine SHA-256 with
-//! the default mask, which uses SHA-1. Only such pairs use the constant-time integers of `crypto-bigint`.
+//! the default mask, which uses SHA-1. Only such pairs use the crate `rsa`.
 
-use aws_lc_rs::constant_time::verify_slices_are_equal;
-use aws_lc_rs::digest::{self, Algorithm, digest};
 use aws_lc_rs::rsa::{
     OAEP_SHA1_MGF1SHA1, OAEP_SHA256_MGF1SHA256, OAEP_SHA384_MGF1SHA384, OAEP_SHA512_MGF1SHA512,
     OaepAlgorithm, OaepPrivateDecryptingKey, PrivateDecryptingKey,
@@ -14,28 +12,35 @@ use bergshamra::core::algorithm::{
     SHA384, SHA512,
 };
 use bergshamra::core::ns::{DSIG, ENC, ENC11};
-use p256::elliptic_curve::bigint::modular::{FixedMontyForm, FixedMontyParams};
-use p256::elliptic_curve::bigint::{Odd, U2048};
-use x509_parser::der_parser::parse_der;
+use rsa::pkcs8::DecodePrivateKey;
+use sha1::Sha1;
+use sha2::digest::FixedOutputReset;
+use sha2::{Digest, Sha256, Sha384, Sha512};
 use zeroize::Zeroizing;
 
 use crate::xml::{self, Element};
 use crate::{Failure, Reason};
 
-/// The URIs of a hash as digest and as mask, the hash, and the variant of AWS-LC that uses it for both.
-static HASHES: [(&str, &str, &Algorithm, &OaepAlgorithm); 4] = [
-    (SHA1, MGF1_SHA1, &digest::SHA1_FOR_LEGACY_USE_ONLY, &OAEP_SHA1_MGF1SHA1),
-    (SHA256, MGF1_SHA256, &digest::SHA256, &OAEP_SHA256_MGF1SHA256),
-    (SHA384, MGF1_SHA384, &digest::SHA384, &OAEP_SHA384_MGF1SHA384),
-    (SHA512, MGF1_SHA512, &digest::SHA512, &OAEP_SHA512_MGF1SHA512),
+#[derive(Clone, Copy)]
+enum Hash {
+    Sha1,
+    Sha256,
+    Sha384,
+    Sha512,
+}
+
+/// The URIs of each hash as digest and as mask.
+const HASHES: [(&str, &str, Hash); 4] = [
+    (SHA1, MGF1_SHA1, Hash::Sha1),
+    (SHA256, MGF1_SHA256, Hash::Sha256),
+    (SHA384, MGF1_SHA384, Hash::Sha384),
+    (SHA512, MGF1_SHA512, Hash::Sha512),
 ];
 
 /// The parameters of an `EncryptedKey`.
 pub struct Oaep {
-    hash: &'static Algorithm,
-    mask: &'static Algorithm,
-    /// The variant of AWS-LC, if it has one.
-    variant: Option<&'static OaepAlgorithm>,
+    hash: Hash,
+    mask: Hash,
     label: Vec<u8>,
 }
 
@@ -52,13 +57,11 @@ impl Oaep {
         let mask = parameter(ENC11, "MGF").unwrap_or(MGF1_SHA1);
         let unknown =
             |uri| Reason::Decryption.failure("RSA-OAEP with SHA-1, -256, -384 or -512", uri);
-        let &(_, _, hash, variant) =
-            HASHES.iter().find(|one| one.0 == hash).ok_or_else(|| unknown(hash))?;
-        let &(_, _, mask, _) =
-            HASHES.iter().find(|one| one.1 == mask).ok_or_else(|| unknown(mask))?;
+        let &(_, _, hash) = HASHES.iter().find(|one| one.0 == hash).ok_or_else(|| unknown(hash))?;
+        let &(_, _, mask) = HASHES.iter().find(|one| one.1 == mask).ok_or_else(|| unknown(mask))?;
         let label = method.children(ENC, "OAEPparams").next();
         let label = label.and_then(|label| xml::decode_base64(&label.text())).unwrap_or_default();
-        Ok(Self { hash, mask, variant: (hash == mask).then_some(variant), label })
+        Ok(Self { hash, mask, label })
     }
 
     /// Decrypts a key of `length` bytes.
@@ -68,69 +71,52 @@ impl Oaep {
         ciphertext: &[u8],
         length: usize,
     ) -> Option<Zeroizing<Vec<u8>>> {
-        let Some(variant) = self.variant else {
-            return self.decode(&mut decrypt_raw(private_key, ciphertext)?, length);
+        let with_aws_lc = |variant| self.decrypt_with_aws_lc(variant, private_key, ciphertext);
+        let key = match (self.hash, self.mask) {
+            (Hash::Sha1, Hash::Sha1) => with_aws_lc(&OAEP_SHA1_MGF1SHA1),
+            (Hash::Sha256, Hash::Sha256) => with_aws_lc(&OAEP_SHA256_MGF1SHA256),
+            (Hash::Sha384, Hash::Sha384) => with_aws_lc(&OAEP_SHA384_MGF1SHA384),
+            (Hash::Sha512, Hash::Sha512) => with_aws_lc(&OAEP_SHA512_MGF1SHA512),
+            (Hash::Sha1, _) => self.decrypt_mixed::<Sha1>(private_key, ciphertext),
+            (Hash::Sha256, _) => self.decrypt_mixed::<Sha256>(private_key, ciphertext),
+            (Hash::Sha384, _) => self.decrypt_mixed::<Sha384>(private_key, ciphertext),
+            (Hash::Sha512, _) => self.decrypt_mixed::<Sha512>(private_key, ciphertext),
         };
+        key.map(Zeroizing::new).filter(|key| key.len() == length)
+    }
+
+    fn decrypt_with_aws_lc(
+        &self,
+        variant: &'static OaepAlgorithm,
+        private_key: &[u8],
+        ciphertext: &[u8],
+    ) -> Option<Vec<u8>> {
         let private_key = PrivateDecryptingKey::from_pkcs8(private_key).ok()?;
         let private_key = OaepPrivateDecryptingKey::new(private_key).ok()?;
         let mut buffer = Zeroizing::new(vec![0; private_key.min_output_size()]);
         let label = Some(&self.label[..]).filter(|label| !label.is_empty());
-        Some(private_key.decrypt(variant, ciphertext, &mut buffer, label).ok()?.to_vec().into())
+        Some(private_key.decrypt(variant, ciphertext, &mut buffer, label).ok()?.to_vec())
     }
 
-    /// Removes the padding: a zero, the seed, the hash of the label, zeros and a one.
-    ///
-    /// Invariant: the known `length` fixes all positions, so one constant-time comparison finds every fault.
-    /// Distinguishable faults would reveal the plaintext (Manger, 2001).
-    fn decode(&self, encoded: &mut [u8], length: usize) -> Option<Zeroizing<Vec<u8>>> {
-        let (first, rest) = encoded.split_at_mut(1);
-        let (seed, block) = rest.split_at_mut(self.hash.output_len());
-        self.unmask(seed, block);
-        self.unmask(block, seed);
-        let (padding, key) = block.split_at(block.len() - length);
-        let mut expected = [&[0], digest(self.hash, &self.label).as_ref()].concat();
-        expected.resize(padding.len(), 0);
-        expected.push(1);
-        verify_slices_are_equal(&[&*first, padding].concat(), &expected).ok()?;
-        Some(key.to_vec().into())
+    /// Decrypts with the digest `D` and another hash as mask. The feature `getrandom` of `rsa` blinds the ciphertext.
+    fn decrypt_mixed<D: Digest + FixedOutputReset>(
+        &self,
+        private_key: &[u8],
+        ciphertext: &[u8],
+    ) -> Option<Vec<u8>> {
+        let key = rsa::PrivateKey::from_pkcs8_der(private_key).ok()?;
+        let plaintext = match self.mask {
+            Hash::Sha1 => key.decrypt(self.padding::<D, Sha1>(), ciphertext),
+            Hash::Sha256 => key.decrypt(self.padding::<D, Sha256>(), ciphertext),
+            Hash::Sha384 => key.decrypt(self.padding::<D, Sha384>(), ciphertext),
+            Hash::Sha512 => key.decrypt(self.padding::<D, Sha512>(), ciphertext),
+        };
+        plaintext.ok()
     }
 
-    /// MGF1 (RFC 8017 §B.2.1).
-    fn unmask(&self, masked: &mut [u8], seed: &[u8]) {
-        for (chunk, counter) in masked.chunks_mut(self.mask.output_len()).zip(0u32..) {
-            let mask = digest(self.mask, &[seed, &counter.to_be_bytes()].concat());
-            chunk.iter_mut().zip(mask.as_ref()).for_each(|(byte, mask)| *byte ^= mask);
-        }
+    fn padding<D: Digest + FixedOutputReset, M: Digest + FixedOutputReset>(
+        &self,
+    ) -> rsa::Oaep<D, M> {
+        rsa::Oaep::new_with_mgf_hash_and_label(&self.label[..])
     }
-}
-
-/// RSADP (RFC 8017 §5.1.2) with a key in PKCS #8. The key of a service provider has 2048 bits.
-///
-/// Invariant: a random factor blinds the ciphertext, so the private exponent meets no value that a sender has chosen.
-#[expect(clippy::disallowed_methods, reason = "the blinding factor does not change the result")]
-fn decrypt_raw(private_key: &[u8], ciphertext: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
-    let (_, info) = parse_der(private_key).ok()?;
-    let (_, key) = parse_der(info.as_sequence().ok()?.get(2)?.as_slice().ok()?).ok()?;
-    let [_, modulus, public_exponent, exponent, ..] = &key.as_sequence().ok()?[..] else {
-        return None;
-    };
-    let modulus = integer(modulus.as_slice().ok()?)?;
-    let exponent = Zeroizing::new(integer(exponent.as_slice().ok()?)?);
-    let ciphertext = integer(ciphertext).filter(|value| *value < modulus)?;
-    let parameters = FixedMontyParams::new_vartime(Odd::new(modulus).into_option()?);
-    let mut random = Zeroizing::new([0_u8; U2048::BYTES - 1]);
-    aws_lc_rs::rand::fill(&mut random[..]).ok()?;
-    let factor = FixedMontyForm::new(&integer(&random[..])?, &parameters);
-    let blinding = factor.pow_vartime(&integer(public_exponent.as_slice().ok()?)?);
-    let blinded = FixedMontyForm::new(&ciphertext, &parameters).mul(&blinding);
-    let plaintext = blinded.pow(&*exponent).mul(&factor.invert().into_option()?).retrieve();
-    Some(plaintext.to_be_bytes().to_vec().into())
-}
-
-/// Reads a big-endian number. DER adds a zero before a set highest bit.
-fn integer(bytes: &[u8]) -> Option<U2048> {
-    let bytes = bytes.strip_prefix(&[0]).unwrap_or(bytes);
-    let mut padded = Zeroizing::new([0; U2048::BYTES]);
-    padded[U2048::BYTES.checked_sub(bytes.len())?..].copy_from_slice(bytes);
-    Some(U2048::from_be_slice(&*padded))
 }

@@ -67,13 +67,18 @@ impl FromStr for EmailAddress {
         if address.len() > MAX_LENGTH
             || quoted
             || is_routed
-            || address.chars().any(char::is_control)
+            || !lower.chars().all(is_local_character)
             || email_address::EmailAddress::parse_with_options(&address, options).is_err()
         {
             return Err(InvalidEmail);
         }
         Ok(Self(format!("{lower}@{}", readable(&domain))))
     }
+}
+
+/// Beyond ASCII, a local part has only letters and digits. Invisible characters would let two email addresses look alike.
+fn is_local_character(character: char) -> bool {
+    character.is_ascii_graphic() || character.is_alphanumeric()
 }
 
 /// True for white space, and for marks without width such as those of the text direction.
@@ -168,6 +173,15 @@ mod tests {
         assert_eq!(" A@b\u{fc}cher.example \n".parse(), Ok(ascii.clone()));
         assert_eq!("\u{202a}a@b\u{fc}cher.example\u{202c}\u{a0}".parse(), Ok(ascii.clone()));
         assert_eq!(with_ascii_domain(ascii.as_str()), "a@xn--bcher-kva.example");
+    }
+
+    #[test]
+    fn a_local_part_has_no_symbols_or_invisible_characters() {
+        for character in ['\u{a0}', '\u{200b}', '\u{202e}', '\u{2028}', '\u{ff20}', '€'] {
+            let text = format!("a{character}b@corp.example");
+            assert_eq!(text.parse::<EmailAddress>(), Err(InvalidEmail), "{text:?}");
+        }
+        assert!("用户@corp.example".parse::<EmailAddress>().is_ok());
     }
 
     #[test]
