@@ -1,4 +1,4 @@
-//! Values that all crates share: ids, time, encoding, encryption, and the ordered map that a state
+//! Values that all crates share: ids, time, encoding, encryption, tasks, and the ordered map that a state
 //! machine changes. This crate contains no rules and imports no other crate of Janua.
 
 pub mod caches;
@@ -23,6 +23,7 @@ pub mod refresh_token;
 pub mod search;
 pub mod secret;
 pub mod space;
+pub mod task;
 mod text_form;
 pub mod timestamp;
 pub mod transaction;
