@@ -7,6 +7,7 @@
 
 use std::time::Duration;
 
+use janua_base::task;
 use tokio::time::sleep;
 
 use super::shard::Shard;
@@ -45,7 +46,7 @@ impl Shards {
         if self.iter().any(|shard| shard.core.applying_since.lock().is_some())
             && let Some(threads) = self.runtime.lock().as_ref()
         {
-            threads.handle().spawn(async {});
+            task::named("wake-up").on(threads.handle()).spawn(async {}).detach();
         }
     }
 }

@@ -3,6 +3,7 @@
 
 use std::io;
 
+use janua_base::task;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
@@ -14,9 +15,9 @@ pub async fn run<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -
     if let Some(pause) = super::tests::simulation::host::pause() {
         tokio::time::sleep(pause).await;
         let done = std::panic::catch_unwind(std::panic::AssertUnwindSafe(work));
-        return done.map_err(|panic| io::Error::other(super::log::writer::panic_text(&*panic)));
+        return done.map_err(|panic| io::Error::other(task::panic_text(&*panic)));
     }
-    tokio::task::spawn_blocking(work).await.map_err(io::Error::other)
+    task::named("disk access").spawn_blocking(work).await.map_err(io::Error::other)
 }
 
 /// Runs a blocking function with the priority of requests. It needs a new thread, because those of `run` cannot raise
@@ -29,13 +30,13 @@ pub async fn run_at_normal_priority<T: Send + 'static>(
         return run(work).await;
     }
     let (runtime, (sender, result)) = (Handle::current(), oneshot::channel());
-    let thread = std::thread::Builder::new().spawn(move || {
+    let thread = task::named("disk access").spawn_thread(move || {
         let _context = runtime.enter();
         reset_priority();
         drop(sender.send(work()));
     })?;
     // A runtime that stops waits for this thread as for its own.
-    tokio::task::spawn_blocking(move || thread.join());
+    task::named("disk access").spawn_blocking(move || thread.join()).detach();
     result.await.map_err(io::Error::other)
 }
 
@@ -48,7 +49,7 @@ mod tests {
     fn work_at_normal_priority_has_that_of_the_server() {
         let priority = || rustix::process::getpriority_process(None).expect("a priority");
         let threads = Threads::start().expect("threads");
-        let task = threads.handle().spawn(run_at_normal_priority(priority));
+        let task = task::named("test").on(threads.handle()).spawn(run_at_normal_priority(priority));
         let result = threads.handle().block_on(task).expect("no panic");
         assert_eq!(result.expect("a thread"), priority());
     }

@@ -46,8 +46,7 @@ impl Shards {
 
     async fn close_parts(&self, whole: bool) {
         let Some(runtime) = self.runtime.lock().take() else { return };
-        self.scheduler.lock().take();
-        self.watches.lock().clear();
+        self.tasks.lock().clear();
         if let Some(link) = &self.link {
             link.close();
         }

@@ -48,6 +48,7 @@ mod tree_loading;
 mod votes;
 
 #[cfg(test)]
+#[expect(clippy::disallowed_methods, reason = "tests watch their own tasks")]
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};

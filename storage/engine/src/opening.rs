@@ -7,12 +7,11 @@ use futures::future::join_all;
 use janua_base::caches::{self, Size};
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
+use janua_base::task::{self, TaskError};
 use janua_base::version::DataVersions;
 use parking_lot::{Mutex, RwLock};
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, mpsc, watch};
-use tokio::task::JoinError;
-use tokio_util::task::AbortOnDropHandle;
 
 use super::compaction::{Compactor, Schedule};
 use super::data_directory::{Claim, DataDirectory};
@@ -168,8 +167,10 @@ impl Opening {
             unused_after_rewrite: 0.into(),
         });
         let schedule = link.as_ref().zip(self.options.purge_within).map(|(link, within)| {
-            let schedule = Schedule::open(compactor.clone(), within, link.clock().now());
-            AbortOnDropHandle::new(threads.handle().spawn(schedule.run(link.clock().clone())))
+            let (compactor, clock) = (compactor.clone(), link.clock().clone());
+            task::named("compaction").on(threads.handle()).spawn_restarting(move || {
+                Schedule::open(compactor.clone(), within, clock.now()).run(clock.clone())
+            })
         });
         Shards {
             compactor,
@@ -183,8 +184,7 @@ impl Opening {
             directory: Mutex::new(Some(self.directory)),
             link,
             pending_listener: Mutex::default(),
-            scheduler: Mutex::default(),
-            watches: Mutex::new(schedule.into_iter().collect()),
+            tasks: Mutex::new(schedule.into_iter().collect()),
             runtime: Mutex::new(Some(threads)),
         }
     }
@@ -200,7 +200,7 @@ pub struct Prepared {
 }
 
 /// Result of a task that opens a shard.
-type TaskResult<T> = Result<Result<T, OpenError>, JoinError>;
+type TaskResult<T> = Result<Result<T, OpenError>, TaskError>;
 
 /// Waits for tasks, and returns their results and the first error, if any.
 pub async fn gather<T>(
@@ -276,9 +276,10 @@ pub async fn start_unless_hanging(
     runtime: Handle,
 ) -> TaskResult<()> {
     let shard = prepared.shard.clone();
+    let starting = task::named("shard start").on(&runtime).spawn(start_shard(prepared, start));
     tokio::select! {
         biased;
-        started = runtime.spawn(start_shard(prepared, start)) => started,
+        started = starting.continue_on_drop() => started,
         () = shard.wait_until_hanging() => Ok(Ok(())),
     }
 }
@@ -294,9 +295,11 @@ async fn start_shard(prepared: Prepared, start: Start) -> Result<(), OpenError> 
         let failure = shard.apply_failure().filter(|_| shard.core.fatal_state.reason().is_none());
         *shard.phase.lock() = Phase::Stopped(failure.ok_or(error)?);
     }
-    let runtime = tokio::runtime::Handle::current();
-    runtime.spawn(supervise::supervise(shard.clone(), start, removal_requests));
-    runtime.spawn(supervise::confirm_reads(shard, waiting));
+    let fatal_state = shard.core.fatal_state.clone();
+    let supervision = supervise::supervise(shard.clone(), start, removal_requests);
+    fatal_state.spawn_essential(task::named("shard supervision"), supervision).detach();
+    let confirmation = supervise::confirm_reads(shard, waiting);
+    fatal_state.spawn_essential(task::named("read confirmation"), confirmation).detach();
     Ok(())
 }
 

@@ -6,15 +6,17 @@
 //!
 //! Decision: a task calls openraft, because its wait for the end of its core must not be cancelled.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::task;
 use openraft::alias::WriteResponderOf;
 use openraft::impls::ProgressResponder;
 use openraft::raft::ClientWriteResult;
-use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
+use super::fatal_state::FatalState;
 use super::raft::{Raft, Types};
 use crate::Payload;
 
@@ -35,9 +37,9 @@ pub struct ProposalQueue(mpsc::Sender<QueuedProposal>);
 
 impl ProposalQueue {
     /// Starts the task on the current runtime.
-    pub fn start(raft: Raft) -> Self {
+    pub fn start(raft: Raft, fatal_state: &Arc<FatalState>) -> Self {
         let (sender, queue) = mpsc::channel(QUEUE);
-        Handle::current().spawn(submit_batches(raft, queue));
+        fatal_state.spawn_essential(task::named("proposals"), submit_batches(raft, queue)).detach();
         Self(sender)
     }
 

@@ -23,6 +23,7 @@ use tokio_util::sync::CancellationToken;
 use super::catch_up::CatchUp;
 use super::dispute::Disputes;
 use super::error::Unavailable;
+use super::fatal_state::FatalState;
 use super::leader_liveness::LeaderLiveness;
 use super::lease::Lease;
 use super::link::ShardLatency;
@@ -64,9 +65,9 @@ pub(super) struct Running {
 }
 
 impl Running {
-    pub fn new(raft: Raft, clock: Option<Arc<NodeClock>>) -> Self {
+    pub fn new(raft: Raft, clock: Option<Arc<NodeClock>>, fatal_state: &Arc<FatalState>) -> Self {
         let (metrics, server_state) = (raft.metrics(), raft.server_metrics());
-        let proposals = ProposalQueue::start(raft.clone());
+        let proposals = ProposalQueue::start(raft.clone(), fatal_state);
         Self { raft, metrics, server_state, clock, proposals, over: CancellationToken::new() }
     }
 

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use futures::future::{BoxFuture, join_all};
 use janua_base::ids::{ShardId, ShardKey};
+use janua_base::task::{self, Task};
 use janua_base::version::DataVersions;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
-use tokio_util::task::AbortOnDropHandle;
 
 use super::catch_up::CHANGE_EXCHANGES;
 use super::compaction::Compactor;
@@ -56,9 +56,8 @@ pub struct Shards {
     pub(super) link: Option<Arc<Link>>,
     /// Listener of the cluster's port, until the cluster is known.
     pub(super) pending_listener: Mutex<Option<TcpListener>>,
-    pub(super) scheduler: Mutex<Option<AbortOnDropHandle<()>>>,
-    /// Tasks that watch the disk and rejections by other nodes.
-    pub(super) watches: Mutex<Vec<AbortOnDropHandle<()>>>,
+    /// Tasks that run until the directory closes.
+    pub(super) tasks: Mutex<Vec<Task>>,
     pub(super) runtime: Mutex<Option<Threads>>,
 }
 
@@ -92,8 +91,11 @@ impl Shards {
         let start = Start { node, config, link: link.clone(), founds };
         let opening = Arc::new(opening);
         let ids = (0..opening.options.shards).map(ShardId);
-        let prepared: Vec<_> =
-            ids.map(|id| runtime.spawn(prepare_shard(opening.clone(), id, has_peers))).collect();
+        let prepare = |id| {
+            let work = prepare_shard(opening.clone(), id, has_peers);
+            task::named("shard start").on(&runtime).spawn(work).continue_on_drop()
+        };
+        let prepared: Vec<_> = ids.map(prepare).collect();
         let (prepared, mut problem) = gather(prepared, &failed).await;
         let shards: Vec<_> = prepared.iter().map(|prepared| prepared.shard.clone()).collect();
         problem = problem
@@ -146,20 +148,22 @@ impl Shards {
         let runtime = self.runtime.lock();
         let Some(runtime) = runtime.as_ref().map(Threads::handle) else { return Ok(()) };
         let scheduler = HeartbeatScheduler::new(self.node, self.shards.clone(), self.link.clone());
-        self.scheduler
-            .lock()
-            .replace(AbortOnDropHandle::new(runtime.spawn(scheduler.run(changed))));
-        let watch = rejection::watch_disk(self.log.clone(), self.link.clone());
-        self.watches.lock().push(AbortOnDropHandle::new(runtime.spawn(watch)));
-        self.space().allow_waiting(true);
-        let watch = space::monitor(self.store.space().clone(), self.shards.clone());
-        self.watches.lock().push(AbortOnDropHandle::new(runtime.spawn(watch)));
-        let watch = scrub::watch_log(self.compactor.clone());
-        self.watches.lock().push(AbortOnDropHandle::new(runtime.spawn(watch)));
+        let named = |name| task::named(name).on(runtime);
+        let (log, link, compactor) = (self.log.clone(), self.link.clone(), self.compactor.clone());
+        let (space, shards) = (self.store.space().clone(), self.shards.clone());
+        space.allow_waiting(true);
+        self.tasks.lock().extend([
+            self.fatal_state.spawn_essential(named("heartbeats"), scheduler.run(changed)),
+            named("disk watch")
+                .spawn_restarting(move || rejection::watch_disk(log.clone(), link.clone())),
+            named("space watch")
+                .spawn_restarting(move || space::monitor(space.clone(), shards.clone())),
+            named("log check").spawn_restarting(move || scrub::watch_log(compactor.clone())),
+        ]);
         let (Some(link), Some(cluster)) = (&self.link, cluster) else { return Ok(()) };
         cluster.removed.iter().for_each(|node| link.forget(*node));
         let watch = rejection::stop_when_rejected(link.rejection(), self.fatal_state.clone());
-        self.watches.lock().push(AbortOnDropHandle::new(runtime.spawn(watch)));
+        self.tasks.lock().push(self.fatal_state.spawn_essential(named("rejection watch"), watch));
         link.search_at(cluster.seeds);
         link.serve(&self.shards);
         for (node, address) in &cluster.peers {
@@ -236,14 +240,12 @@ impl Shards {
     ///
     /// Decision: a shard without a quorum is none, since no other node could serve it either.
     pub fn health(&self) -> Health {
-        let stopped = self.scheduler.lock().as_ref().is_some_and(AbortOnDropHandle::is_finished);
-        let stopped = stopped.then(|| "the heartbeats have stopped: start the node again".into());
         let disk = self.log.progress().stalled_for().map(|time| {
             format!("the disk has not finished a write for {} seconds", time.as_secs())
         });
         let applying = self.iter().filter(|shard| shard.apply_failure().is_none());
         let own = applying.filter_map(|shard| shard.problem().or_else(|| shard.lag_problem()));
-        let reasons = stopped.into_iter().chain(disk).chain(own).chain(self.routing_problem());
+        let reasons = disk.into_iter().chain(own).chain(self.routing_problem());
         let reasons = reasons.collect();
         // Checked last: the failure may have caused the other reasons a moment ago.
         if let Some(reason) = self.fatal_state.reason() {
@@ -274,7 +276,8 @@ impl Shards {
     fn scrub(&self, trees_too: bool) {
         let shards = self.shards.clone();
         if let Some(runtime) = self.runtime.lock().as_ref().and_then(Threads::own) {
-            runtime.spawn_blocking(move || scrub::run(&shards, trees_too));
+            let scrub = move || scrub::run(&shards, trees_too);
+            task::named("data check").on(runtime.handle()).spawn_blocking(scrub).detach();
         }
     }
 

@@ -88,7 +88,7 @@ impl Start {
         let bytes = snapshot.map_or(0, |snapshot| snapshot.bytes());
         core.snapshot_bytes.store(bytes, Ordering::Relaxed);
         let clock = self.link.as_ref().map(|link| link.clock().clone());
-        *shard.running.write() = Some(Arc::new(Running::new(raft, clock)));
+        *shard.running.write() = Some(Arc::new(Running::new(raft, clock, &core.fatal_state)));
         *shard.phase.lock() = Phase::Serving;
         Ok(())
     }

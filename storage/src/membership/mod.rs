@@ -44,15 +44,14 @@ use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
 use janua_base::space::SpaceState;
+use janua_base::task::Task;
 use janua_base::timestamp::Timestamp;
 use janua_engine::link::{Identity, IdentityError, Link, PROTOCOL, Secrets};
 use janua_engine::{Members, Shards};
 use janua_state::cluster::{self, Announce, Cluster, Node, NodeState, ShardMap, Version};
 use janua_state::frame::view::View;
 use parking_lot::Mutex;
-use tokio::runtime::Handle;
 use tokio::sync::{Notify, watch};
-use tokio_util::task::AbortOnDropHandle;
 
 use self::control::{ControlRequest, ControlResponse, Report};
 use self::monitor::Observations;
@@ -123,7 +122,7 @@ pub fn version(supported: u16) -> Version {
 /// Membership of this node in the cluster. Its tasks end when it is dropped.
 pub struct Membership {
     inner: Arc<Inner>,
-    _keeping: AbortOnDropHandle<()>,
+    _tasks: Vec<Task>,
 }
 
 struct Inner {
@@ -237,8 +236,7 @@ impl Membership {
         link.answer_control(Inner::control(&inner));
         link.admit_by(Inner::admission(&inner));
         inner.shards.belong_to(cluster).map_err(StorageError::from)?;
-        let keeping = Handle::current().spawn(run::run(inner.clone()));
-        Ok(Some(Self { inner, _keeping: AbortOnDropHandle::new(keeping) }))
+        Ok(Some(Self { _tasks: run::start_tasks(&inner), inner }))
     }
 
     /// Returns the nodes that were not removed, according to this one.

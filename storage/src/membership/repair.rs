@@ -9,6 +9,7 @@ use std::ops::ControlFlow;
 use futures::future::{join_all, try_join_all};
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
+use janua_base::task;
 use janua_engine::{Unavailable, record_hash};
 use janua_state::cluster::Node;
 use janua_state::frame::{capability, record};
@@ -245,6 +246,10 @@ impl Inner {
             });
             scanned.map(|()| Hashes { position: records.next_index(), ..page })
         };
-        tokio::task::spawn_blocking(scan).await.map_err(unavailable)?.map_err(unavailable)
+        task::named("replica comparison")
+            .spawn_blocking(scan)
+            .await
+            .map_err(unavailable)?
+            .map_err(unavailable)
     }
 }

@@ -8,10 +8,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::task::{self, Task};
 use janua_engine::link::Refusal;
 use janua_state::cluster::{Node, NodeState};
 use janua_state::frame::effect::Effect;
-use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::reconcile::reconcile;
@@ -25,36 +25,38 @@ pub(super) const NOW_AND_THEN: Duration = Duration::from_secs(30);
 /// Age at which the node's certificate is renewed, and the interval at which it is checked.
 const RENEW: Duration = Duration::from_secs(24 * 3600);
 const RENEW_CHECK: Duration = Duration::from_secs(5);
-/// Pause before all tasks are restarted after one has failed.
-const RESTART_PAUSE: Duration = Duration::from_secs(1);
 
-/// Runs until it is aborted.
-pub async fn run(inner: Arc<Inner>) {
-    loop {
-        run_tasks(&inner).await;
-        sleep(RESTART_PAUSE).await;
-    }
+/// Starts the tasks of the membership. Each runs until it is dropped.
+pub fn start_tasks(inner: &Arc<Inner>) -> Vec<Task> {
+    let mut tasks = vec![
+        start(inner, "node list", follow_nodes),
+        start(inner, "node record", publish_record),
+        start(inner, "drain", drain::run),
+        start(inner, "replica rebuild", rebuild::run),
+        start(inner, "node removal", store_own_removal),
+        start(inner, "version agreement", agree),
+        start(inner, "cluster monitor", monitor::run),
+        start(inner, "disk reports", disks::run),
+        start(inner, "foreign nodes", foreign_nodes::run),
+        start(inner, "node certificate", renew),
+        start(inner, "clock reports", set_time::report),
+    ];
+    tasks.extend(inner.shards.iter().cloned().map(|shard| {
+        start(inner, "shard membership", move |inner| reconcile(inner, shard.clone()))
+    }));
+    tasks
 }
 
-/// Runs all tasks, and returns when one has ended, which only a bug can cause.
-async fn run_tasks(inner: &Arc<Inner>) {
-    let mut tasks = JoinSet::new();
-    tasks.spawn(follow_nodes(inner.clone()));
-    tasks.spawn(publish_record(inner.clone()));
-    tasks.spawn(drain::run(inner.clone()));
-    tasks.spawn(rebuild::run(inner.clone()));
-    tasks.spawn(store_own_removal(inner.clone()));
-    tasks.spawn(agree(inner.clone()));
-    tasks.spawn(monitor::run(inner.clone()));
-    tasks.spawn(disks::run(inner.clone()));
-    tasks.spawn(foreign_nodes::run(inner.clone()));
-    tasks.spawn(renew(inner.clone()));
-    tasks.spawn(set_time::report(inner.clone()));
-    for shard in inner.shards.iter() {
-        tasks.spawn(reconcile(inner.clone(), shard.clone()));
-    }
-    let ended = tasks.join_next().await;
-    tracing::error!(?ended, "a membership task has ended");
+fn start<F>(
+    inner: &Arc<Inner>,
+    name: &'static str,
+    run: impl Fn(Arc<Inner>) -> F + Send + 'static,
+) -> Task
+where
+    F: Future<Output = ()> + Send + 'static,
+{
+    let inner = inner.clone();
+    task::named(name).spawn_restarting(move || run(inner.clone()))
 }
 
 /// Registers an observer that signals changes of the nodes' records.

@@ -10,13 +10,13 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
+use janua_base::task;
 use janua_base::version::{OLDEST, RELEASED, TooOld};
 use janua_state::cluster::{
     self, AgreeOnVersion, Exclusions, Node, NodeState, PlacementSettings, SetPlacement,
     SetShardMap, ShardMap, Topology,
 };
 use janua_state::frame::command::EncodedCommand;
-use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 use super::exclusions::members_without_room;
@@ -165,7 +165,10 @@ impl Inner {
         }
         let (exclusions, shards) =
             (Exclusions { absent, without_room }, self.shards.iter().count());
-        spawn_blocking(move || planner::plan(&previous, topology, exclusions, shards)).await.ok()
+        task::named("placement")
+            .spawn_blocking(move || planner::plan(&previous, topology, exclusions, shards))
+            .await
+            .ok()
     }
 
     /// Returns the newest version that every node supports. It considers the records and the last

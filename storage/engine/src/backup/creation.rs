@@ -10,9 +10,9 @@ use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
+use janua_base::task::{self, Task};
 use janua_base::timestamp::Timestamp;
 use tokio::sync::mpsc;
-use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
 use super::archive::{
@@ -65,13 +65,20 @@ pub struct BackupOptions {
 /// Archive, or a part of one, that is being written in chunks. Dropping it cancels the backup.
 pub struct Archive {
     chunks: mpsc::Receiver<Result<Vec<u8>, StorageError>>,
-    _writing: JoinHandle<()>,
+    /// `None` after its end.
+    writing: Option<Task>,
 }
 
 impl Archive {
     /// Returns the next chunk, or `None` after the last.
     pub async fn next(&mut self) -> Option<Result<Vec<u8>, StorageError>> {
-        self.chunks.recv().await
+        if let Some(chunk) = self.chunks.recv().await {
+            return Some(chunk);
+        }
+        // A panic closes the channel too, but leaves the archive incomplete.
+        let end = self.writing.as_mut()?.await;
+        self.writing = None;
+        end.err().map(|error| Err(StorageError::Io(error.to_string())))
     }
 
     /// Writes an archive from the parts of all shards, in their order.
@@ -115,7 +122,7 @@ impl Archive {
         write: impl FnOnce(Output<'_>) -> Result<(), StorageError> + Send + 'static,
     ) -> Self {
         let (sender, chunks) = mpsc::channel(WAITING);
-        let writing = tokio::task::spawn_blocking(move || {
+        let writing = task::named("backup").spawn_blocking(move || {
             let mut out = |chunk: Vec<u8>| {
                 let gone =
                     |_| StorageError::Io("the receiver of the backup has disconnected".into());
@@ -127,7 +134,7 @@ impl Archive {
                 drop(sender.blocking_send(Err(error)));
             }
         });
-        Self { chunks, _writing: writing }
+        Self { chunks, writing: Some(writing) }
     }
 }
 
@@ -340,4 +347,20 @@ fn write_entries(
     }
     archive.item(&Item::Entries(bytes.len() as u64))?;
     archive.content(&bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn an_archive_whose_writer_panics_ends_with_an_error() {
+        let mut archive = Archive::writing(|out| {
+            out(vec![1])?;
+            panic!("planted")
+        });
+        assert!(matches!(archive.next().await, Some(Ok(_))));
+        assert!(matches!(archive.next().await, Some(Err(_))));
+        assert!(archive.next().await.is_none());
+    }
 }

@@ -9,6 +9,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::task;
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, sleep, timeout};
@@ -110,7 +111,7 @@ impl AcceptState {
 }
 
 /// Accepts connections until the link closes.
-pub async fn accept(link: Arc<Link>, listener: TcpListener) {
+pub async fn accept(link: Arc<Link>, listener: Arc<TcpListener>) {
     let state = Arc::new(AcceptState::default());
     loop {
         let accepted = tokio::select! {
@@ -127,13 +128,14 @@ pub async fn accept(link: Arc<Link>, listener: TcpListener) {
         };
         let slot = state.reserve(address);
         let link = link.clone();
-        link.runtime.clone().spawn(async move {
+        let connection = task::named("node connection").on(&link.runtime).spawn(async move {
             let served = tokio::select! {
                 served = handle_connection(link.clone(), stream, slot) => served,
                 () = link.closed() => Ok(()),
             };
             drop(served);
         });
+        connection.detach();
     }
 }
 

@@ -34,6 +34,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use janua_base::task;
 use parking_lot::{Mutex, RwLock};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
@@ -178,7 +179,8 @@ impl Link {
     pub fn open(self: &Arc<Self>, port: std::net::TcpListener) -> io::Result<()> {
         #[cfg(test)]
         if let Some(port) = simulated::port() {
-            self.runtime.spawn(simulated::accept(self.clone(), port));
+            let accept = simulated::accept(self.clone(), port);
+            task::named("cluster listener").on(&self.runtime).spawn(accept).detach();
             return Ok(());
         }
         port.set_nonblocking(true)?;
@@ -189,7 +191,9 @@ impl Link {
 
     /// Starts to accept connections.
     pub fn listen(self: &Arc<Self>, listener: TcpListener) {
-        self.runtime.spawn(accept::accept(self.clone(), listener));
+        let (link, listener) = (self.clone(), Arc::new(listener));
+        let accept = move || accept::accept(link.clone(), listener.clone());
+        task::named("cluster listener").on(&self.runtime).spawn_restarting(accept).detach();
     }
 
     /// Replaces this node's certificate and the trusted authorities. Connections whose peers were
@@ -226,7 +230,9 @@ impl Link {
     /// Searches for missing nodes at these addresses, until the link closes.
     pub fn search_at(self: &Arc<Self>, seeds: Vec<String>) {
         if !seeds.is_empty() {
-            self.runtime.spawn(discovery::discover(self.clone(), seeds));
+            let link = self.clone();
+            let discover = move || discovery::discover(link.clone(), seeds.clone());
+            task::named("node discovery").on(&self.runtime).spawn_restarting(discover).detach();
         }
     }
 

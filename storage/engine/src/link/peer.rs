@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use futures::future::try_join;
 use janua_base::ids::ShardId;
+use janua_base::task;
 use janua_base::version::TooOld;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
@@ -74,7 +75,8 @@ impl Peer {
             ended: link.closing.child_token(),
         });
         let connector = Connector { link: link.clone(), peer: peer.clone(), refused: None };
-        link.runtime.spawn(connector.run(queued_heartbeats, queued_entries));
+        let connecting = connector.run(queued_heartbeats, queued_entries);
+        task::named("node connection").on(&link.runtime).spawn(connecting).detach();
         peer
     }
 
@@ -188,6 +190,23 @@ impl Connector {
         mut heartbeats: mpsc::Receiver<QueuedRequest>,
         mut entries: mpsc::Receiver<QueuedRequest>,
     ) {
+        while task::catch_panic(
+            "node connection",
+            self.stay_connected(&mut heartbeats, &mut entries),
+        )
+        .await
+        .is_err()
+        {
+            self.set_up(false);
+            sleep(task::RESTART_DELAY).await;
+        }
+    }
+
+    async fn stay_connected(
+        &mut self,
+        heartbeats: &mut mpsc::Receiver<QueuedRequest>,
+        entries: &mut mpsc::Receiver<QueuedRequest>,
+    ) {
         let mut backoff = BACKOFF.0;
         loop {
             let start = Instant::now();
@@ -206,8 +225,8 @@ impl Connector {
                         |lane| Connection::new(&self.link, &self.peer, lane, start.elapsed());
                     let ended = tokio::select! {
                         biased;
-                        ended = open(Lane::Heartbeats).serve(first, &mut heartbeats) => ended,
-                        ended = open(Lane::Entries).serve(second, &mut entries) => ended,
+                        ended = open(Lane::Heartbeats).serve(first, heartbeats) => ended,
+                        ended = open(Lane::Entries).serve(second, entries) => ended,
                         () = self.peer.ended.cancelled() => return self.set_up(false),
                     };
                     self.set_up(false);

@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use janua_base::task;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -68,13 +69,14 @@ pub fn port() -> Option<Port> {
 pub async fn accept(link: Arc<Link>, mut port: Port) {
     while let Some((end, channel)) = port.recv().await {
         let link = link.clone();
-        link.runtime.clone().spawn(async move {
+        let connection = task::named("node connection").on(&link.runtime).spawn(async move {
             let stream = Stream::Simulated(end);
             let met = accept::exchange_hellos(&link, stream, channel, |_| true).await;
             if let Ok(met) = met {
                 drop(accept::serve(&link, met).await);
             }
         });
+        connection.detach();
     }
 }
 

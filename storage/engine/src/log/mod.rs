@@ -18,6 +18,7 @@ use std::thread::JoinHandle;
 
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
+use janua_base::task::panic_text;
 use parking_lot::{Mutex, RwLock};
 use raft_engine::{Config, ReadableSize, RecoveryMode};
 use tokio::sync::mpsc::error::TrySendError;
@@ -89,7 +90,7 @@ impl Log {
                 return Err(OpenError::unusable(dir, error));
             }
             Ok(Err(error)) => error.to_string(),
-            Err(panic) => writer::panic_text(&*panic).to_owned(),
+            Err(panic) => panic_text(&*panic).to_owned(),
         };
         let damaged = files.damaged().or_else(|| tail::first_damaged(&**disk, &dir));
         let file = damaged.unwrap_or(dir);
@@ -252,7 +253,7 @@ impl Log {
             Ok(Some(Ok(_))) => None,
             Ok(Some(Err(error))) => Some(error.to_string()),
             Ok(None) => return Err(StorageError::Io("the log is closed".into())),
-            Err(panic) => Some(writer::panic_text(&*panic).to_owned()),
+            Err(panic) => Some(panic_text(&*panic).to_owned()),
         };
         if let Some(problem) = problem {
             let what = format!("log entries {from} to {until} of shard {shard}: {problem}");

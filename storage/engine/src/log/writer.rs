@@ -13,6 +13,7 @@ use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
+use janua_base::task::{self, panic_text};
 use openraft::storage::IOFlushed;
 use protobuf::well_known_types::BytesValue;
 use raft_engine::internals::LogQueue;
@@ -109,12 +110,13 @@ impl Writer {
         let (sender, receiver) = mpsc::channel(QUEUE);
         #[cfg(test)]
         if simulated::is_simulated() {
-            tokio::runtime::Handle::current().spawn(self.run_simulated(receiver));
+            task::named("log").spawn(self.run_simulated(receiver)).detach();
             return Ok((sender, None));
         }
-        let thread = std::thread::Builder::new().name("log".into()).spawn(move || {
+        let thread = task::named("log").spawn_thread(move || {
             raise_priority();
-            self.run(receiver);
+            let fatal_state = self.fatal_state.clone();
+            fatal_state.stop_on_panic(task::catch_blocking_panic("log", || self.run(receiver)));
         })?;
         Ok((sender, Some(thread)))
     }
@@ -287,10 +289,4 @@ fn notify(recipient: Waiting, written: &Result<(), String>) {
         // The caller may have disconnected; the write remains.
         Waiting::Task(sender) => drop(sender.send(result)),
     }
-}
-
-/// Returns the message of a panic.
-pub fn panic_text(panic: &(dyn std::any::Any + Send)) -> &str {
-    let text = panic.downcast_ref::<String>().map(String::as_str);
-    text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("a panic")
 }

@@ -158,7 +158,7 @@ async fn a_read_that_waits_through_a_reload_gets_no_unfinished_tree() {
         ..running.metrics.borrow_watched().clone()
     };
     let (_sender, metrics) = Types::watch_channel(initial);
-    let mut leader = Running::new(running.raft.clone(), None);
+    let mut leader = Running::new(running.raft.clone(), None, &Arc::default());
     leader.metrics = metrics;
     *shard(&shards).running.write() = Some(Arc::new(leader));
     loop {

@@ -9,9 +9,10 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::{Builder, JoinHandle};
+use std::thread::JoinHandle;
 
 use janua_base::error::StorageError;
+use janua_base::task;
 use parking_lot::Mutex;
 
 use super::block;
@@ -107,7 +108,7 @@ impl State {
         self.is_stopping.store(false, Ordering::Relaxed);
         let (db, is_stopping) = (self.db.clone(), self.is_stopping.clone());
         let writes = self.blocks.min(self.bytes() / block::SIZE as u64) * WRITES_PER_BLOCK;
-        let burst = Builder::new().name("sled-cleaner".into()).spawn(move || {
+        let burst = task::named("sled-cleaner").spawn_thread(move || {
             reset_priority();
             guarded(|| write_tiny_page(&db, writes, &space, &is_stopping))
                 .inspect_err(|error| tracing::warn!(%error, "the state could not be cleaned"))

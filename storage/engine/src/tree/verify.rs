@@ -7,6 +7,7 @@ use std::ops::{Bound, RangeBounds};
 use std::thread;
 
 use janua_base::error::StorageError;
+use janua_base::task::panic_text;
 use parking_lot::Mutex;
 use sled::IVec;
 
@@ -15,7 +16,6 @@ use super::entry::Entry;
 use super::journal::JOURNAL;
 use super::stored::PAGE_BLOCKS;
 use super::{META, Tree};
-use crate::log::writer::panic_text;
 
 /// Keys of the blocks that no thread has added yet.
 type Gap = (Bound<IVec>, Bound<IVec>);

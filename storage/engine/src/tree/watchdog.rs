@@ -9,7 +9,9 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use std::{fs, io, thread};
+use std::{fs, io};
+
+use janua_base::task;
 
 /// Interval between two samples. A suspension of any length counts as one.
 const TICK: Duration = Duration::from_millis(100);
@@ -79,7 +81,7 @@ pub fn run<T: Send + 'static>(
 ) -> io::Result<Option<T>> {
     let ((sender, done), task) = (mpsc::channel(), Arc::new(OnceLock::new()));
     let own_task = task.clone();
-    thread::Builder::new().name("sled-open".into()).spawn(move || {
+    task::named("sled-open").spawn_thread(move || {
         if let Ok(path) = fs::canonicalize("/proc/thread-self") {
             own_task.get_or_init(|| path);
         }
@@ -109,6 +111,8 @@ pub fn run<T: Send + 'static>(
 
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
+    use std::thread;
+
     use super::*;
 
     const LIMITS: Limits = Limits { time: Duration::from_millis(300), bytes: 100_000 };

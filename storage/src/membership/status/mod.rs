@@ -10,6 +10,7 @@ use futures::future::join_all;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::space::SpaceState;
+use janua_base::task;
 use janua_base::timestamp::Timestamp;
 use janua_engine::{Members, Shard};
 use janua_state::cluster::{PlacementSettings, Topology};
@@ -76,7 +77,7 @@ pub struct NodeReport {
     disk_problem: Option<String>,
     /// Descriptions of the tenants that are lost, beyond their quotas, or in an epoch change.
     tenant_problems: Vec<String>,
-    /// Descriptions of the node's damaged files and bad replicas, and of foreign nodes.
+    /// Descriptions of the node's damaged files, bad replicas and failed tasks, and of foreign nodes.
     faults: Vec<String>,
     /// Reason why the node's storage has stopped, in whole or in part, or is about to stop.
     stopped: Option<String>,
@@ -320,7 +321,12 @@ impl Inner {
                 .flatten()
                 .flatten()
                 .collect(),
-            faults: [problems::damage(&self.shards), self.foreign_nodes.lock().clone()].concat(),
+            faults: [
+                problems::damage(&self.shards),
+                self.foreign_nodes.lock().clone(),
+                task::recent_failures(std::time::Instant::now()),
+            ]
+            .concat(),
             topology: self.topology().ok(),
             facts: self.describe.get().map(|describe| describe()).unwrap_or_default(),
             stopped: has_stopped.then(|| self.shards.health().reasons.join("; ")).or(stopping),

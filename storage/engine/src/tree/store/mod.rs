@@ -14,6 +14,7 @@ use std::sync::{Arc, Weak};
 use janua_base::caches;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
+use janua_base::task::panic_text;
 use parking_lot::Mutex;
 
 use super::Tree;
@@ -21,7 +22,6 @@ use super::cache::RecordCache;
 use super::cleaner::Cleaner;
 use super::watchdog::{self, Limits};
 use crate::files::private_dir;
-use crate::log::writer::panic_text;
 use crate::space::Space;
 
 /// Size of sled's cache of pages in bytes. Records that are read again are in `RecordCache`, which needs less memory
