@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
+use janua_base::task::TaskError;
 use janua_base::version::TooNew;
 use janua_engine::Unavailable;
 use janua_services::dns::DnsError;
@@ -193,6 +194,12 @@ impl RequestError {
             Self::NotLeader(elsewhere) => Self::NotLeader(NotLeader { credentials, ..elsewhere }),
             error => error,
         }
+    }
+}
+
+impl From<TaskError> for RequestError {
+    fn from(error: TaskError) -> Self {
+        Self::unavailable(error.to_string())
     }
 }
 

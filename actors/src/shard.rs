@@ -9,6 +9,7 @@ use futures::future::BoxFuture;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
 use janua_base::space::SpaceState;
+use janua_base::task::{self, Task};
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::LocalPart;
 use janua_engine::backup::archive::Position;
@@ -80,7 +81,15 @@ impl ShardHandle {
 
     /// Calls `restart` whenever the background work of the shard has to be read again: its leader has changed, or a
     /// tenant has arrived or left. It receives true if this node leads, and ends the watch by returning false.
-    pub fn watch_work<F: Fn(bool) -> bool>(&self, restart: F) -> impl Future<Output = ()> + use<F> {
+    pub fn watch_work(
+        &self,
+        restart: impl Fn(bool) -> bool + Clone + Send + Sync + 'static,
+    ) -> Task {
+        let shard = self.clone();
+        task::named("shard watch").spawn_restarting(move || shard.report_changes(restart.clone()))
+    }
+
+    fn report_changes<F: Fn(bool) -> bool>(&self, restart: F) -> impl Future<Output = ()> + use<F> {
         let (leadership, mut tenants) = (self.leadership(), self.1.tenants.subscribe());
         async move {
             let moves = async {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
+use janua_actors::request::payer;
 use janua_actors::tenant::{LimitKey, Permit};
 use janua_base::ids::UserId;
 use janua_ldap_state::LdapConnection;
@@ -72,7 +73,7 @@ impl Ldap<'_> {
     /// Invariant: a directory that delays only its rejections does not disable the lockout.
     fn count_late_rejection(self, context: Context, mut client: Client, end: EndAttempt) {
         let tenant = self.tenant.clone();
-        janua_actors::request::payer::spawn(async move {
+        payer::spawn("LDAP login", async move {
             if let Ok(_slot) = Ldap::of(&tenant).slot().await
                 && client
                     .bind_result(LATE_RESULT)
@@ -85,7 +86,8 @@ impl Ldap<'_> {
             }
             let end = EndAttempt { rejection: Some(Rejection::InvalidCredentials), ..end };
             tenant.record_failure(&context, &end).await;
-        });
+        })
+        .detach();
     }
 
     /// Reads the account of an entry, and the counter of a login.

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use janua_actors::error::RequestError;
 use janua_actors::proposal::text;
+use janua_actors::request::payer;
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
 use janua_ldap_state::{LdapConnection, LdapConnectionId};
@@ -108,7 +109,7 @@ impl Ldap<'_> {
             return Ok(open.await?);
         }
         // The task records a rejection even if the caller has left.
-        let task = janua_actors::request::payer::spawn(async move {
+        let task = payer::spawn("LDAP connection", async move {
             let opened = open.await;
             let is_rejected = matches!(opened, Err(LdapError::ServiceBind { .. }));
             *guard = Some(LastBind {

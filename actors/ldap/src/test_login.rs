@@ -2,6 +2,7 @@
 
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
+use janua_actors::request::payer;
 use janua_base::ids::UserId;
 use janua_ldap_state::{LdapConnection, LdapConnectionId};
 use janua_services::hashing::Plaintext;
@@ -53,7 +54,7 @@ impl Ldap<'_> {
     ) -> Result<Vec<TestStep>, RequestError> {
         let connection = self.get(id).await?;
         let (tenant, context, slot) = (self.tenant.clone(), context.for_step(), self.slot().await?);
-        let task = janua_actors::request::payer::spawn(async move {
+        let task = payer::spawn("LDAP test login", async move {
             let _slot = slot;
             let mut test = Test { ldap: Ldap::of(&tenant), steps: Vec::new() };
             match Box::pin(test.run(&context, connection, name.trim(), &password)).await {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use janua_actors::error::RequestError;
 use janua_base::dependencies;
 use janua_base::ids::TenantNumber;
+use janua_base::task::{self, Task};
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
 use janua_openid_state::{Client, KeySource, same_identifier};
@@ -14,7 +15,6 @@ use janua_services::upstream::jws::ProviderKeys;
 use quick_cache::sync::Cache;
 use serde_json::Value;
 use tokio::sync::Mutex;
-use tokio::task::JoinSet;
 
 use crate::Provider;
 
@@ -33,23 +33,28 @@ const MAX_AGE: Duration = Duration::from_secs(600);
 /// Minimum time between two reloads of one URL.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
+/// Keys, and the time of their fetch.
+type DatedKeys = (Arc<ProviderKeys>, Timestamp);
+
 /// The state of one URL.
 #[derive(Default)]
 pub(crate) struct Fetched {
-    /// The keys, and the time of their fetch.
-    keys: Option<(Arc<ProviderKeys>, Timestamp)>,
+    keys: Option<DatedKeys>,
     /// The earliest time of the next fetch; `None` before the first one.
     next_fetch: Option<Timestamp>,
     /// The fetch in progress. It outlives its request: anybody can cause a reload and then disconnect.
-    running: JoinSet<Option<(Arc<ProviderKeys>, Timestamp)>>,
+    running: Option<Task<Option<DatedKeys>>>,
 }
 
 impl Fetched {
     /// Waits for the fetch in progress, if there is one, and keeps its keys.
     async fn finish(&mut self) {
-        if let Some(Ok(Some(keys))) = self.running.join_next().await {
+        if let Some(fetch) = &mut self.running
+            && let Ok(Some(keys)) = fetch.await
+        {
             self.keys = Some(keys);
         }
+        self.running = None;
     }
 }
 
@@ -108,10 +113,11 @@ impl Provider {
             let pause = fetched.next_fetch.map_or(Duration::ZERO, |_| RELOAD_INTERVAL);
             fetched.next_fetch = Some(now.after(pause));
             let provider = self.clone();
-            fetched.running.spawn(trace::scope(TraceContext::current(), async move {
+            let fetch = trace::scope(TraceContext::current(), async move {
                 let _slot = slot;
                 Some((provider.load_keys(&location, source).await?, now))
-            }));
+            });
+            fetched.running = Some(task::named("client keys").spawn(fetch));
             fetched.finish().await;
         }
         Ok(fetched.keys.as_ref().map(|(keys, _)| keys.clone()))

@@ -17,6 +17,7 @@ use janua_actors::runtime::LocalNode;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::payer::Payer;
+use janua_base::task::{self, Task};
 use janua_openid_state::{Client, Logout, LogoutDelivery, ReportLogout};
 use janua_services::outbound::DeliveryRequest;
 use janua_services::trace;
@@ -26,7 +27,6 @@ use janua_state::frame::record;
 use janua_state::frame::view::View;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use serde_json::json;
-use tokio::task::JoinSet;
 
 use crate::{Provider, Shared};
 
@@ -38,6 +38,8 @@ const MAX_RUNNING: usize = 10_000;
 
 /// Delay before a failed read or write is repeated.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
+
+const TASK: &str = "back-channel logout";
 
 /// Message to the sender.
 pub(crate) enum LogoutMessage {
@@ -59,7 +61,7 @@ pub(crate) struct State {
     node: Arc<LocalNode>,
     shared: Arc<Shared>,
     queues: HashMap<(TenantNumber, bool), Running>,
-    _watchers: JoinSet<()>,
+    _watchers: Vec<Task>,
 }
 
 /// The logouts of one queue that are in progress.
@@ -67,8 +69,7 @@ struct Running {
     provider: Provider,
     /// Sequence of the last logout that was started.
     cursor: u64,
-    /// Dropping a task aborts it.
-    tasks: HashMap<u64, JoinSet<()>>,
+    tasks: HashMap<u64, Task>,
 }
 
 impl Actor for LogoutSender {
@@ -82,10 +83,10 @@ impl Actor for LogoutSender {
         (node, shared): Self::Arguments,
     ) -> Result<State, ActorProcessingErr> {
         *shared.logout_sender.write() = Some(myself.clone());
-        let mut watchers = JoinSet::new();
+        let mut watchers = Vec::new();
         for shard in node.shards.iter() {
             let (id, sender) = (shard.id(), myself.clone());
-            watchers.spawn(
+            watchers.push(
                 shard.watch_work(move |_| sender.cast(LogoutMessage::ShardChanged(id)).is_ok()),
             );
         }
@@ -165,13 +166,19 @@ impl State {
         {
             let (provider, sender) = (running.provider.clone(), myself.clone());
             running.cursor = logout.sequence;
-            running.tasks.entry(logout.sequence).or_default().spawn(async move {
-                let deliveries = logout.deliveries.iter();
-                join_all(deliveries.map(|delivery| provider.deliver(&logout, delivery.clone())))
+            let task = task::named(TASK).spawn_restarting(move || {
+                let (provider, sender, logout) = (provider.clone(), sender.clone(), logout.clone());
+                async move {
+                    let deliveries = logout.deliveries.iter();
+                    join_all(
+                        deliveries.map(|delivery| provider.deliver(&logout, delivery.clone())),
+                    )
                     .await;
-                // A stopped sender needs no message.
-                let _ = sender.cast(LogoutMessage::Finished(number, queue, logout.sequence));
+                    // A stopped sender needs no message.
+                    let _ = sender.cast(LogoutMessage::Finished(number, queue, logout.sequence));
+                }
             });
+            running.tasks.insert(running.cursor, task);
         }
         if running.tasks.is_empty() {
             self.queues.remove(&(number, queue));
@@ -208,7 +215,9 @@ impl Provider {
         mut delivery: LogoutDelivery,
     ) -> Result<Option<LogoutDelivery>, RequestError> {
         self.tenant.node().wait_until_deliveries_resume(self.tenant.number()).await;
-        let mut is_final = self.send_logout(logout, &delivery).await?;
+        // A panic counts as a failed attempt, so that one client cannot hold its place in the queue.
+        let sent = task::catch_panic(TASK, self.send_logout(logout, &delivery)).await;
+        let mut is_final = sent.unwrap_or(Ok(false))?;
         if !is_final {
             if delivery.failures == 0 {
                 delivery.failing_since = self.now();
@@ -238,6 +247,7 @@ impl Provider {
         };
         let (client_id, Client { id, settings, source, .. }) = (client.client_id(), client);
         let Some(url) = settings.backchannel_logout_uri else { return Ok(true) };
+        tracing::debug!(client = %id, "sending a logout token");
         let sender = &self.shared.logout_client;
         let _slot = sender.slot(payer, delivery.failures > 0).await?;
         let now = self.now().unix_seconds();

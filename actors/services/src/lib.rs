@@ -1,4 +1,4 @@
-//! Services that the actors use: password hashing, texts, and clients of other servers.
+//! Services that the actors use: password hashing, texts, clients of other servers, and values that need no runtime.
 //!
 //! No service reads or changes replicated state. Each has its own settings and its own error type.
 //! Services with limited capacity share it among parties through the pools in [`fair`].

@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
+use janua_base::task;
 use janua_services::fair::FairQueue;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{Class, Proposal};
@@ -166,7 +167,8 @@ impl Drop for WriteQueue {
             && let Ok(runtime) = Handle::try_current()
         {
             let mut in_flight = std::mem::take(&mut self.in_flight);
-            runtime.spawn(async move { while in_flight.next().await.is_some() {} });
+            let finish = async move { while in_flight.next().await.is_some() {} };
+            task::named("pending writes").on(&runtime).spawn(finish).detach();
         }
     }
 }

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures::stream;
 use janua_base::codec;
 use janua_base::ids::ShardId;
+use janua_base::task;
 use janua_engine::backup::archive::Position;
 use janua_engine::backup::{Archive, Part, PartChunk};
 use serde::{Deserialize, Serialize};
@@ -68,7 +69,7 @@ pub(crate) async fn part_of(
     let (node, shard, runtime) = (node.clone(), shard.clone(), Handle::current());
     Ok(Part::Remote(Box::new(move || {
         let (sender, arriving) = mpsc::channel(WAITING);
-        runtime.spawn(async move {
+        let fetch = task::named("backup").on(&runtime).spawn(async move {
             let sent = match begin_part(&node, &shard).await {
                 Ok(chunks) => forward_part(chunks, &sender).await,
                 Err(error) => Err(error.to_string()),
@@ -77,6 +78,7 @@ pub(crate) async fn part_of(
             // The writer of the archive may have stopped.
             drop(sender.send(last).await);
         });
+        fetch.detach();
         arriving
     })))
 }

@@ -8,8 +8,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use janua_base::task::{self, Task};
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
-use tokio::task::{AbortHandle, JoinSet};
 
 use super::Gateway;
 use super::ReplyContent;
@@ -25,9 +26,10 @@ pub(super) struct Inbound {
     /// True if that link has closed.
     ended: bool,
     unfinished: PartialMessages,
-    /// Running tasks. Each returns the number of its call.
-    tasks: JoinSet<u64>,
-    calls: HashMap<u64, AbortHandle>,
+    /// Tasks by the numbers of their calls.
+    calls: HashMap<u64, Task>,
+    /// Numbers of the calls whose tasks have ended.
+    finished: Arc<Mutex<Vec<u64>>>,
     /// Receivers of the chunks of request bodies.
     bodies: HashMap<u64, mpsc::UnboundedSender<Bytes>>,
     /// The peer's flow control for replies that are sent in chunks.
@@ -41,8 +43,8 @@ impl Inbound {
             link: 0,
             ended: false,
             unfinished: PartialMessages::default(),
-            tasks: JoinSet::new(),
             calls: HashMap::new(),
+            finished: Arc::default(),
             bodies: HashMap::new(),
             grants: Arc::default(),
         }
@@ -79,19 +81,14 @@ impl Inbound {
     /// Aborts a call whose reply is no longer needed.
     pub fn cancel_call(&mut self, call: u64) {
         self.bodies.remove(&call);
-        if let Some(task) = self.calls.remove(&call) {
-            task.abort();
-        }
+        self.calls.remove(&call);
     }
 
     /// Starts the task of a call, unless too many are running.
     pub fn start_call(&mut self, gateway: &Gateway, part: Part) {
-        while let Some(done) = self.tasks.try_join_next() {
-            // Aborted calls were removed before.
-            if let Ok(call) = done {
-                self.calls.remove(&call);
-                self.bodies.remove(&call);
-            }
+        for call in self.finished.lock().drain(..) {
+            self.calls.remove(&call);
+            self.bodies.remove(&call);
         }
         let (gateway, peer, call) = (gateway.clone(), self.peer, part.call);
         let chunks = (part.kind == Kind::Stream).then(|| {
@@ -106,11 +103,11 @@ impl Inbound {
         let busy = part.kind == Kind::Unknown || unanswered >= MAX_CALLS;
         let grants = self.grants.clone();
         let active_calls = gateway.count_call();
-        let task = self.tasks.spawn(async move {
+        let work = async move {
             let _at_work = active_calls;
             if busy {
                 gateway.reply(peer, Frame::without_content(Kind::Busy, call)).await;
-                return call;
+                return;
             }
             match gateway.work(peer, part, chunks).await {
                 Some(ReplyContent::Whole(head, body)) => {
@@ -122,8 +119,10 @@ impl Inbound {
                 }
                 None => gateway.reply(peer, Frame::without_content(Kind::Broken, call)).await,
             }
-            call
-        });
+        };
+        let finished = self.finished.clone();
+        let task =
+            task::named("gateway call").spawn_reporting(work, move |_| finished.lock().push(call));
         self.calls.insert(call, task);
     }
 }

@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use janua_base::task;
 use metrics::Counter;
 use parking_lot::Mutex;
 use ractor::{ActorId, ActorRef};
@@ -120,7 +121,14 @@ impl PeerLink {
         remote: ActorRef<GatewayMessage>,
     ) -> Arc<Self> {
         let (outgoing, waiting) = mpsc::unbounded_channel();
-        ractor::concurrency::spawn(send((node, number), waiting, remote));
+        let (sending, connection) = (send((node, number), waiting, remote), session.clone());
+        // Frames were lost in a panic, so the nodes must connect again.
+        let close_on_panic = move |end: Result<_, _>| {
+            if end.is_err() {
+                connection.stop(None);
+            }
+        };
+        task::named("gateway sender").spawn_reporting(sending, close_on_panic).detach();
         Arc::new(Self {
             peer,
             session,

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use janua_base::ids::ShardId;
+use janua_base::task::{self, Task};
 use janua_engine::Shards;
 use janua_engine::link::{Channel, Link, Stream as Connection, authority_of};
 use janua_state::cluster::NodeState;
 use janua_storage::membership::Known;
 use tokio::sync::{Mutex, mpsc, watch};
-use tokio::task::AbortHandle;
 
 use super::cancellable_stream::CancellableStream;
 use super::{Links, Peer, Stream};
@@ -22,7 +22,7 @@ pub struct MemberLinks {
     link: Arc<Link>,
     peers: watch::Receiver<Vec<Peer>>,
     accepted: Mutex<mpsc::Receiver<(u64, Connection)>>,
-    watching: AbortHandle,
+    _watching: Task,
 }
 
 impl MemberLinks {
@@ -33,14 +33,9 @@ impl MemberLinks {
         let accepted = Mutex::new(link.actor_connections()?);
         let node = shards.node_id();
         let (sender, peers) = watch::channel(others(&known.borrow(), node));
-        let watching = ractor::concurrency::spawn(follow(known, node, sender)).abort_handle();
-        Some(Arc::new(Self { node, link, peers, accepted, watching }))
-    }
-}
-
-impl Drop for MemberLinks {
-    fn drop(&mut self) {
-        self.watching.abort();
+        let watching = task::named("gateway peers")
+            .spawn_restarting(move || follow(known.clone(), node, sender.clone()));
+        Some(Arc::new(Self { node, link, peers, accepted, _watching: watching }))
     }
 }
 

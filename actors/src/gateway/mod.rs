@@ -22,7 +22,6 @@ mod signing;
 #[cfg(test)]
 mod tests;
 
-use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
@@ -31,18 +30,17 @@ pub use actor::GatewayMessage;
 use bytes::Bytes;
 pub use chunks::{Chunk, Chunks, Source};
 use dashmap::DashMap;
-use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use janua_base::codec;
 use janua_base::ids::ShardId;
+use janua_base::task::{self, Task};
 pub use link::{CallError, CallReply};
 pub use members::MemberLinks;
 use parking_lot::Mutex;
 use ractor::{Actor, ActorRef, ActorStatus};
 pub use sessions::{Links, Peer, Stream};
 use tokio::sync::{SetOnce, watch};
-use tokio::task::AbortHandle;
 
 use self::actor::GatewayActor;
 pub(crate) use self::frame::Kind;
@@ -115,7 +113,7 @@ struct Inner {
     /// Number of calls of other nodes that are being processed.
     active_calls: watch::Sender<usize>,
     /// The connection tasks and the root actor.
-    running: Mutex<Vec<AbortHandle>>,
+    running: Mutex<Vec<Task>>,
     server: OnceLock<ActorRef<ractor_cluster::NodeServerMessage>>,
     actor: OnceLock<ActorRef<GatewayMessage>>,
 }
@@ -156,6 +154,7 @@ impl Gateway {
         }));
         let failed = |error: ractor::SpawnErr| RequestError::unavailable(error.to_string());
         let name = actor::unique_name(gateway.node());
+        #[expect(clippy::disallowed_methods, reason = "`Gateway::problem` reports its end")]
         let spawned = Actor::spawn(Some(name.clone()), GatewayActor, gateway.clone()).await;
         let (actor, _) = spawned.map_err(failed)?;
         gateway.0.actor.set(actor.clone()).ok();
@@ -185,7 +184,7 @@ impl Gateway {
 
     /// Closes all links.
     pub fn stop(&self) {
-        self.0.running.lock().drain(..).for_each(|task| task.abort());
+        self.0.running.lock().clear();
         if let Some(server) = self.0.server.get() {
             server.stop(None);
         }
@@ -371,15 +370,7 @@ impl Gateway {
                 _ => None,
             }
         };
-        let done = tokio::time::timeout(within, AssertUnwindSafe(work).catch_unwind()).await;
-        match done {
-            Ok(Ok(done)) => done,
-            Ok(Err(_)) => {
-                tracing::error!(peer, "a call of another node panicked");
-                None
-            }
-            Err(_) => None,
-        }
+        tokio::time::timeout(within, task::catch_panic("gateway call", work)).await.ok()?.ok()?
     }
 }
 

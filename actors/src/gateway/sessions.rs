@@ -5,7 +5,7 @@
 //! breaks. ractor_cluster requires its own listener. That listener is bound to the loopback
 //! interface and has no certificate, so that no handshake with it can succeed.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use janua_base::ids::ShardId;
+use janua_base::task;
 use ractor::{Actor, ActorRef};
 use ractor_cluster::node::{NodeConnectionMode, NodeServerSessionInformation};
 use ractor_cluster::{
@@ -110,16 +111,21 @@ pub(super) async fn maintain(
         NodeServer::new(0, COOKIE.into(), name.clone(), name, rejecting_acceptor, isolated)
             .with_listen_addr(IpAddr::V4(Ipv4Addr::LOCALHOST))
             .with_max_inbound_frame_size(MAX_BATCH_BYTES);
+    #[expect(clippy::disallowed_methods, reason = "`Gateway::problem` reports its end")]
     let (server, _) = Actor::spawn(None, server, ()).await.map_err(|error| failed(&error))?;
     let subscription = Box::new(Events(actor));
     let subscribe = NodeServerMessage::SubscribeToEvents { id: "gateway".into(), subscription };
     server.cast(subscribe).map_err(|error| failed(&error))?;
     gateway.0.server.set(server.clone()).ok();
-    let tasks = [
-        ractor::concurrency::spawn(accept(links.clone(), server.clone())).abort_handle(),
-        ractor::concurrency::spawn(connect_to_peers(gateway.clone(), links, server)).abort_handle(),
-    ];
-    gateway.0.running.lock().extend(tasks);
+    let listener = task::named("gateway listener").spawn_restarting({
+        let (links, server) = (links.clone(), server.clone());
+        move || accept(links.clone(), server.clone())
+    });
+    let connector = task::named("gateway connection").spawn_restarting({
+        let gateway = gateway.clone();
+        move || connect_to_peers(gateway.clone(), links.clone(), server.clone())
+    });
+    gateway.0.running.lock().extend([listener, connector]);
     Ok(())
 }
 
@@ -138,18 +144,16 @@ async fn connect_to_peers(
     links: Arc<dyn Links>,
     server: ActorRef<NodeServerMessage>,
 ) {
-    let (mut peers, mut called) = (links.peers(), HashSet::new());
+    let (mut peers, mut connections) = (links.peers(), HashMap::new());
     loop {
         let present: HashSet<u64> = peers.borrow_and_update().iter().map(|peer| peer.id).collect();
-        called.retain(|peer| present.contains(peer));
+        connections.retain(|peer, _| present.contains(peer));
         for peer in present.into_iter().filter(|peer| *peer < gateway.node()) {
-            if called.insert(peer) {
-                let call = call(gateway.clone(), links.clone(), server.clone(), peer);
-                let task = ractor::concurrency::spawn(call).abort_handle();
-                let mut running = gateway.0.running.lock();
-                running.retain(|task| !task.is_finished());
-                running.push(task);
-            }
+            connections.entry(peer).or_insert_with(|| {
+                let (gateway, links, server) = (gateway.clone(), links.clone(), server.clone());
+                let connect = move || call(gateway.clone(), links.clone(), server.clone(), peer);
+                task::named("gateway connection").spawn_restarting(connect)
+            });
         }
         if peers.changed().await.is_err() {
             return;

@@ -1,6 +1,8 @@
 //! Tests with gateways of several nodes in one process, over pipes instead of encrypted
 //! connections.
 
+#![expect(clippy::disallowed_methods, reason = "tests watch their own tasks")]
+
 use std::collections::HashMap;
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -128,6 +128,7 @@ impl Deliveries {
         server: &Connections,
     ) -> Result<(), SmtpError> {
         let mail = tenant.rendered_with(cached, message).await?;
+        tracing::debug!(id = %message.id, "sending a mail");
         let sent = server.send(mail.for_smtp(message.id, message.created)).await;
         if let Err(SmtpError::SenderRejected(reason) | SmtpError::Temporary(reason)) = &sent
             && cached.settings.mail.from != self.node.defaults.mail.from

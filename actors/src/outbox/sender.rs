@@ -10,14 +10,15 @@ use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::payer::{Party, Payer};
+use janua_base::task::{self, Task};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::outbox::{Channel, MessageAddress, Urgency};
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::sync::oneshot;
-use tokio::task::JoinSet;
 
 use super::delivery::{Deliveries, DeliveryResult};
 use super::queue::{Queue, Receiver};
+use crate::error::RequestError;
 use crate::mail::Rendered;
 use crate::runtime::LocalNode;
 
@@ -53,7 +54,7 @@ pub(crate) struct State {
     queues: HashMap<Receiver, Queue>,
     /// Time of the next scheduled check.
     next_look: Option<Timestamp>,
-    _watches: JoinSet<()>,
+    _watches: Vec<Task>,
 }
 
 impl Actor for OutboxSender {
@@ -66,10 +67,10 @@ impl Actor for OutboxSender {
         myself: ActorRef<OutboxSenderMessage>,
         node: Arc<LocalNode>,
     ) -> Result<State, ActorProcessingErr> {
-        let mut watches = JoinSet::new();
+        let mut watches = Vec::new();
         for shard in node.shards.iter() {
             let (id, sender) = (shard.id(), myself.clone());
-            watches.spawn(shard.watch_work(move |leads| {
+            watches.push(shard.watch_work(move |leads| {
                 !leads || sender.cast(OutboxSenderMessage::ReadOutboxes(id)).is_ok()
             }));
         }
@@ -130,8 +131,9 @@ impl State {
     /// Reads the outboxes of a shard in a separate task, so that the mailbox is not blocked.
     fn scan_outboxes(&self, shard: ShardId, myself: &ActorRef<OutboxSenderMessage>) {
         let (deliveries, myself) = (self.deliveries.clone(), myself.clone());
-        ractor::concurrency::spawn(async move {
-            match deliveries.waiting(shard).await {
+        let scan = async move { deliveries.waiting(shard).await };
+        let scan = task::named("outbox scan").spawn_reporting(scan, move |end| {
+            match end.map_err(RequestError::from).flatten() {
                 Ok(found) => {
                     let _ = myself.cast(OutboxSenderMessage::OutboxRead(found));
                 }
@@ -141,6 +143,7 @@ impl State {
                 }
             }
         });
+        scan.detach();
     }
 
     fn record_result(&mut self, message: MessageAddress, result: DeliveryResult) {
@@ -173,10 +176,15 @@ impl State {
                     continue;
                 }
                 let (deliveries, myself) = (self.deliveries.clone(), myself.clone());
-                ractor::concurrency::spawn(async move {
-                    let result = deliveries.send(message).await;
+                let name =
+                    if message.channel == Channel::Sms { "SMS delivery" } else { "mail delivery" };
+                let send = async move { deliveries.send(message).await };
+                let delivery = task::named(name).spawn_reporting(send, move |end| {
+                    let result =
+                        end.unwrap_or_else(|error| DeliveryResult::Failed(error.to_string()));
                     let _ = myself.cast(OutboxSenderMessage::DeliveryEnded(message, result));
                 });
+                delivery.detach();
             }
         }
         self.queues.retain(|_, queue| !queue.is_empty());

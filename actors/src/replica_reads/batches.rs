@@ -14,6 +14,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use janua_base::codec;
 use janua_base::ids::{ApiKeyId, ShardId, TenantNumber};
+use janua_base::task;
 use janua_base::timestamp::Timestamp;
 use janua_state::identity::users::Activity;
 use metrics::Counter;
@@ -167,7 +168,9 @@ impl LocalNode {
         let has_filled = state.batch.waiting.len() == state.expected;
         drop(state);
         if !had_sender {
-            ractor::concurrency::spawn(self.clone().send_batches(shard));
+            let node = self.clone();
+            let send = move || node.clone().send_batches(shard);
+            task::named("replica reads").spawn_restarting(send).detach();
         } else if has_filled {
             queue.filled.notify_one();
         }
@@ -185,9 +188,8 @@ impl LocalNode {
                 timeout(MAX_DELAY, queue.wait_until_filled()).await.ok();
             } else {
                 let node = self.clone();
-                ractor::concurrency::spawn(
-                    async move { node.send_batch(shard, leader, batch).await },
-                );
+                let send = async move { node.send_batch(shard, leader, batch).await };
+                task::named("replica reads").spawn(send).detach();
                 sleep(DISTANT.max(leader.round_trip / MESSAGES_PER_ROUND_TRIP)).await;
             }
         }

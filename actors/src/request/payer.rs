@@ -8,12 +8,12 @@ use std::cell::Cell;
 use janua_base::ids::{OrganizationId, SessionId, TenantNumber, UserId};
 use janua_base::payer::{Party, Payer};
 use janua_base::space::SpaceState;
+use janua_base::task::{self, Task};
 use janua_services::trace::{self, TraceContext};
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::view::View;
 use janua_state::identity::organizations::access;
 use janua_state::identity::sessions::Session;
-use ractor::concurrency::JoinHandle;
 
 use crate::request::context::Context;
 use crate::runtime::LocalNode;
@@ -44,9 +44,13 @@ pub fn pass_to_backend() {
 }
 
 /// Starts a task that outlives its request, and still counts for the payer.
-pub fn spawn<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
+pub fn spawn<T: Send + 'static>(
+    name: &'static str,
+    work: impl Future<Output = T> + Send + 'static,
+) -> Task<T> {
     let (party, parent) = current();
-    ractor::concurrency::spawn(trace::scope(TraceContext::current(), scope(party, parent, work)))
+    let work = trace::scope(TraceContext::current(), scope(party, parent, work));
+    task::named(name).spawn(work).continue_on_drop()
 }
 
 impl LocalNode {

@@ -8,17 +8,24 @@
 use std::sync::Weak;
 
 use janua_base::ids::ShardId;
+use janua_base::task::{self, Task};
 use ractor::ActorRef;
 
 use super::{State, SupervisorMessage};
 use crate::shard::{ShardHandle, watch_leadership};
 
 /// Stops the actors of a shard whenever a term ends in which this node has led it.
-pub(super) fn fence_after_terms(shard: &ShardHandle, supervisor: ActorRef<SupervisorMessage>) {
-    let id = shard.id();
-    ractor::concurrency::spawn(watch_leadership(shard.leadership(), move |before, _| {
-        before.is_none() || supervisor.cast(SupervisorMessage::Fence(id)).is_ok()
-    }));
+pub(super) fn fence_after_terms(
+    shard: &ShardHandle,
+    supervisor: ActorRef<SupervisorMessage>,
+) -> Task {
+    let (id, leadership) = (shard.id(), shard.leadership());
+    task::named("fence").spawn_restarting(move || {
+        let supervisor = supervisor.clone();
+        watch_leadership(leadership.clone(), move |before, _| {
+            before.is_none() || supervisor.cast(SupervisorMessage::Fence(id)).is_ok()
+        })
+    })
 }
 
 impl State {

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::task::{self, Task};
 use janua_base::timestamp::Timestamp;
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::oneshot;
@@ -73,6 +74,7 @@ pub(crate) struct State {
     recovery: Arc<RecoveryJobs>,
     /// The running extensions, by their root actors.
     extensions: HashMap<ActorId, Arc<dyn Extension>>,
+    _fences: Vec<Task>,
 }
 
 impl Supervisor {
@@ -82,6 +84,7 @@ impl Supervisor {
         is_offline: bool,
     ) -> BoxFuture<'static, Result<ActorRef<SupervisorMessage>, RequestError>> {
         Box::pin(async move {
+            #[expect(clippy::disallowed_methods, reason = "`Runtime::ended` reports its end")]
             let (supervisor, _) = Actor::spawn(None, Self, (node, is_offline))
                 .await
                 .map_err(|error| RequestError::unavailable(error.to_string()))?;
@@ -132,8 +135,9 @@ impl Actor for Supervisor {
             }
             myself.send_interval(HOUSEKEEPING, || SupervisorMessage::RunBackgroundJobs);
         }
-        node.shards.iter().for_each(|shard| fence::fence_after_terms(shard, myself.clone()));
+        let fence = |shard| fence::fence_after_terms(shard, myself.clone());
         Ok(State {
+            _fences: node.shards.iter().map(fence).collect(),
             rounds: 0,
             recovery: Arc::default(),
             sweeper: Arc::new(tokio::sync::Mutex::new(Sweeper::new(node.clone()))),
@@ -175,7 +179,7 @@ impl Actor for Supervisor {
             }
             SupervisorMessage::RunBackgroundJobs => {
                 let (sweeper, node) = (state.sweeper.clone(), state.node.clone());
-                ractor::concurrency::spawn(async move {
+                start_round("expiry", async move {
                     // A round may take longer than the interval; the next one must not run
                     // concurrently.
                     if let Ok(mut sweeper) = sweeper.try_lock() {
@@ -184,9 +188,9 @@ impl Actor for Supervisor {
                         sweeper.sweep().await;
                     }
                 });
-                ractor::concurrency::spawn(state.recovery.clone().run(state.node.clone()));
-                ractor::concurrency::spawn(backup::run_background_jobs(state.node.clone()));
-                ractor::concurrency::spawn(certificates::run_background_jobs(state.node.clone()));
+                start_round("recovery", state.recovery.clone().run(state.node.clone()));
+                start_round("backup", backup::run_background_jobs(state.node.clone()));
+                start_round("certificates", certificates::run_background_jobs(state.node.clone()));
                 let moves = Moves::of(&state.node);
                 moves.load_routes();
                 moves.resume();
@@ -197,7 +201,10 @@ impl Actor for Supervisor {
                     state.node.mailboxes.remove_unused();
                     state.node.budgets.counters.tidy(state.node.clock.now());
                     let tenants = std::mem::take(&mut state.used);
-                    ractor::concurrency::spawn(maintain_tenants(state.node.clone(), tenants));
+                    start_round(
+                        "tenant maintenance",
+                        maintain_tenants(state.node.clone(), tenants),
+                    );
                 }
                 state.rounds = state.rounds.wrapping_add(1);
             }
@@ -226,29 +233,31 @@ impl Actor for Supervisor {
         };
         if let Some(mailbox) = state.watched.remove(&actor.get_id()) {
             let Some(mailbox) = mailbox.upgrade() else { return Ok(()) };
-            metrics::counter!("janua_actor_failures_total", "actor" => "tenant").increment(1);
-            tracing::error!(tenant = %mailbox.tenant, %error, "a tenant's actor failed");
+            task::record_actor_failure("tenant", format!("{error} (tenant {})", mailbox.tenant));
             let (wait, failed) = (state.wait_before_restart(mailbox.tenant), actor.get_id());
             myself.send_after(wait, move || SupervisorMessage::Restart(mailbox, failed));
         } else if let Some(extension) = state.extensions.remove(&actor.get_id()) {
-            metrics::counter!("janua_actor_failures_total", "actor" => extension.name())
-                .increment(1);
-            tracing::error!(extension = extension.name(), %error, "the actor of an extension failed");
+            task::record_actor_failure(extension.name(), error);
             myself.send_after(MAX_DELAY, move || SupervisorMessage::RestartExtension(extension));
         } else {
-            metrics::counter!("janua_actor_failures_total", "actor" => "outbox_sender")
-                .increment(1);
-            tracing::error!(%error, "the sender of the outbox failed");
+            task::record_actor_failure("outbox_sender", error);
             myself.send_after(MAX_DELAY, || SupervisorMessage::RestartOutboxSender);
         }
         Ok(())
     }
 }
 
+/// Starts one round of a background job. A panic releases the job's locks, so the next round continues the work.
+fn start_round(name: &'static str, round: impl Future<Output = ()> + Send + 'static) {
+    task::named(name).spawn(round).detach();
+}
+
 async fn reload_geoip(node: &Arc<LocalNode>) {
     if node.geoip.is_configured() {
         let node = node.clone();
-        drop(tokio::task::spawn_blocking(move || node.geoip.reload_if_changed()).await);
+        let _ = task::named("GeoIP reload")
+            .spawn_blocking(move || node.geoip.reload_if_changed())
+            .await;
     }
 }
 

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use futures::FutureExt;
 use futures::future::try_join_all;
+use janua_base::task;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::expiry::RemoveExpired;
 use janua_state::frame::idempotency::RecordedOutcome;
@@ -104,7 +105,7 @@ impl Sweeper {
             let removed = self.node.propose_to_shard(shard, &remove).await?;
             // The command may end early. The remaining timers stay due.
             for (_, job) in jobs.into_iter().filter(|(index, _)| *index < removed.len()) {
-                ractor::concurrency::spawn(job);
+                task::named("timer job").spawn(job).detach();
             }
         }
         Ok(())

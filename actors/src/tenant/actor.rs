@@ -6,10 +6,10 @@
 use std::sync::Arc;
 
 use janua_base::ids::TenantNumber;
+use janua_base::task::{self, Task};
 use janua_state::identity::users::Activity;
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::oneshot;
-use tokio::task::JoinHandle;
 
 use super::Mailbox;
 use super::activity::{self, ActivityBuffer};
@@ -56,7 +56,7 @@ pub(crate) struct State {
     /// The last write of activity.
     ///
     /// Invariant: at most one runs. Requests can be faster than writes, and only the buffer has a limit.
-    writing: Option<JoinHandle<()>>,
+    writing: Option<Task>,
 }
 
 impl State {
@@ -105,15 +105,16 @@ impl Actor for TenantActor {
             TenantMessage::WriteActivity(done) => {
                 let written = state.activity.write(state.node.clone(), state.tenant);
                 let previous = state.writing.take();
-                state.writing = Some(ractor::concurrency::spawn(async move {
+                let writing = task::named("session activity").spawn(async move {
                     if let Some(previous) = previous {
-                        drop(previous.await);
+                        let _ = previous.await;
                     }
                     written.await;
                     if let Some(done) = done {
                         let _ = done.send(());
                     }
-                }));
+                });
+                state.writing = Some(writing.continue_on_drop());
             }
         }
         Ok(())
@@ -127,8 +128,7 @@ impl Actor for TenantActor {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         if let SupervisionEvent::ActorFailed(_, error) = event {
-            metrics::counter!("janua_actor_failures_total", "actor" => "session").increment(1);
-            tracing::error!(tenant = %state.tenant, %error, "a session's actor failed");
+            task::record_actor_failure("session", format!("{error} (tenant {})", state.tenant));
         }
         Ok(())
     }

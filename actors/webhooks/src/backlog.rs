@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_actors::tenant::TenantRef;
+use janua_base::task;
 use janua_webhooks_state::{Webhook, WebhookId};
 use metrics::gauge;
 use ractor::ActorRef;
@@ -46,7 +47,8 @@ pub(crate) async fn measure_continually(
         let Ok(running) = running.await else { return };
         let started = Instant::now();
         let read = move || running.into_iter().filter_map(Backlog::read).collect::<Vec<_>>();
-        let backlogs = tokio::task::spawn_blocking(read).await.unwrap_or_default();
+        let backlogs =
+            task::named("webhook backlog").spawn_blocking(read).await.unwrap_or_default();
         publish(&backlogs);
         logged = log_late(&backlogs, &logged);
         sleep(MIN_PAUSE.max(started.elapsed() * PAUSE_FACTOR)).await;

@@ -13,11 +13,11 @@ use janua_actors::error::RequestError;
 use janua_actors::runtime::LocalNode;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, ShardId, TenantNumber};
+use janua_base::task::{self, Task};
 use janua_state::frame::view::View;
 use janua_webhooks_state::{Webhook, WebhookId};
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::{Notify, oneshot};
-use tokio::task::JoinSet;
 
 use crate::endpoint::{Arguments, Endpoint, EndpointMessage};
 use crate::{Deliveries, Reports, Webhooks, backlog};
@@ -61,7 +61,7 @@ pub(crate) struct State {
     owners: BTreeMap<Owner, OwnerWebhooks>,
     /// Wakes the measurement of the backlog.
     changed: Arc<Notify>,
-    _tasks: JoinSet<()>,
+    _tasks: Vec<Task>,
 }
 
 /// The active webhooks of one owner.
@@ -70,7 +70,7 @@ struct OwnerWebhooks {
     webhooks: Webhooks,
     /// Running actors; `None` for webhooks without new events.
     endpoints: HashMap<WebhookId, Option<Running>>,
-    _events: JoinSet<()>,
+    _events: Task,
 }
 
 struct Running {
@@ -90,18 +90,24 @@ impl Actor for Dispatcher {
         myself: ActorRef<DispatcherMessage>,
         (node, deliveries): Self::Arguments,
     ) -> Result<State, ActorProcessingErr> {
-        let mut tasks = JoinSet::new();
+        let mut tasks = Vec::new();
         for shard in node.shards.iter() {
             let (id, dispatcher) = (shard.id(), myself.clone());
-            tasks.spawn(
+            tasks.push(
                 shard.watch_work(move |_| {
                     dispatcher.cast(DispatcherMessage::ShardChanged(id)).is_ok()
                 }),
             );
         }
-        tasks.spawn(Reports::flush_continually(node.clone(), deliveries.clone()));
+        tasks.push(task::named("webhook reports").spawn_restarting({
+            let (node, deliveries) = (node.clone(), deliveries.clone());
+            move || Reports::flush_continually(node.clone(), deliveries.clone())
+        }));
         let changed = Arc::new(Notify::new());
-        tasks.spawn(backlog::measure_continually(myself.clone(), changed.clone()));
+        tasks.push(task::named("webhook backlog").spawn_restarting({
+            let (myself, changed) = (myself.clone(), changed.clone());
+            move || backlog::measure_continually(myself.clone(), changed.clone())
+        }));
         *deliveries.dispatcher.write() = Some(myself);
         Ok(State { node, deliveries, owners: BTreeMap::new(), changed, _tasks: tasks })
     }
@@ -157,8 +163,7 @@ impl Actor for Dispatcher {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         let SupervisionEvent::ActorFailed(actor, error) = event else { return Ok(()) };
-        metrics::counter!("janua_actor_failures_total", "actor" => "webhook").increment(1);
-        tracing::error!(%error, "the actor of a webhook failed");
+        task::record_actor_failure("webhook", error);
         for (owner, webhooks) in &mut state.owners {
             for endpoint in webhooks.endpoints.values_mut() {
                 if endpoint.take_if(|one| one.actor.get_id() == actor.get_id()).is_some() {
@@ -237,14 +242,15 @@ impl State {
 
 impl OwnerWebhooks {
     fn new(owner: Owner, webhooks: Webhooks, dispatcher: &ActorRef<DispatcherMessage>) -> Self {
-        let mut written =
-            webhooks.tenant.node().event_notifier.subscribe(owner.tenant, owner.organization);
-        let dispatcher = dispatcher.clone();
-        let mut events = JoinSet::new();
-        events.spawn(async move {
-            while written.changed().await.is_ok() {
-                if dispatcher.cast(DispatcherMessage::EventsWritten(owner)).is_err() {
-                    return;
+        let (node, dispatcher) = (webhooks.tenant.node().clone(), dispatcher.clone());
+        let events = task::named("webhook events").spawn_restarting(move || {
+            let mut written = node.event_notifier.subscribe(owner.tenant, owner.organization);
+            let dispatcher = dispatcher.clone();
+            async move {
+                while written.changed().await.is_ok() {
+                    if dispatcher.cast(DispatcherMessage::EventsWritten(owner)).is_err() {
+                        return;
+                    }
                 }
             }
         });

@@ -290,6 +290,7 @@ impl State {
     }
 
     async fn send(&mut self, webhook: &Webhook, event: &Event) -> Result<Attempt, RequestError> {
+        tracing::debug!(webhook = %webhook.id, event = %event.id, "sending an event");
         let body = audit::to_payload(event).to_string();
         let webhooks = &self.arguments.webhooks;
         let cause = webhooks.tenant.node().recent_traces.of_event(webhooks.tenant.number(), event);

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::ids::TenantNumber;
+use janua_base::task;
 use janua_webhooks_state::{
     Delivery, DeliveryReport, DeliveryState, LOGGED, ReportDeliveries, WebhookId,
 };
@@ -57,10 +58,8 @@ impl Reports {
         loop {
             // A task of its own completes the write even if the dispatcher fails.
             let (node, writer) = (node.clone(), deliveries.clone());
-            drop(
-                ractor::concurrency::spawn(async move { writer.reports.flush_all(&node).await })
-                    .await,
-            );
+            let flush = async move { writer.reports.flush_all(&node).await };
+            let _ = task::named("webhook reports").spawn(flush).continue_on_drop().await;
             deliveries.reports.added.notified().await;
             tokio::time::sleep(DELAY).await;
         }

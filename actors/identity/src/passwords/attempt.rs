@@ -9,6 +9,7 @@ use janua_actors::error::RequestError;
 use janua_actors::extension::{DirectoryLogin, ExternalPassword};
 use janua_actors::gateway::ReceivingNode;
 use janua_actors::request::context::Context;
+use janua_actors::request::payer;
 use janua_actors::tenant::{LimitKey, Permit, TenantRef};
 use janua_base::ids::UserId;
 use janua_base::password::Password;
@@ -63,7 +64,7 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         context: &Context,
     ) -> Result<VerifiedPassword, RequestError> {
         let work = ReceivingNode::inherit(Box::pin(self.decide(tenant.clone(), context.clone())));
-        let Ok(result) = janua_actors::request::payer::spawn(work).await else {
+        let Ok(result) = payer::spawn("password check", work).await else {
             return Err(RequestError::unavailable(
                 "the verification of a password was interrupted",
             ));

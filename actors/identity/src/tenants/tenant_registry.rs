@@ -15,6 +15,7 @@ use janua_actors::tokens;
 use janua_base::encryption::Key;
 use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
+use janua_base::task;
 use janua_state::cluster::tenant_registry::{Publish, Reserve, TenantRegistryEntry, Unpublish};
 use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::view::View;
@@ -251,7 +252,9 @@ impl Tenants<'_> {
         }
         let node = self.runtime.node().clone();
         // The sweeper continues after a failure.
-        ractor::concurrency::spawn(async move { remove(&node, number).await.ok() });
+        task::named("tenant deletion")
+            .spawn(async move { remove(&node, number).await.ok() })
+            .detach();
         Ok(())
     }
 }

@@ -55,7 +55,8 @@ impl UpstreamLogins<'_> {
                 tokio::time::sleep(POLL_INTERVAL).await;
             } else {
                 // The task outlives a caller that hangs up, so that a rotated token is stored.
-                let task = payer::spawn(refresh(self.tenant.clone(), stored));
+                let task =
+                    payer::spawn("provider token refresh", refresh(self.tenant.clone(), stored));
                 task.await.map_err(|_| RequestError::unavailable("a refresh was cancelled"))??;
             }
             stored = self.stored_tokens(user, provider).await?;

@@ -11,6 +11,7 @@ mod search;
 use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
+use janua_base::task;
 use ldap3_proto::LdapCodec;
 use ldap3_proto::proto::{LdapMsg, LdapOp, LdapResult, LdapResultCode};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -244,7 +245,7 @@ impl Client {
         let message = if frame.len() < LARGE_MESSAGE_BYTES {
             decode(frame)
         } else {
-            tokio::task::spawn_blocking(|| decode(frame)).await.ok().flatten()
+            task::named("LDAP decoding").spawn_blocking(|| decode(frame)).await.ok().flatten()
         };
         message.filter(|message| u32::try_from(message.msgid) == Ok(self.id)).ok_or(GARBAGE)
     }

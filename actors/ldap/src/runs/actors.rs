@@ -11,6 +11,7 @@ use std::time::Duration;
 use janua_actors::runtime::LocalNode;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::task::Task;
 use janua_ldap_state::LdapConnection;
 use janua_ldap_state::runs::{RunRef, Schedule};
 use janua_services::fair::Pool;
@@ -19,7 +20,6 @@ use janua_state::frame::record::Record;
 use janua_state::frame::view::View;
 use parking_lot::RwLock;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SupervisionEvent};
-use tokio::task::JoinSet;
 
 use super::work::{RETRY_DELAY, Work};
 use crate::Directories;
@@ -67,7 +67,7 @@ pub(crate) struct Dispatcher;
 pub(crate) struct State {
     node: Arc<LocalNode>,
     runners: HashMap<(TenantNumber, RunRef), RunnerGuard>,
-    _watchers: JoinSet<()>,
+    _watchers: Vec<Task>,
 }
 
 impl Actor for Dispatcher {
@@ -80,10 +80,10 @@ impl Actor for Dispatcher {
         myself: ActorRef<Message>,
         (node, directories): Self::Arguments,
     ) -> Result<State, ActorProcessingErr> {
-        let mut watchers = JoinSet::new();
+        let mut watchers = Vec::new();
         for shard in node.shards.iter() {
             let (id, dispatcher) = (shard.id(), myself.clone());
-            watchers.spawn(
+            watchers.push(
                 shard.watch_work(move |_| dispatcher.cast(Message::ShardChanged(id)).is_ok()),
             );
         }

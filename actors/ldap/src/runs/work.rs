@@ -1,6 +1,5 @@
 //! The work of one run: scan, compare, propose the differences, and record the result.
 
-use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -9,6 +8,7 @@ use janua_actors::mail::{MailContent, MailKind};
 use janua_actors::tenant::TenantRef;
 use janua_base::codec;
 use janua_base::ids::UserId;
+use janua_base::task;
 use janua_base::transaction::Transaction;
 use janua_ldap_state::runs::{
     ApplyChanges, Change, Findings, FinishRun, Plan, Run, RunRef, RunResult, RunStatus,
@@ -18,7 +18,6 @@ use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::outbox::OutgoingMessage;
-use tokio::runtime::Handle;
 use tokio::time::sleep;
 
 use super::scan::RawScan;
@@ -48,8 +47,8 @@ impl Work {
     /// Returns once the run has ended, or its connection has changed.
     pub async fn complete(&self) {
         self.tenant.node().wait_until_deliveries_resume(self.tenant.number()).await;
-        let attempt = AssertUnwindSafe(self.synchronize().boxed()).catch_unwind().await;
-        let result = match attempt.unwrap_or_else(|_| Err(RequestError::unavailable("panic"))) {
+        let attempt = task::catch_panic("LDAP run", self.synchronize().boxed()).await;
+        let result = match attempt.map_err(RequestError::from).flatten() {
             Ok(result) => result,
             Err(RequestError::Rejected(Rejection::Stale, _)) => return,
             Err(error) => {
@@ -60,9 +59,11 @@ impl Work {
             }
         };
         // The end of the run stops this actor, possibly before the reply arrives. So each attempt is a task.
-        let attempt = || Handle::current().spawn(self.clone().finish(result.clone()));
+        let attempt = || {
+            task::named("LDAP run").spawn(self.clone().finish(result.clone())).continue_on_drop()
+        };
         // Only a run that has ended or started again is rejected.
-        drop(retry(|| attempt().map(|ended| ended.unwrap_or(Ok(())))).await);
+        drop(retry(|| attempt().map(|ended| ended?)).await);
     }
 
     async fn finish(self, result: RunResult) -> Result<(), RequestError> {
@@ -222,7 +223,5 @@ async fn retry<T, F: Future<Output = Result<T, RequestError>>>(
 async fn off_runtime<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, RequestError> + Send + 'static,
 ) -> Result<T, RequestError> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(|error| RequestError::unavailable(error.to_string()))?
+    task::named("LDAP run").spawn_blocking(work).await?
 }

@@ -1,12 +1,12 @@
 //! Threads with a low priority, for jobs that occupy a core. Each job holds a slot of a pool, which limits their number.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread::{self, ThreadId};
 use std::time::Duration;
 
 use janua_base::dependencies;
+use janua_base::task;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -68,8 +68,7 @@ impl<S: Default + 'static> Threads<S> {
         }
         let (sender, jobs) = mpsc::channel();
         let (threads, own) = (self.clone(), sender.clone());
-        let thread = thread::Builder::new().name(self.name.into());
-        let started = thread.spawn(move || threads.work(&own, &jobs));
+        let started = task::named(self.name).spawn_thread(move || threads.work(&own, &jobs));
         started.map_err(|error| PoolError::Thread(error.to_string()))?;
         Ok(sender)
     }
@@ -83,8 +82,7 @@ impl<S: Default + 'static> Threads<S> {
         loop {
             match jobs.recv_timeout(IDLE) {
                 Ok(Job { work, slot }) => {
-                    if catch_unwind(AssertUnwindSafe(|| work(&mut state))).is_err() {
-                        tracing::error!(pool = self.name, "a job panicked");
+                    if task::catch_blocking_panic(self.name, || work(&mut state)).is_err() {
                         state = S::default();
                     }
                     // In this order, the job that receives the slot finds this thread.

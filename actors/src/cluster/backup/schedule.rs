@@ -89,6 +89,7 @@ impl ClusterBackups<'_> {
         let scheduled =
             Scheduled { interval_ms: millis(schedule.interval), location: location.clone(), time };
         let mut backup = self.start(&Context::system(), Some(scheduled)).await?;
+        tracing::debug!(location, "writing a scheduled backup");
         let chunks = stream::unfold(&mut backup, |backup| async move {
             let chunk = backup.next().await?;
             Some((chunk.map_err(|error| StoreError(error.to_string())), backup))

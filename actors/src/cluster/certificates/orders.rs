@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use dashmap::DashMap;
 use janua_base::ids::TenantNumber;
+use janua_base::task::{self, TaskError};
 use janua_base::timestamp::Timestamp;
 use janua_services::acme::{Account, AcmeError, OrderStep, Progress};
 use janua_services::x509;
@@ -64,6 +65,8 @@ enum OrderError {
     Authority(#[from] AcmeError),
     #[error(transparent)]
     Cluster(#[from] RequestError),
+    #[error(transparent)]
+    Task(#[from] TaskError),
 }
 
 /// Runs one round: it starts a task for each host whose order or check is due. The tasks end with the leadership.
@@ -103,7 +106,9 @@ impl Certificates<'_> {
         let mut record = self.follow(|view| self.record(view, host))?;
         while record.due <= self.node.clock.now() {
             record.due = self.node.clock.now();
-            match self.obtain(&mut record).await {
+            // A panic delays the next order as any failure does: authorities limit their number.
+            let order = task::catch_panic("certificate order", self.obtain(&mut record)).await;
+            match order.map_err(OrderError::from).flatten() {
                 Ok(issued) => {
                     tracing::info!(host, expires = %issued.expires, "a certificate was issued");
                     let (due, issued) = (issued.renewal_time(None), Some(issued));
@@ -152,6 +157,7 @@ impl Certificates<'_> {
 
     /// Continues the open order of a host, or places one.
     async fn obtain(self, record: &mut HostCertificate) -> Result<IssuedCertificate, OrderError> {
+        tracing::debug!(host = record.host, "ordering a certificate");
         let account = self.account().await?;
         let mut order = match record.order.clone().filter(|order| order.account == account.url()) {
             Some(order) => order,

@@ -9,6 +9,7 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use janua_base::records::Records;
+use janua_base::task;
 use janua_engine::View;
 use janua_state::cluster::ShardTime;
 use janua_state::cluster::moves::{CopiedRecord, CopyRecords, PrepareCopy};
@@ -105,7 +106,7 @@ impl Task {
         + 'static,
     ) -> Result<Vec<CopiedRecord>, RequestError> {
         let records = self.shard.follow()?;
-        let step = tokio::task::spawn_blocking(move || {
+        let step = task::named("tenant move").spawn_blocking(move || {
             let (mut step, mut bytes) = (Vec::new(), 0);
             read(&records, &mut |key, value| {
                 bytes += key.len() + value.len();
@@ -118,7 +119,7 @@ impl Task {
             })?;
             Ok(step)
         });
-        step.await.map_err(|error| RequestError::unavailable(error.to_string()))?
+        step.await?
     }
 }
 

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
+use janua_base::task;
 use janua_state::cluster::copies::{Content, Release, Step, Wait};
 use janua_state::cluster::moves::{Advance, EraseCopy};
 use janua_state::frame::command::Rejection;
@@ -111,8 +112,8 @@ impl<'a> Moves<'a> {
         for shard in self.node.shards.iter().filter(|shard| shard.is_leader()) {
             // The next round repeats a read that has failed.
             for tenant in self.unsettled_tenants(shard).unwrap_or_default() {
-                if let Some(task) = self.claim(shard, tenant) {
-                    ractor::concurrency::spawn(task.run());
+                if let Some(claim) = self.claim(shard, tenant) {
+                    task::named("tenant move").spawn(claim.run()).detach();
                 }
             }
         }

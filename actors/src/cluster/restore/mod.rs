@@ -12,6 +12,7 @@ use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
+use janua_base::task;
 use janua_base::version::required_by;
 use janua_state::cluster::moves::{CopiedRecord, CopyRecords};
 use janua_state::cluster::restores::{
@@ -179,13 +180,13 @@ impl Restore {
         }
         let context = context.for_step();
         // A client that hangs up must not leave a tenant that serves without a name.
-        let last_steps = ractor::concurrency::spawn(async move {
+        let last_steps = task::named("tenant restore").spawn(async move {
             if !is_active && !self.finish(&context).await? {
                 return Ok(None);
             }
             self.publish(&context).await.map(Some)
         });
-        last_steps.await.map_err(|error| RequestError::unavailable(error.to_string()))?
+        last_steps.continue_on_drop().await?
     }
 
     /// Proposes the last step. Returns false if the copy serves only after its handover.

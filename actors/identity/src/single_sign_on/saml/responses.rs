@@ -85,11 +85,11 @@ impl Saml<'_> {
             if self.open_flow(&connection, state).await?.is_some() {
                 let (tenant, context, posted) =
                     (self.tenant.clone(), context.clone(), posted.clone());
-                let task = payer::spawn(async move {
+                let task = payer::spawn("SAML response", async move {
                     let _permit = permit;
                     Saml::of(&tenant).process_response(&context, connection, &posted).await
                 });
-                return task.await.map_err(|error| RequestError::unavailable(error.to_string()))?;
+                return task.await?;
             }
         }
         self.process_response(context, connection, posted).await
