@@ -10,10 +10,10 @@ use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
 use janua_actors::cluster::bootstrap::ClusterSecrets;
 use janua_actors::runtime::Runtime;
+use janua_base::task;
 use janua_http::app::App;
 use janua_http::server::Mount;
 use janua_storage::secret_file::WrappingKeys;
-use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
 use crate::builder::Builder;
@@ -69,7 +69,7 @@ impl Node {
             wrapping,
             stop: stop.clone(),
             stopped: {
-                let task = Handle::current().spawn(running.run(stop));
+                let task = task::named("node").spawn(running.run(stop)).continue_on_drop();
                 async { task.await.map_err(failed)? }.boxed().shared()
             },
         }

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use flate2::read::GzDecoder;
 use http::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use http::{HeaderValue, StatusCode};
+use janua_base::task;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Limit, get};
@@ -205,7 +206,7 @@ struct SwaggerUi {
 /// Returns the files. They are compressed on the first call, on a blocking thread.
 async fn swagger_ui() -> Result<&'static SwaggerUi, Error> {
     static FILES: LazyLock<SwaggerUi> = LazyLock::new(SwaggerUi::new);
-    tokio::task::spawn_blocking(|| &*FILES).await.map_err(|error| {
+    task::named("API documentation").spawn_blocking(|| &*FILES).await.map_err(|error| {
         Error::internal(format!("the interactive documentation could not be built: {error}"))
     })
 }

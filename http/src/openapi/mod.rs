@@ -10,6 +10,7 @@ mod version_3_0;
 use std::sync::Arc;
 
 use http::Method;
+use janua_base::task;
 use utoipa::openapi::content::ContentBuilder;
 use utoipa::openapi::example::ExampleBuilder;
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, PathItem, PathsBuilder};
@@ -69,7 +70,7 @@ pub struct Published {
 pub async fn published(app: &Arc<App>) -> Result<&Published, Error> {
     if app.documents.get().is_none() {
         let app = Arc::clone(app);
-        let building = tokio::task::spawn_blocking(move || {
+        let building = task::named("OpenAPI document").spawn_blocking(move || {
             app.documents.get_or_init(|| publish(&app));
         });
         building.await.map_err(|error| {

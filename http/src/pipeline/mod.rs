@@ -23,6 +23,7 @@ use http::header::{CONNECTION, STRICT_TRANSPORT_SECURITY};
 use http::{HeaderValue, Method, Request, Version};
 use hyper::body::Body;
 use janua_base::ids::TenantNumber;
+use janua_base::task::panic_text;
 use janua_services::trace::{self, TraceContext};
 use tokio::time::Instant;
 
@@ -277,10 +278,7 @@ async fn guard(
     match tokio::time::timeout_at(deadline, handling).await {
         Ok(Ok(answer)) => answer,
         Ok(Err(panic)) => {
-            let cause = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
-            let cause = cause.or_else(|| panic.downcast_ref::<String>().cloned());
-            let node = &app.settings.node_name;
-            let cause = cause.unwrap_or_default();
+            let (node, cause) = (&app.settings.node_name, panic_text(&*panic));
             Err(Error::internal(format!("a handler panicked on {node}: {cause}")))
         }
         Err(_) => {

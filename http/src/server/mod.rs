@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper_util::server::conn::auto;
+use janua_base::task;
 use rustls::ServerConfig;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Handle;
@@ -106,19 +107,21 @@ impl RunningServer {
         });
         for (listener, kind) in [(public, Listener::Public), (admin, Listener::Admin)] {
             if let Some(listener) = listener {
-                server.spawn(server.clone().accept(listener, kind));
+                server.listen(listener, kind);
             }
         }
-        server.spawn(server.clone().tidy());
-        if let Some(certificate) = certificate {
-            server.spawn(server.clone().reload(certificate));
+        let app = server.app.clone();
+        server.repeat("HTTP cleanup", TIDY_EVERY, move || app.tidy());
+        if let Some(mut certificate) = certificate {
+            let interval = server.app.settings.timeouts.tls_reload;
+            server.repeat("certificate reload", interval, move || certificate.reload_if_changed());
         }
         Ok(Self { server, phase })
     }
 
     /// Serves a further listener.
     pub fn listen(&self, listener: TcpListener, kind: Listener) {
-        self.server.spawn(self.server.clone().accept(listener, kind));
+        self.server.listen(listener, kind);
     }
 
     /// Returns the entry for requests that arrive without a listener of this server.
@@ -157,11 +160,21 @@ impl Drop for RunningServer {
 }
 
 impl Server {
-    fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        self.tasks.spawn_on(task, &self.handle);
+    /// Starts a task for whose end the server waits when it stops.
+    fn spawn(&self, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {
+        task::named(name).on(&self.handle).spawn(self.tasks.track_future(work)).detach();
     }
 
-    async fn accept(self: Arc<Self>, listener: TcpListener, kind: Listener) {
+    fn listen(self: &Arc<Self>, listener: TcpListener, kind: Listener) {
+        let (server, name) = (self.clone(), "HTTP listener");
+        self.spawn(name, async move {
+            while task::catch_panic(name, server.accept(&listener, kind)).await.is_err() {
+                tokio::time::sleep(ACCEPT_PAUSE).await;
+            }
+        });
+    }
+
+    async fn accept(self: &Arc<Self>, listener: &TcpListener, kind: Listener) {
         let mut phase = self.phase.clone();
         loop {
             let accepted = tokio::select! {
@@ -199,7 +212,7 @@ impl Server {
     ) {
         let Some(permit) = self.admission(kind).admit(peer) else { return };
         let server = Arc::clone(self);
-        self.spawn(async move {
+        self.spawn("HTTP connection", async move {
             let _permit = permit;
             let _present = InFlightGuard::in_gauge(&metrics::gauge!("janua_http_connections"));
             // Without `TCP_NODELAY` the connection is slower, but works.
@@ -219,20 +232,18 @@ impl Server {
         });
     }
 
-    async fn tidy(self: Arc<Self>) {
-        self.each(TIDY_EVERY, || self.app.tidy()).await;
-    }
-
-    async fn reload(self: Arc<Self>, mut certificate: Certificate) {
-        let every = self.app.settings.timeouts.tls_reload;
-        self.each(every, || certificate.reload_if_changed()).await;
-    }
-
-    /// Repeats a task at an interval until the server stops.
-    async fn each(&self, every: Duration, mut work: impl FnMut()) {
+    /// Repeats work at an interval until the server stops, also after a panic.
+    fn repeat(
+        &self,
+        name: &'static str,
+        interval: Duration,
+        mut work: impl FnMut() + Send + 'static,
+    ) {
         let mut phase = self.phase.clone();
-        while tokio::time::timeout(every, phase.changed()).await.is_err() {
-            work();
-        }
+        self.spawn(name, async move {
+            while tokio::time::timeout(interval, phase.changed()).await.is_err() {
+                let _ = task::catch_blocking_panic(name, &mut work);
+            }
+        });
     }
 }

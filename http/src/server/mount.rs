@@ -9,7 +9,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::Request;
 use http_body_util::combinators::UnsyncBoxBody;
-use tokio_util::task::AbortOnDropHandle;
+use janua_base::task;
 
 use super::{Phase, Server};
 use crate::app::Listener;
@@ -38,7 +38,9 @@ impl Mount {
         let server = self.0.upgrade().filter(|server| *server.phase.borrow() == Phase::Serving);
         let task = server.map(|server| {
             let answering = Arc::clone(&server).answer(listener, peer, request);
-            AbortOnDropHandle::new(server.tasks.spawn_on(answering, &server.handle))
+            task::named("HTTP request")
+                .on(&server.handle)
+                .spawn(server.tasks.track_future(answering))
         });
         Box::pin(async move {
             let Some(task) = task else { return stopped() };

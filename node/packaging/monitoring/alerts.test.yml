@@ -249,6 +249,16 @@ tests:
         eval_time: 35m
         exp_samples: [{ labels: '{alertname="JanuaDeliveriesPaused"}', value: 1 }]
 
+  - name: a task panics
+    interval: 1m
+    input_series:
+      - { series: 'janua_task_panics_total{job="janua", instance="a"}', values: 0x4 1x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{alertname="JanuaTaskFailed"}', value: 1 }]
+
   - name: the mail server fails
     interval: 1m
     input_series:

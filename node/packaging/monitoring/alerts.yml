@@ -192,6 +192,13 @@ groups:
           summary: The events of a webhook are not being delivered in time
           description: The leader's log names the webhook. Check its receiver, and limits.webhook_delivery.
 
+      - alert: JanuaTaskFailed
+        expr: increase(janua_task_panics_total[1h]) > 0 or increase(janua_actor_failures_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A bug has interrupted background work
+          description: The status of the cluster names the task, and the node's log has the cause.
+
       - alert: JanuaMailFailing
         expr: max by (job) (janua_mail_failing) == 1
         for: 10m

@@ -17,10 +17,10 @@ use http::request::Builder;
 use http::{Request, StatusCode, Version};
 use http_body_util::{BodyExt, Full};
 use janua_base::ids::TenantId;
+use janua_base::task;
 use janua_http::app::{App, DocumentProblems, Listener};
 use janua_http::server::Mount;
 use serde_json::{Value, json};
-use tokio::runtime::Handle;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -46,7 +46,8 @@ pub(crate) async fn start(file: PathBuf, app: Weak<App>, mount: Mount, stop: Can
             app.document_problems.set(problems).ok();
         }
     });
-    if timeout(WAIT, Handle::current().spawn(applying)).await.is_err() {
+    let applying = task::named("bootstrap configuration").spawn(applying).continue_on_drop();
+    if timeout(WAIT, applying).await.is_err() {
         tracing::warn!("bootstrap.configuration is not applied yet; the node keeps trying");
     }
 }

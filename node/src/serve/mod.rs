@@ -23,6 +23,7 @@ use janua_actors::runtime::Runtime;
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::{Purpose, Secret};
+use janua_base::task;
 use janua_engine::files::RealDisk;
 use janua_engine::link::Secrets;
 use janua_engine::{Claim, Components, Shards};
@@ -36,7 +37,6 @@ use janua_storage::membership::node_identity::NodeIdentity;
 use janua_storage::membership::{Membership, NodeOptions, TimeAndSeed};
 use janua_storage::replication::StateMachine;
 use janua_storage::secret_file::WrappingKeys;
-use tokio::runtime::Handle;
 use tokio::time::timeout;
 
 use self::local_access::LocalAccess;
@@ -91,7 +91,7 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
     let identity = port.identify(&config, &wrapping, &clock).await?;
 
     // The rest is a task, so that a cancelled start leaves nothing half open: the unused `Node` shuts down.
-    let finishing = Handle::current().spawn(async move {
+    let finishing = task::named("node start").spawn(async move {
         let storage = Storage::open(&config, claim, identity, wrapping, http_address).await?;
         shards.get_or_init(|| storage.shards.clone());
         let (runtime, keys) = storage.start(&config, &app, clock, builder.hooks).await?;
@@ -107,7 +107,7 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
         };
         Ok(Node::spawn(running, keys, builder.inputs, storage.wrapping))
     });
-    finishing.await.map_err(failed)?
+    finishing.continue_on_drop().await.map_err(failed)?
 }
 
 /// Returns the endpoints that a node with this builder serves.

@@ -7,12 +7,12 @@ use std::time::Duration;
 use janua_actors::cluster::certificates::Certificates;
 use janua_actors::cluster::moves::Moves;
 use janua_base::space::SpaceState;
+use janua_base::task::{self, Task};
 use janua_base::timestamp::Timestamp;
 use janua_engine::Shards;
 use janua_http::app::{App, Services};
 use janua_services::clock::SharedClock;
 use janua_storage::membership::status::NodeFacts;
-use tokio_util::task::AbortOnDropHandle;
 
 use super::{gauges, sampling};
 use crate::builder::RenderMetrics;
@@ -65,17 +65,14 @@ impl Monitoring {
     }
 
     /// Connects the sources to the open node, and samples its load until the handle is dropped.
-    pub fn start(
-        self: Arc<Self>,
-        app: &Arc<App>,
-        shards: &Arc<Shards>,
-    ) -> Option<AbortOnDropHandle<()>> {
+    pub fn start(self: Arc<Self>, app: &Arc<App>, shards: &Arc<Shards>) -> Option<Task> {
         self.app.get_or_init(|| Arc::downgrade(app));
         let (membership, shards) = (app.membership().ok()?, shards.clone());
         let (render, clock) = (self.metrics.clone(), self.clock.clone());
         membership.describe_by(Box::new(move || self.facts(&shards)));
-        let sampling = sampling::run(membership.clone(), render?, clock);
-        Some(AbortOnDropHandle::new(tokio::runtime::Handle::current().spawn(sampling)))
+        let (membership, render) = (membership.clone(), render?);
+        let sample = move || sampling::run(membership.clone(), render.clone(), clock.clone());
+        Some(task::named("load sampling").spawn_restarting(sample))
     }
 
     fn round_trips(&self) -> Option<BTreeMap<u64, Duration>> {

@@ -5,12 +5,12 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use janua_actors::runtime::Runtime;
+use janua_base::task::Task;
 use janua_engine::Shards;
 use janua_http::app::App;
 use janua_http::server::RunningServer;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::AbortOnDropHandle;
 
 use super::rejoin;
 use crate::config::Config;
@@ -31,7 +31,7 @@ pub(crate) struct Running {
     pub local_access: Option<File>,
     pub shards: Arc<Shards>,
     pub runtime: Runtime,
-    pub sampling: Option<AbortOnDropHandle<()>>,
+    pub sampling: Option<Task>,
 }
 
 impl Running {

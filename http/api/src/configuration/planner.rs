@@ -9,6 +9,7 @@ use janua_actors::proposal::{IdempotencyCheck, PreparedCommand};
 use janua_actors::request::context::Context;
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::secret::{Secret, SecretHash};
+use janua_base::task;
 use janua_http::app::App;
 use janua_http::configuration::{Outline, Plan, SectionType};
 use janua_http::error::{Code, Detail, Error, Problem};
@@ -149,9 +150,7 @@ async fn rehearse(
         }
     };
     // Decision: the limits of an entry bound this work. At the priority of scans, a busy node would never finish it in time.
-    tokio::task::spawn_blocking(run)
-        .await
-        .map_err(|error| RequestError::unavailable(error.to_string()))?
+    task::named("dry run").spawn_blocking(run).await?
 }
 
 /// A plan in progress.

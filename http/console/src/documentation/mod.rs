@@ -14,6 +14,7 @@ use std::sync::{LazyLock, OnceLock};
 
 use http::HeaderValue;
 use http::header::CONTENT_SECURITY_POLICY;
+use janua_base::task;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::Error;
@@ -61,7 +62,8 @@ async fn file(call: Call, _: Empty) -> Result<Raw, Error> {
     let (path, slot) = DOCUMENTS.get_key_value(path).ok_or_else(Error::not_found)?;
     if slot.get().is_none() {
         let load = || Some(Document::new(media_type(path), SITE.file(path)?.into()));
-        tokio::task::spawn_blocking(move || slot.get_or_init(load))
+        task::named("documentation")
+            .spawn_blocking(move || slot.get_or_init(load))
             .await
             .map_err(|error| Error::internal(format!("{path} could not be rendered: {error}")))?;
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use std::{io, process, thread};
 
 use janua::config::Config;
-use tokio::runtime::Handle;
+use janua_base::task;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 
@@ -47,30 +47,35 @@ pub fn watch_signals(config: &Config) -> Result<Stop, Failure> {
     let deadline = config.http.shutdown_delay.0 + config.http.shutdown_timeout.0 + STORAGE_TIMEOUT;
     let mut signals = Signals::watch(&[SignalKind::terminate(), SignalKind::interrupt()])?;
     let (sender, stop) = watch::channel(false);
-    Handle::current().spawn(async move {
+    let watch = task::named("signals").spawn(async move {
         signals.next().await;
         tracing::info!("stopping: requests in flight are finished, a second signal ends at once");
         systemd::notify("STOPPING=1\nSTATUS=stopping");
         sender.send_replace(true);
-        thread::spawn(move || {
+        let timer = task::named("stop deadline").spawn_thread(move || {
             thread::sleep(deadline);
             tracing::error!(?deadline, "the node has not stopped in time, and ends at once");
             process::exit(1);
         });
+        if let Err(error) = timer {
+            tracing::warn!(%error, "the stop has no deadline");
+        }
         signals.next().await;
         tracing::warn!("stopped at once by a second signal");
         process::exit(130);
     });
+    watch.detach();
     Ok(stop)
 }
 
 /// Ends the process when standard input closes, for example because the parent process has ended.
-pub fn end_with_standard_input() {
-    thread::spawn(|| {
+pub fn end_with_standard_input() -> Result<(), Failure> {
+    let watch = task::named("standard input").spawn_thread(|| {
         // An error also means that the other end is closed.
         let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
         process::exit(130);
     });
+    watch.map(drop).map_err(failed)
 }
 
 /// Watches SIGHUP on the current runtime.

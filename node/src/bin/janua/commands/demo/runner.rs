@@ -1,12 +1,13 @@
 //! The running demo: nodes, simulated users and injected faults.
 
-use std::panic::resume_unwind;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crossterm::event::KeyCode;
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use janua_base::task::{self, Task};
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::Demo;
@@ -38,7 +39,7 @@ pub struct Runner<'a> {
     workload: Arc<Workload>,
     seen: watch::Receiver<ClusterState>,
     // Ended, and so aborted, when dropped.
-    tasks: JoinSet<Result<(), Failure>>,
+    tasks: FuturesUnordered<Task<Result<(), Failure>>>,
     /// Time of the last step of `--kill-every`.
     last_fault: Instant,
     /// Start of the current phase, or its last progress.
@@ -54,12 +55,12 @@ impl<'a> Runner<'a> {
         nodes.start_all()?;
         let operator = nodes.operator_token.clone();
         let (sender, seen) = watch::channel(ClusterState::default());
-        let mut tasks = JoinSet::new();
+        let tasks = FuturesUnordered::new();
         let monitoring = monitor::run(workload.clone(), operator, sender);
-        tasks.spawn(async {
+        tasks.push(task::named("demo monitor").spawn(async {
             monitoring.await;
             Ok(())
-        });
+        }));
         let states = nodes.all.iter().map(|node| node.state.clone()).collect();
         let (state, now) = (State { nodes: states, ..State::default() }, Instant::now());
         Ok(Self { command, state, nodes, workload, seen, tasks, last_fault: now, since: now })
@@ -84,11 +85,7 @@ impl<'a> Runner<'a> {
                     self.update_counts()?;
                     display.print_line(&self.state)?;
                 }
-                Some(ended) = self.tasks.join_next() => return match ended {
-                    Ok(worked) => worked,
-                    // No task is aborted before this function returns, so the task has panicked.
-                    Err(error) => resume_unwind(error.into_panic()),
-                },
+                Some(ended) = self.tasks.next() => return ended.map_err(failed)?,
             }
         }
     }
@@ -97,7 +94,7 @@ impl<'a> Runner<'a> {
     pub fn finish(mut self) -> Result<State, Failure> {
         self.state.counts = self.workload.client.counts().clone();
         self.state.phase = Phase::Ended;
-        self.tasks.abort_all();
+        self.tasks.clear();
         self.nodes.close()?;
         Ok(self.state)
     }
@@ -159,7 +156,8 @@ impl<'a> Runner<'a> {
     fn begin(&mut self, now: Instant) {
         let users = (self.command.rate as usize).clamp(USERS.0, USERS.1);
         let operator = self.nodes.operator_token.clone();
-        self.tasks.spawn(workload::run(self.workload.clone(), operator, users));
+        let work = workload::run(self.workload.clone(), operator, users);
+        self.tasks.push(task::named("demo workload").spawn(work));
         self.last_fault = now;
         self.state.phase = Phase::Working;
         self.since = now;

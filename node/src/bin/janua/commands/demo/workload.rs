@@ -4,11 +4,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use futures::future::try_join_all;
 use janua_base::secret::Secret;
+use janua_base::task;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
-use tokio::task::JoinSet;
 
 use super::client::{Client, Credential, Outcome, Request};
 use super::facts::Fact;
@@ -62,12 +63,12 @@ impl Workload {
 /// Runs `count` users until the workload stops and all acknowledged writes are verified.
 pub async fn run(workload: Arc<Workload>, operator: Secret, count: usize) -> Result<(), Failure> {
     let tenants = create_tenants(&workload, &operator).await?;
-    let mut users = JoinSet::new();
+    let mut users = Vec::new();
     for (number, tenant) in (0..count).zip(tenants.iter().cycle()) {
         let user = SimulatedUser { number, tenant: tenant.clone(), workload: workload.clone() };
-        users.spawn(user.run());
+        users.push(task::named("demo user").spawn(user.run()));
     }
-    users.join_all().await;
+    try_join_all(users).await.map_err(failed)?;
     Ok(())
 }
 

@@ -16,6 +16,7 @@ use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::TenantId;
+use janua_base::task;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::RangeHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
@@ -30,7 +31,6 @@ use janua_storage::restore::tenant::{Selection, read_tenant};
 use janua_storage::restore::{RestoreError, RestorePoint};
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
-use tokio::runtime::Handle;
 use tokio::signal::unix::SignalKind;
 use tokio::time::{Instant, sleep};
 
@@ -387,13 +387,14 @@ fn new_slug(text: &str) -> Result<TenantId, &'static str> {
 /// Ends the command on SIGINT or SIGTERM. The directory has the unencrypted records of all tenants, and must not remain.
 pub(super) fn remove_on_interruption(directory: PathBuf) -> Result<(), Failure> {
     let mut signals = Signals::watch(&[SignalKind::interrupt(), SignalKind::terminate()])?;
-    Handle::current().spawn(async move {
+    let watch = task::named("signals").spawn(async move {
         signals.next().await;
         // The command may add a file meanwhile.
         let _removed = (0..10).any(|_| fs::remove_dir_all(&directory).is_ok());
         print_error("interrupted; run the command again to complete it");
         process::exit(130);
     });
+    watch.detach();
     Ok(())
 }
 

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use janua::config::Config;
 use janua_actors::runtime::Runtime;
+use janua_base::task::{self, Task};
 use tokio::time::{sleep, timeout};
-use tokio_util::task::AbortOnDropHandle;
 
 use crate::output::Output;
 
@@ -27,12 +27,11 @@ pub async fn offer(
     runtime: Runtime,
     founded: bool,
     output: Output,
-) -> Option<AbortOnDropHandle<()>> {
+) -> Option<Task> {
     if !founded && !config.http.public_url.is_loopback() {
         return None;
     }
-    let mut task =
-        AbortOnDropHandle::new(tokio::runtime::Handle::current().spawn(print(runtime, output)));
+    let mut task = task::named("setup link").spawn(print(runtime, output));
     timeout(if founded { WAIT_IF_FOUNDED } else { WAIT }, &mut task).await.is_err().then_some(task)
 }
 

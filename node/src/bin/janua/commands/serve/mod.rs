@@ -13,6 +13,7 @@ use std::convert::Infallible;
 use janua::config::{Config, Secret};
 use janua::serve::ports::Ports;
 use janua::{Builder, Keys, Node};
+use janua_base::task;
 use tokio::signal::unix::Signal;
 
 use self::collector::Collector;
@@ -44,7 +45,7 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
     }
     let output = Output::of(command, file);
     if command.attached {
-        shutdown::end_with_standard_input();
+        shutdown::end_with_standard_input()?;
     }
     let metrics = telemetry::start(&config.log)?;
     let _collector = Collector::start(&config);
@@ -55,7 +56,10 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
         .thread_name("janua")
         .build()
         .map_err(|error| failed(format!("threads cannot be started: {error}")))?;
-    executor.spawn(telemetry::keep_up(metrics.clone()));
+    let _upkeep = task::named("metrics").on(executor.handle()).spawn_restarting({
+        let metrics = metrics.clone();
+        move || telemetry::keep_up(metrics.clone())
+    });
     let builder = builder.metrics(move || metrics.render());
     let served = executor.block_on(serve(builder, &config, ports, output, trial));
     executor.shutdown_timeout(shutdown::THREADS_TIMEOUT);

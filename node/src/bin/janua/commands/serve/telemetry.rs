@@ -47,6 +47,7 @@ const COUNTERS: &[(&str, &str)] = &[
     ("janua_messages_total", "Attempts to send a mail or a text message"),
     ("janua_raft_elections_total", "Elections that this node has started"),
     ("janua_raft_late_beats_total", "Heartbeats that came late because the machine was too busy"),
+    ("janua_task_panics_total", "Background tasks that ended with a panic"),
     ("janua_token_checks_total", "Answered token checks, by hit or miss of their cache"),
     (
         "janua_replica_reads_total",
@@ -201,7 +202,7 @@ fn describe() {
 }
 
 fn register_labelled() {
-    for actor in ["outbox_sender", "session", "tenant", "webhook", "webhooks"] {
+    for actor in ["ldap", "openid", "outbox_sender", "session", "tenant", "webhook", "webhooks"] {
         counter!("janua_actor_failures_total", "actor" => actor).absolute(0);
     }
     for reason in ["address", "stream", "total"] {
