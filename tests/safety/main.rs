@@ -12,6 +12,7 @@ mod idempotency;
 mod offline;
 mod one_file;
 mod operators;
+mod panics;
 mod purge;
 mod revocation;
 mod secrets;
