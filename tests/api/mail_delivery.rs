@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use janua_tests::node::answer;
 use janua_tests::response::has_exactly;
 use janua_tests::smtp::{self, MailServer};
-use janua_tests::{Node, WebhookReceiver};
+use janua_tests::{Node, WebhookReceiver, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::io::AsyncWriteExt;
@@ -132,4 +132,23 @@ async fn xoauth2_reuses_its_token_and_replaces_a_rejected_one() {
         assert!(mail.over_tls && mail.login == "XOAUTH2 hi@acme.example");
     }
     assert_eq!(requests.load(Ordering::SeqCst), 2);
+}
+
+#[tokio::test]
+#[ignore = "needs Node.js and Python"]
+async fn a_mail_is_sent_once_despite_unusual_replies() {
+    let acceptance = format!("250 {}", "a".repeat(1096));
+    let long_reply = smtp::Setup { acceptance, ..smtp::Setup::default() };
+    let empty_keyword = smtp::Setup { ehlo_line: Some("250- "), ..smtp::Setup::default() };
+    for setup in [long_reply, empty_keyword] {
+        let server = MailServer::start(&setup).await;
+        let node = Node::with("mail.smtp_url", server.url("")).start().await;
+        server.mail_to(&node.register("alice").await.email).await;
+        let sent = r#"janua_messages_total{channel="mail",outcome="sent"} 1"#;
+        wait::until("the mail counts as sent", async || {
+            node.api.get("/metrics").await.text.contains(sent).then_some(())
+        })
+        .await;
+        assert_eq!(server.message_ids().len(), 1);
+    }
 }

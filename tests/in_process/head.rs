@@ -96,3 +96,19 @@ async fn options_without_a_path_concerns_the_whole_server() {
         assert!(coded.contains("\r\nconnection: close\r\n"), "{codings}: {coded}");
     }
 }
+
+#[tokio::test]
+async fn a_chunked_body_cannot_swallow_the_next_request() {
+    let server = Running::of(test_app(|_| {})).await;
+    let send = async |end: &str| {
+        let head = "POST /notes HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\n\
+                    connection: close\r\ntransfer-encoding: chunked";
+        let body = r#"{"firstLine":"hello"}"#;
+        server.send(format!("{head}\r\n\r\n{:x}\r\n{body}\r\n{end}", body.len()).as_bytes()).await
+    };
+    let valid = send("0\r\n\r\n").await;
+    assert!(valid.starts_with("HTTP/1.1 200"), "{valid}");
+    // A proxy may take the bare line feed as the end of the body, and the rest as another request.
+    let ambiguous = send("0\r\n\nGET /health/live HTTP/1.1\r\nhost: a\r\n\r\n").await;
+    assert!(ambiguous.starts_with("HTTP/1.1 400"), "{ambiguous}");
+}

@@ -1,6 +1,7 @@
 //! A real mail server: aiosmtpd, as a separate process (`tests/peers/smtp`).
 
-use std::io::{BufRead, BufReader};
+use std::fs::File;
+use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
@@ -11,6 +12,8 @@ use tempfile::TempDir;
 use crate::program::workspace;
 use crate::requirements::{Requirement, require};
 use crate::wait;
+
+const LOG_FILE: &str = "events.jsonl";
 
 /// Options of a mail server.
 #[derive(Debug, Clone)]
@@ -25,12 +28,24 @@ pub struct Setup {
     pub refusals: u32,
     /// Reply to a rejected mail.
     pub refusal: &'static str,
+    /// Reply to an accepted mail.
+    pub acceptance: String,
+    /// A further line in the reply to `EHLO`.
+    pub ehlo_line: Option<&'static str>,
 }
 
 impl Default for Setup {
     fn default() -> Self {
         let refusal = "451 Come again later";
-        Self { port: 0, tls: false, login: None, refusals: 0, refusal }
+        Self {
+            port: 0,
+            tls: false,
+            login: None,
+            refusals: 0,
+            refusal,
+            acceptance: "250 Taken".into(),
+            ehlo_line: None,
+        }
     }
 }
 
@@ -90,6 +105,8 @@ impl MailServer {
             "login": setup.login,
             "refusals": setup.refusals,
             "refusal": setup.refusal,
+            "acceptance": setup.acceptance,
+            "ehloLine": setup.ehlo_line,
         });
         require(Requirement::Pip);
         let peer = workspace().join("target/peers/smtp");
@@ -101,8 +118,10 @@ impl MailServer {
             .expect("python starts");
         let lines: Arc<Mutex<Vec<Value>>> = Arc::default();
         let (reading, output) = (lines.clone(), process.stdout.take().expect("it is piped"));
+        let mut log = File::create(directory.path().join(LOG_FILE)).expect("a file");
         std::thread::spawn(move || {
             for line in BufReader::new(output).lines().map_while(Result::ok) {
+                writeln!(log, "{line}").expect("it is written");
                 let line = serde_json::from_str(&line).expect("JSON");
                 reading.lock().expect("no reader panics").push(line);
             }
@@ -123,6 +142,11 @@ impl MailServer {
     /// Returns the path of the certificate in PEM format.
     pub fn certificate(&self) -> PathBuf {
         self.directory.path().join("certificate.pem")
+    }
+
+    /// Returns the path of a file with the server's JSON lines, for a test in another process.
+    pub fn log_file(&self) -> PathBuf {
+        self.directory.path().join(LOG_FILE)
     }
 
     /// Returns the received mails.

@@ -1,7 +1,8 @@
 """A mail server for the tests: aiosmtpd, which prints what it takes, one JSON line for each mail.
 
 Arguments, as JSON: port, certificate, key, login ([name, password or token]), refusals (how many mails are
-refused before one is taken), refusal (the reply to these).
+refused before one is taken), refusal (the reply to these), acceptance (the reply to the others),
+ehloLine (a further line in the reply to EHLO).
 """
 
 import base64
@@ -29,6 +30,12 @@ class Handler:
         good = base64.b64decode(arguments[1]) == expected
         return AuthResult(success=good, handled=False, auth_data=f"XOAUTH2 {name}".encode())
 
+    async def handle_EHLO(self, server, session, envelope, hostname, responses):
+        session.host_name = hostname
+        if setup["ehloLine"]:
+            responses.insert(1, setup["ehloLine"])
+        return responses
+
     async def handle_DATA(self, server, session, envelope):
         global refusals
         message = message_from_bytes(envelope.original_content, policy=policy.default)
@@ -48,7 +55,7 @@ class Handler:
             tls=session.ssl is not None,
             login=(session.auth_data or b"").decode(),
         )
-        return "250 Taken"
+        return setup["acceptance"]
 
 
 def authenticate(server, session, envelope, mechanism, data):
