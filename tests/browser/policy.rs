@@ -125,20 +125,19 @@ async fn a_tenant_configures_the_look_of_its_pages() {
 async fn every_page_responds_immediately() {
     let node = Node::start().await;
     for path in PAGES {
-        // Other tests delay some responses. A page that is slow by itself delays all of them.
-        let mut immediate = 0;
-        janua_tests::wait::until(
-            &format!("{path} has responded ten times within 10 ms"),
-            async || {
-                let request = node.api.request(Method::GET, path).header("accept", "text/html");
-                let started = Instant::now();
-                // Measured at the head of the response, without the body.
-                request.send().await.expect("an answer");
-                immediate += usize::from(started.elapsed() < Duration::from_millis(10));
-                (immediate == 10).then_some(())
-            },
-        )
-        .await;
+        let mut times = Vec::new();
+        for _ in 0..40 {
+            let request = node.api.request(Method::GET, path).header("accept", "text/html");
+            let started = Instant::now();
+            // Measured at the head of the response, without the body.
+            let answer = request.send().await.expect("an answer");
+            times.push(started.elapsed());
+            drop(answer);
+        }
+        times.sort_unstable();
+        println!("{path}: first byte after {:?} (median)", times[times.len() / 2]);
+        let quarter = times[times.len() / 4];
+        assert!(quarter < Duration::from_millis(10), "{path}: {quarter:?}");
     }
 }
 

@@ -6,7 +6,7 @@ use janua_tests::chaos::{Fault, run_faults, run_random_faults};
 #[ignore = "needs root"]
 async fn responses_are_linearizable_during_faults() {
     for seed in 1..=2 {
-        run_random_faults(seed, false).await;
+        run_random_faults(seed).await;
     }
 }
 

@@ -32,25 +32,15 @@ fn nothing_is_left_in(directory: &Path) {
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
 async fn a_demo_loses_nothing_while_its_nodes_are_killed() {
-    // Other tests can delay the hashes of the first registrations for a whole short demo.
-    for length in ["15s", "60s"] {
-        if acknowledged_writes(length).await >= 20 {
-            return;
-        }
-    }
-    panic!("the demo has too few writes");
-}
-
-/// Runs a demo with kills, and checks its output and its counters.
-async fn acknowledged_writes(length: &str) -> u64 {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let arguments = ["--for", length, "--kill-every", "3s", "--rate", "40"];
+    let arguments = ["--for", "15s", "--kill-every", "3s", "--rate", "40"];
     let done = demo(directory.path(), &arguments).run().await.expect_success();
     let last = done.event("ended");
     let count = |name: &str| last[name].as_u64().unwrap_or_else(|| panic!("no {name} in {last}"));
     assert_eq!(count("lost"), 0, "{last}");
     assert!(count("failed") <= count("retried"), "{last}");
     assert!(count("kills") >= 1, "{last}");
+    assert!(count("acknowledged") >= 20, "{last}");
     assert_eq!(count("checked"), count("acknowledged"), "{last}");
     nothing_is_left_in(directory.path());
 
@@ -63,7 +53,6 @@ async fn acknowledged_writes(length: &str) -> u64 {
     assert!(at_work.iter().any(killed), "{}", done.stdout);
     let led = |line: &Value| line["leaders"].as_array().expect("shards").iter().all(is_node);
     assert!(at_work.iter().any(led), "{}", done.stdout);
-    count("acknowledged")
 }
 
 fn is_node(number: &Value) -> bool {

@@ -98,8 +98,7 @@ impl Node {
     /// Waits until the node accepts requests.
     pub async fn wait_until_ready(&self) {
         self.wait_until_listening().await;
-        // A node of a long chaos run first applies its whole log, beside three other tests.
-        wait::within(3 * wait::TIMEOUT, "the node is ready", async || {
+        wait::until("the node is ready", async || {
             let ready = self.api.try_get("/health/ready").await.ok()?;
             (ready.status == 200).then_some(())
         })

@@ -21,13 +21,11 @@ const FAULTS: u64 = 4;
 /// Runs the test with random faults; fails on any violated guarantee, and prints a summary.
 /// The first fault is a lagging follower, which exposes stale reads. A final move of the tenant lets the recovery meet
 /// its former copy.
-pub async fn run_random_faults(seed: u64, ends_with_move: bool) {
+pub async fn run_random_faults(seed: u64) {
     let at_random = async |random: &mut SeededRandom, cluster: &Cluster, step: u64| match step {
         0 => Some(Fault::lagging_follower(cluster).await),
         1..=FAULTS => Some(Fault::random(random, cluster).await),
-        _ if ends_with_move && step == FAULTS + 1 => {
-            Some(Fault::TenantMoved(1 + random.below(3) as usize))
-        }
+        _ if step == FAULTS + 1 => Some(Fault::TenantMoved(1 + random.below(3) as usize)),
         _ => None,
     };
     run(seed, at_random, true).await;

@@ -48,7 +48,7 @@ async fn main() -> ExitCode {
     }
     for seed in cli.seed..cli.seed.saturating_add(cli.runs) {
         eprintln!("seed {seed}");
-        run_random_faults(seed, true).await;
+        run_random_faults(seed).await;
     }
     ExitCode::SUCCESS
 }
