@@ -43,6 +43,8 @@ pub enum Requirement {
     Tun,
     /// The load balancer Traefik.
     Traefik,
+    /// The reverse proxy nginx.
+    Nginx,
     /// The privilege to mount a file system.
     Mount,
     /// The privilege to change the owner of a file.
@@ -59,10 +61,13 @@ pub fn require(requirement: Requirement) {
     }
     let name = format!("{requirement:?}").to_lowercase();
     expect_ignored(&name);
-    let mut provide = Command::new(workspace().join("tests/peers/provide"));
-    let output = provide.arg(&name).stderr(Stdio::inherit()).output().expect("bash runs");
-    let remedy = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{name} is missing: {remedy}");
+    // `tests/run all` lists those that it has checked.
+    if !env::var("MET_REQUIREMENTS").is_ok_and(|list| list.split(' ').any(|met| met == name)) {
+        let mut provide = Command::new(workspace().join("tests/peers/provide"));
+        let output = provide.arg(&name).stderr(Stdio::inherit()).output().expect("bash runs");
+        let remedy = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "{name} is missing: {remedy}");
+    }
     provided.insert(requirement);
 }
 
