@@ -13,6 +13,9 @@ updates:
       - dependency-name: sled
       - dependency-name: bincode
       - dependency-name: protobuf
+      # Cargo.toml has the reason.
+      - dependency-name: parking_lot
+        versions: [">=0.13"]
     groups:
       # New Unicode tables change index keys (docs/internals/versions.md). They must not block other updates.
       unicode:
