@@ -193,3 +193,9 @@ async fn the_layout_of_the_pages_names_no_physical_side() {
         assert!(!style.contains(physical), "{physical}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_redirect_keeps_a_query_that_is_not_encoded() {
+    let answer = send(&TestServer::new().await.app, Request::get("/ui?name=é"), "").await;
+    assert_eq!(answer.status, 302, "{answer:?}");
+}

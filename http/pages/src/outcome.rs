@@ -152,7 +152,7 @@ impl Page {
         let url = Url::parse(site).ok();
         // The URL of a native application may have a scheme and no host.
         let host = url.as_ref().map_or("", |url| url.host_str().unwrap_or(url.scheme()));
-        let refresh = HeaderValue::try_from(format!("0;url={address}"));
+        let refresh = HeaderValue::try_from(format!("0;url={address}").into_bytes());
         let link = Anchor { address, label: t.continue_.clone() };
         let lead = fill(lead, "host", host);
         let page = Notice::new(&self.frame, title, [lead]).with(link);

@@ -313,7 +313,7 @@ impl Page {
 pub fn see_other(address: &str) -> Result<Response, Error> {
     let mut response = Response::default();
     *response.status_mut() = StatusCode::SEE_OTHER;
-    let location = HeaderValue::from_str(address)
+    let location = HeaderValue::from_bytes(address.as_bytes())
         .map_err(|_| Error::internal("the target of a redirect is no valid header"))?;
     response.headers_mut().insert(LOCATION, location);
     Ok(response)

@@ -43,6 +43,6 @@ pub(crate) fn redirect(app: &App, endpoint: &Endpoint, request: &RequestHead) ->
     let location = format!("{}{target}", public.as_str().trim_end_matches('/'));
     let mut response = Response::default();
     *response.status_mut() = StatusCode::TEMPORARY_REDIRECT;
-    response.headers_mut().insert(LOCATION, HeaderValue::try_from(location).ok()?);
+    response.headers_mut().insert(LOCATION, HeaderValue::try_from(location.into_bytes()).ok()?);
     Some(response)
 }

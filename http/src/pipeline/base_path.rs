@@ -58,7 +58,7 @@ impl BasePath {
         }
         let location = text(response, &LOCATION).filter(|location| is_local(location));
         let location = location.map(|location| format!("{}{location}", self.0));
-        if let Some(Ok(location)) = location.map(HeaderValue::try_from) {
+        if let Some(Ok(location)) = location.map(String::into_bytes).map(HeaderValue::try_from) {
             response.headers_mut().insert(LOCATION, location);
         }
         let is_page = text(response, &CONTENT_TYPE)

@@ -121,8 +121,8 @@ pub(super) async fn redirect(
     let elsewhere =
         cached.urls.own.url.as_ref().filter(|url| !host_of(url).eq_ignore_ascii_case(name));
     let Some((url, target)) = elsewhere.zip(request.uri.path_and_query()) else { return Ok(None) };
-    let location =
-        HeaderValue::try_from(format!("{url}{target}")).map_err(|_| Error::not_found())?;
+    let location = HeaderValue::try_from(format!("{url}{target}").into_bytes())
+        .map_err(|_| Error::not_found())?;
     let mut response = Response::default();
     *response.status_mut() =
         if request.method.is_safe() { StatusCode::FOUND } else { StatusCode::TEMPORARY_REDIRECT };

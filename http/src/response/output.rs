@@ -165,7 +165,7 @@ impl<T: Serialize + ToSchema + Send + 'static> Output for DoneWith<T> {
 
 impl Output for Redirect {
     fn respond(self) -> Result<Response, Error> {
-        let Ok(location) = HeaderValue::from_str(&self.location) else {
+        let Ok(location) = HeaderValue::from_bytes(self.location.as_bytes()) else {
             return Err(Error::internal("the target of a redirect is no valid header"));
         };
         let mut response = Response::default();

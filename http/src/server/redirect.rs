@@ -38,7 +38,7 @@ fn find(app: &App, request: &Parts) -> Option<Response> {
     let path = request.uri.path().strip_prefix('/')?;
     let location = format!("{}/{path}{query}", origin.ascii_serialization());
     let mut response = empty(StatusCode::PERMANENT_REDIRECT);
-    response.headers_mut().insert(LOCATION, HeaderValue::try_from(location).ok()?);
+    response.headers_mut().insert(LOCATION, HeaderValue::try_from(location.into_bytes()).ok()?);
     Some(response)
 }
 

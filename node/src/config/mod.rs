@@ -19,6 +19,7 @@ use std::path::PathBuf;
 use ipnet::IpNet;
 use janua_base::rate::Rate;
 use janua_base::version;
+use janua_services::smtp::is_sender;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::tenants::Algorithm;
 use janua_state::space::MAX_QUOTA;
@@ -319,8 +320,10 @@ impl Config {
 
     /// Returns the sender of mails: by default an address at the domain of the public URL.
     pub fn sender(&self) -> String {
-        let default = || format!("Janua <no-reply@{}>", self.public_domain());
-        self.mail.from.clone().unwrap_or_else(default)
+        // A host such as `janua_auth` is valid in a URL, but not in an email address.
+        let default = Some(format!("Janua <no-reply@{}>", self.public_domain()))
+            .filter(|sender| is_sender(sender));
+        self.mail.from.clone().or(default).unwrap_or_else(|| "Janua <no-reply@localhost>".into())
     }
 
     /// Returns the name in `EHLO`: by default the domain of the public URL. `None` stands for the

@@ -404,3 +404,9 @@ fn a_schedule_of_backups_has_one_usable_place() {
         assert!(problem(&format!("[backup]\n{keys}")).contains(wrong), "{keys}");
     }
 }
+
+#[test]
+fn a_host_that_is_no_mail_domain_needs_no_sender() {
+    let config = load_text("[http]\npublic_url = 'http://janua_auth:3000'", &[], &[]);
+    assert_eq!(config.expect("a configuration").sender(), "Janua <no-reply@localhost>");
+}

@@ -1,6 +1,6 @@
 //! A connection that ends after a fixed number of received bytes.
 //!
-//! Decision: `lettre` checks the length of a line only at its end. A tenant's server could fill the memory with one line.
+//! Decision: `lettre` limits each reply, to 100 kB. A tenant's server has a lower limit, for the whole connection.
 
 #![expect(
     deprecated,

@@ -123,7 +123,7 @@ async fn finish_login(call: &Call, ProxyCaller { site, .. }: &ProxyCaller) -> Re
 fn redirect(url: String, cookie: Option<HeaderValue>) -> Result<Raw, Error> {
     let mut response = Response::default();
     *response.status_mut() = StatusCode::FOUND;
-    let location = HeaderValue::try_from(url)
+    let location = HeaderValue::try_from(url.into_bytes())
         .map_err(|_| Error::internal("the target of a redirect is no valid header"))?;
     response.headers_mut().insert(LOCATION, location);
     Ok(with_cookie(response, cookie))
