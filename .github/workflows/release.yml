@@ -44,6 +44,10 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - name: Check that the data version is marked as released
+        run: |
+          newest=$(sed -n 's/^pub const NEWEST: //p' storage/base/src/version.rs)
+          grep -Fx "pub const RELEASED: $newest" storage/base/src/version.rs
       - name: Install Rust
         if: runner.os == 'macOS'
         run: rustup default 1.95
