@@ -2,7 +2,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import net from 'node:net';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -33,7 +33,7 @@ export const newSecret = () => randomBytes(32).toString('base64');
 
 /** The commands of each example. All listen at the port in `PORT`. */
 const EXAMPLES = {
-  react: { build: [VITE, 'build'], start: (port) => ['node', VITE, 'preview', '--port', port] },
+  react: { build: [VITE, 'build'], start: (port) => ['node', VITE, 'preview', '--host', '127.0.0.1', '--port', port] },
   nextjs: { build: [NEXT, 'build'], start: () => ['node', NEXT, 'start'] },
   express: { start: () => ['node', 'server.js'] },
   b2b: { start: () => ['node', 'server.js'] },
@@ -45,10 +45,14 @@ const EXAMPLES = {
   'webhooks.py': { start: (port) => [PYTHON, '-m', 'uvicorn', 'webhooks:app', '--port', port] },
 };
 
-/** Starts an example for a tenant, as a new application unless `variables` has a key. It ends with the test. */
-export async function startExample(context, name, tenant, variables = {}) {
-  const port = await freePort();
-  const url = `http://localhost:${port}`;
+/**
+ * Starts an example for a tenant, as a new application unless `variables` has a key. It ends with the test.
+ * Behind a reverse proxy, `proxy` has the public `url`, and the `port` at which the example must listen.
+ */
+export async function startExample(context, name, tenant, variables = {}, proxy = undefined) {
+  const port = proxy?.port ?? (await freePort());
+  const directUrl = `http://localhost:${port}`;
+  const url = proxy?.url ?? directUrl;
   const env = {
     ...process.env,
     PORT: port,
@@ -80,6 +84,7 @@ export async function startExample(context, name, tenant, variables = {}) {
       await cp(part, join(cwd, 'node_modules/@janua/sdk', part), { recursive: true });
     }
   }
+  if (proxy && ['express', 'b2b'].includes(name)) await trustProxy(join(cwd, 'server.js'));
   if (build) await promisify(execFile)('node', build, { cwd, env });
 
   child = spawn(program, parameters, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
@@ -87,7 +92,7 @@ export async function startExample(context, name, tenant, variables = {}) {
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (application.output += text));
   await until(() => {
     if (child.exitCode !== null) throw new Error(`${name} has ended: ${application.output}`);
-    return fetch(url).then(
+    return fetch(directUrl).then(
       (response) => response.arrayBuffer(),
       () => false,
     );
@@ -105,14 +110,21 @@ async function copyExample(name, outdir) {
   await writeFile(join(outdir, 'app/billing/organization/route.js'), NEXT_ROUTE);
 }
 
-export async function launchBrowser() {
+/** Sets `trust proxy`, as the guide for Express requires. Uvicorn trusts 127.0.0.1 by default. */
+async function trustProxy(file) {
+  const [code, line] = [await readFile(file, 'utf8'), 'const app = express();'];
+  if (!code.includes(line)) throw new Error(`${file} lacks ${line}`);
+  await writeFile(file, code.replace(line, `${line} app.set('trust proxy', '127.0.0.1');`));
+}
+
+export async function launchBrowser(args = []) {
   const { stdout } = await promisify(execFile)('sh', ['-c', 'command -v chromium']);
-  return chromium.launch({ executablePath: stdout.trim() });
+  return chromium.launch({ executablePath: stdout.trim(), args });
 }
 
 /** Opens a page in a profile of its own. */
-export async function newPage(context, browser) {
-  const profile = await browser.newContext();
+export async function newPage(context, browser, options = {}) {
+  const profile = await browser.newContext(options);
   context.after(() => profile.close());
   profile.setDefaultTimeout(90_000);
   return profile.newPage();
