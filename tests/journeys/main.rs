@@ -2,6 +2,7 @@
 
 mod api_reference;
 mod b2b_application;
+mod deployment;
 mod employee;
 mod production;
 mod stolen_disk;

@@ -1,25 +1,31 @@
 /**
- * The steps of the journey, in Chromium and against a trial.
+ * The steps of the journey, in Chromium and under production's conditions.
  * `SCREENSHOTS` names a directory that receives two pictures of each step: of a desktop, and of a phone.
  */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { launchBrowser, newPage, newSecret, startExample, until } from '../../../sdk/typescript/test/support/applications.js';
-import { operator, password, server } from '../../../sdk/typescript/test/support/node.js';
+import { JanuaClient } from '../../../sdk/typescript/dist/esm/index.js';
+import { newPage, newSecret, startExample, until } from '../../../sdk/typescript/test/support/applications.js';
+import { password, server } from '../../../sdk/typescript/test/support/node.js';
+import * as deployment from '../deployment/index.mjs';
 
-const { JANUA_PROGRAM, JANUA_SECRET_KEY, SAMPLE_APP_KEY, SAMPLE_PASSWORD, SCREENSHOTS } = process.env;
-const TENANT = { id: 'default', secretKey: JANUA_SECRET_KEY };
+const { SCREENSHOTS, TRIAL } = process.env;
 const SCREENS = { phone: { width: 375, height: 700 }, desktop: { width: 1100, height: 620 } };
 
 /** The `checkInterval` of the applications, in milliseconds. */
 const CHECK_INTERVAL = 5_000;
 
-const browser = await launchBrowser();
+/** The number of the product's 60 permissions in use. With 35, the SDKs' cookies exceed a buffer of nginx, and a login is 502. */
+const PERMISSION_COUNT = 20;
+
+/** The IP address of each company's office. Colleagues share it, and so its rate limits. */
+const OFFICES = { northwind: '127.0.2.1', acme: '127.0.2.2', contoso: '127.0.2.3', fabrikam: '127.0.2.4' };
+
+const browser = await deployment.launchBrowser();
 let pictures = 0;
 
 /** A person with a browser profile of their own. */
@@ -27,7 +33,7 @@ class Person {
   clicks = 0;
 
   static async create(context, name, domain) {
-    const page = await newPage(context, browser);
+    const page = await deployment.newPage(context, browser, OFFICES[domain.toLowerCase()]);
     await page.setViewportSize(SCREENS.desktop);
     await page.emulateMedia({ reducedMotion: 'reduce' });
     const [firstName, lastName] = name.split(' ');
@@ -81,13 +87,14 @@ class Person {
     assert.deepEqual([origin, search], [url, '']);
   }
 
+  async signIn(guardedUrl, password) {
+    await this.page.goto(guardedUrl);
+    await this.fill({ email: this.email, password });
+    await this.click('button', /^Sign in$/);
+  }
+
   async openMail(path) {
-    let link;
-    await until(async () => {
-      const { mails } = await operator.admin.outbox({ to: this.email });
-      return (link = mails.flatMap(({ links }) => links).find((one) => one.includes(path)));
-    });
-    await this.page.goto(link);
+    await this.page.goto(await deployment.waitForLink(this.email, path));
   }
 
   /** Registers by an invitation. Accepting it is the only click until the application. */
@@ -117,22 +124,40 @@ class Person {
   }
 }
 
-/** Starts the example as the trial's sample application, but on a free port. */
-async function startTrellis(context) {
-  const JANUA_WEBHOOK_SECRET = `whsec_${newSecret()}`;
-  const { url, directory } = await startExample(context, 'b2b', TENANT, { JANUA_SECRET_KEY: SAMPLE_APP_KEY, JANUA_WEBHOOK_SECRET });
-  await server.clients.update('sample', { sdk: { origin: url } });
-
+/** Applies the `janua.yaml` of a running example, with its URL. */
+async function applyFile({ url, directory }, variables) {
   const file = join(directory, 'janua.yaml');
   await writeFile(file, (await readFile(file, 'utf8')).replace('http://localhost:4000', url));
-  const env = { ...process.env, JANUA_WEBHOOK_SECRET };
-  const janua = (...parameters) => execFileSync(JANUA_PROGRAM, [...parameters, '--json'], { env });
-  const sample = JSON.parse(janua('export'));
-  janua('apply', '-f', file);
-  const { roles, permissions } = JSON.parse(janua('export'));
+  await deployment.runJanua(['apply', '-f', file, '--json'], variables);
+}
+
+async function startTrellis(context) {
+  const variables = { JANUA_WEBHOOK_SECRET: `whsec_${newSecret()}` };
+  const trellis = await deployment.startApplication(context, 'b2b', variables);
+  await deployment.definePermissions(PERMISSION_COUNT);
+  await applyFile(trellis, variables);
+  return trellis;
+}
+
+/** Runs the example as the trial's sample application, but on a free port. */
+async function signInToTrial(context) {
+  const { publicUrl, operatorToken, secretKey, sampleAppKey, sampleEmail, samplePassword } = JSON.parse(TRIAL);
+  const variables = { JANUA_URL: publicUrl, JANUA_OPERATOR_TOKEN: operatorToken, JANUA_WEBHOOK_SECRET: `whsec_${newSecret()}` };
+  const trellis = await startExample(context, 'b2b', { id: 'default' }, { ...variables, JANUA_SECRET_KEY: sampleAppKey });
+  await new JanuaClient({ baseUrl: publicUrl, apiKey: secretKey }).clients.update('sample', { sdk: { origin: trellis.url } });
+
+  const exportTenant = async () => JSON.parse(await deployment.runJanua(['export', '--json'], variables));
+  const sample = await exportTenant();
+  await applyFile(trellis, variables);
+  const { roles, permissions, webhooks } = await exportTenant();
+  assert.equal(webhooks.trellis.url, `${trellis.url}/webhooks`);
   assert.equal(Object.keys(roles).length, 3);
   assert.deepEqual([sample.roles, sample.permissions], [roles, permissions], 'the sample data has the same roles');
-  return url;
+
+  const owner = Object.assign(new Person(), { page: await newPage(context, browser), firstName: 'Sample', email: sampleEmail });
+  await owner.signIn(`${trellis.url}/members`, samplePassword);
+  await owner.sees('Acme Members');
+  await owner.page.getByRole('button', { name: /^Invite$/ }).waitFor();
 }
 
 async function runCompany(context, url) {
@@ -152,6 +177,10 @@ async function runCompany(context, url) {
   await founder.addProject('Website relaunch');
   const northwind = await founder.page.locator('input[name=organization]').first().inputValue();
   await founder.sees('Northwind Projects');
+  // Janua has received her IP address from nginx.
+  const [user] = (await server.users.list({ email: founder.email })).users;
+  const { sessions } = await server.users.sessions(user.id);
+  assert.deepEqual(new Set(sessions.map(({ ipAddress }) => ipAddress)), new Set([OFFICES.northwind]));
 
   // She invites a colleague, who arrives in another browser.
   const clicksToInvitation = await founder.countClicks(async () => {
@@ -222,12 +251,13 @@ async function runCompany(context, url) {
   await founder.sees('Website relaunch');
 }
 
-async function inviteAsSampleUser(context, url) {
+async function inviteFromMembersPage(context, url) {
   const owner = await Person.create(context, 'Ada Moreau', 'acme');
   const accountant = await Person.create(context, 'Bea Lund', 'acme');
-  await owner.page.goto(`${url}/members`);
-  await owner.fill({ email: owner.email, password: SAMPLE_PASSWORD });
-  await owner.click('button', /^Sign in$/);
+  const { email, firstName, lastName } = owner;
+  const { id } = await server.users.create({ email, firstName, lastName, password, emailVerified: true });
+  await server.organizations.create({ name: 'Acme', ownerId: id });
+  await owner.signIn(`${url}/members`, password);
   await owner.sees('Acme Members');
   await owner.fill({ email: accountant.email });
   await owner.page.getByLabel('Role').first().selectOption({ label: 'Accountant' });
@@ -260,15 +290,18 @@ async function arriveAndRemove(context, url) {
 test('the application of a business', { concurrency: 2 }, async (context) => {
   context.after(() => browser.close());
   // The tenant has three applications, so each invitation must select the right one.
-  const url = await startTrellis(context);
-  const react = await startExample(context, 'react', TENANT);
-  const fastapi = await startExample(context, 'fastapi with frequent checks', TENANT);
+  const [{ url }, react, fastapi] = await Promise.all([
+    startTrellis(context),
+    deployment.startApplication(context, 'react'),
+    deployment.startApplication(context, 'fastapi with frequent checks'),
+  ]);
 
   await Promise.all([
     context.test('a founder invites, promotes, demotes and removes', (context) => runCompany(context, url)),
-    context.test('the sample user invites from the members page', (context) => inviteAsSampleUser(context, url)),
+    context.test('an owner invites from the members page', (context) => inviteFromMembersPage(context, url)),
     context.test('React: a colleague arrives', (context) => arriveAt(context, react.url, 'Rita Sousa', 'Contoso')),
     context.test('FastAPI: a colleague arrives, and is removed', (context) => arriveAndRemove(context, fastapi.url)),
+    context.test('the sample user of a trial signs in', signInToTrial),
     context.test('the webhook rejects an event without a signature', async () => {
       const forged = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}' };
       assert.equal((await fetch(`${url}/webhooks`, forged)).status, 400);
