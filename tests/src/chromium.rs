@@ -24,7 +24,7 @@ pub use fantoccini::key::Key;
 const STARTS: usize = 5;
 
 /// Arguments of Chromium, which keep all traffic on this machine.
-const ARGUMENTS: [&str; 12] = [
+const ARGUMENTS: [&str; 13] = [
     "--headless",
     "--no-sandbox",
     "--disable-gpu",
@@ -34,6 +34,8 @@ const ARGUMENTS: [&str; 12] = [
     "--disable-background-networking",
     "--disable-component-update",
     "--disable-sync",
+    // The popups of the address bar would take two thirds of the CPU time of a start.
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup",
     "--hide-scrollbars",
     "--window-size=500,900",
     "--proxy-server=direct://",
