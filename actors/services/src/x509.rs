@@ -19,7 +19,7 @@ pub type FileCertificate = Arc<RwLock<Option<Arc<CertifiedKey>>>>;
 
 /// Generates a P-256 key, as PKCS #8.
 pub fn generate_key() -> Result<Zeroizing<Vec<u8>>, rcgen::Error> {
-    Ok(Zeroizing::new(KeyPair::generate()?.serialize_der()))
+    Ok(Zeroizing::new(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_der()))
 }
 
 pub(crate) fn signing_request(host: &str, key: &[u8]) -> Result<Vec<u8>, rcgen::Error> {
@@ -33,7 +33,7 @@ pub fn self_signed(host: &str, key_authorization: Option<&str>) -> Option<Arc<Ce
     let mut parameters = CertificateParams::new([host.to_owned()]).ok()?;
     let proof = |text: &str| CustomExtension::new_acme_identifier(&Sha256::digest(text));
     parameters.custom_extensions.extend(key_authorization.map(proof));
-    let key = KeyPair::generate().ok()?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).ok()?;
     let chain = vec![parameters.self_signed(&key).ok()?.der().clone()];
     let key = sign::any_ecdsa_type(&PrivateKeyDer::Pkcs8(key.serialize_der().into())).ok()?;
     Some(Arc::new(CertifiedKey::new(chain, key)))
@@ -62,4 +62,15 @@ pub fn validity(certificate: &CertifiedKey) -> Option<(Timestamp, Timestamp)> {
 
 pub(crate) fn time(unix_seconds: i64) -> Timestamp {
     Timestamp::from_unix_ms(u64::try_from(unix_seconds).unwrap_or_default() * 1000)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_generated_key_has_the_documented_curve() {
+        let key = KeyPair::try_from(generate_key().unwrap().as_slice()).unwrap();
+        assert_eq!(key.algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
+    }
 }

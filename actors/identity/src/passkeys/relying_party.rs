@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use webauthn_rs::fake::{FakePasskeyDistribution, WebauthnFakeCredentialGenerator};
 use webauthn_rs::prelude as webauthn;
 use webauthn_rs::prelude::{
-    DiscoverableAuthentication, PasskeyRegistration, PublicKeyCredential,
+    COSEAlgorithm, DiscoverableAuthentication, PasskeyRegistration, PublicKeyCredential,
     RegisterPublicKeyCredential, Uuid, WebauthnBuilder, WebauthnError,
 };
 
@@ -118,7 +118,9 @@ impl RelyingParty {
             .map_err(internal_error)?;
         let state = to_json(&state)?;
         let algorithms = options.public_key.pub_key_cred_params.iter().map(|one| one.alg);
-        let algorithms = algorithms.collect();
+        let mut algorithms: Vec<_> = algorithms.collect();
+        // The API reference names ES256 first, and the library last.
+        algorithms.sort_by_key(|algorithm| *algorithm != COSEAlgorithm::ES256 as i64);
         Ok((Challenge { challenge: options.public_key.challenge, state }, algorithms))
     }
 
