@@ -185,6 +185,11 @@ impl Member {
 
     async fn restart_without_setting(self) -> Self {
         let (directory, identity) = self.stop().await;
+        // The later program has the present engine, which refuses a directory of the later version.
+        let file = directory.path().join("format");
+        let format = std::fs::read_to_string(&file).expect("a file");
+        let format = format.replace(&format!("version {LATER}"), &format!("version {NEWEST}"));
+        std::fs::write(file, format).expect("a written file");
         Self::start_without_setting(directory, identity).await
     }
 
