@@ -58,7 +58,7 @@ async fn the_metric_has_the_expiry_of_the_served_certificate() {
     let expiry = async || node.metric("janua_tls_certificate_expiry_seconds").await;
     let served = expiry().await.expect("a gauge");
 
-    let key = rcgen::KeyPair::generate().unwrap();
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let mut renewed = rcgen::CertificateParams::new(["localhost".into()]).unwrap();
     renewed.not_after = rcgen::date_time_ymd(2100, 1, 1);
     std::fs::write(path("certificate.pem"), renewed.self_signed(&key).unwrap().pem()).unwrap();
@@ -75,7 +75,7 @@ async fn the_metric_has_the_expiry_of_the_served_certificate() {
 #[tokio::test]
 async fn an_expired_certificate_is_reported() {
     let directory = tempfile::tempdir().unwrap();
-    let key = rcgen::KeyPair::generate().unwrap();
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let mut expired = rcgen::CertificateParams::new(["localhost".into()]).unwrap();
     (expired.not_before, expired.not_after) =
         (rcgen::date_time_ymd(2024, 1, 1), rcgen::date_time_ymd(2025, 1, 1));

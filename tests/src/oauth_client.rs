@@ -237,7 +237,7 @@ pub struct ClientKey {
 impl ClientKey {
     /// Generates a key with this `kid`.
     pub fn generate(kid: &str) -> Self {
-        let pair = rcgen::KeyPair::generate().expect("a key");
+        let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let (x, y) = pair.public_key_raw()[1..].split_at(32);
         let [x, y] = [x, y].map(|number| URL_SAFE_NO_PAD.encode(number));
         let private = EncodingKey::from_ec_pem(pair.serialize_pem().as_bytes()).expect("a key");

@@ -7,6 +7,8 @@ use janua_tests::visitor::Visitor;
 use reqwest::Method;
 use serde_json::Value;
 use time::{Duration, OffsetDateTime};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 
 use super::{ALICE, Scene, expect_error};
 
@@ -116,8 +118,18 @@ async fn a_response_has_at_most_512_kib() {
     assert_eq!(scene.reason().await, "structure");
 
     // The server rejects the announced length without waiting for the body.
-    let request = scene.node.api.request(Method::POST, &scene.connection.path_of("acsUrl"));
-    let request = request.header("Content-Type", "application/x-www-form-urlencoded");
-    let posted = answer(request.header("Content-Length", 8 << 20).body("SAMLResponse=")).await;
-    posted.expect_error(413, "payload_too_large");
+    let request = format!(
+        "POST {} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncontent-length: {}\r\n\
+         content-type: application/x-www-form-urlencoded\r\n\r\nSAMLResponse=",
+        scene.connection.path_of("acsUrl"),
+        8 << 20
+    );
+    let mut stream = TcpStream::connect(scene.node.api.address()).await.unwrap();
+    stream.write_all(request.as_bytes()).await.unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).await.unwrap();
+    assert!(
+        response.starts_with("HTTP/1.1 413") && response.contains("payload_too_large"),
+        "{response}"
+    );
 }

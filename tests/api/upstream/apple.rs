@@ -101,7 +101,7 @@ async fn the_key_of_a_document_signs_logins_and_refreshes_and_is_never_returned(
 async fn a_key_and_a_client_secret_replace_each_other() {
     let (node, apple) = tokio::join!(Node::start(), Apple::start());
     node.configure(settings(&provider(&apple))).await;
-    let other = KeyPair::generate().unwrap().serialize_pem();
+    let other = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap().serialize_pem();
     for wrong in [json!({ "clientSecret": "wrong" }), json!({ "privateKey": other })] {
         node.configure(settings(&wrong)).await;
         assert_ne!(parameter(&sign_in(&node, &apple, "alice", "Alice").await, "error"), "");

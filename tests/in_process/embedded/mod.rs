@@ -89,6 +89,6 @@ impl Application {
 fn headers(lines: &[(&'static str, &str)]) -> HeaderMap {
     lines
         .iter()
-        .map(|(name, value)| (HeaderName::from_static(name), value.parse().unwrap()))
+        .map(|(name, value)| (HeaderName::from_static(name), value.as_bytes().try_into().unwrap()))
         .collect()
 }

@@ -32,7 +32,7 @@ class Handler:
 
     async def handle_EHLO(self, server, session, envelope, hostname, responses):
         session.host_name = hostname
-        if setup["ehloLine"]:
+        if setup.get("ehloLine"):
             responses.insert(1, setup["ehloLine"])
         return responses
 
@@ -55,7 +55,7 @@ class Handler:
             tls=session.ssl is not None,
             login=(session.auth_data or b"").decode(),
         )
-        return setup["acceptance"]
+        return setup.get("acceptance", "250 Taken")
 
 
 def authenticate(server, session, envelope, mechanism, data):

@@ -29,7 +29,7 @@ impl Apple {
     /// Starts the server.
     pub async fn start() -> Self {
         let state = Arc::new(Mutex::new(IssuerState::default()));
-        let key = || KeyPair::generate().expect("a key");
+        let key = || KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let (keys, developer) = (Keys { first: key(), second: key(), other: key() }, key());
         let (kept, private_key) = (state.clone(), developer.serialize_pem());
         let server = Server::start(move |base, request| {

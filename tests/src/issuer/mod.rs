@@ -111,7 +111,7 @@ impl Issuer {
     /// Starts an issuer that sends correct data.
     pub async fn start() -> Self {
         let state = Arc::new(Mutex::new(IssuerState::default()));
-        let key = || KeyPair::generate().expect("a key");
+        let key = || KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let keys = Keys { first: key(), second: key(), other: key() };
         let kept = state.clone();
         let server = Server::start(move |base, request| {

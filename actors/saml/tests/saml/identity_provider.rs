@@ -166,7 +166,10 @@ fn an_imported_key_must_be_strong_rsa_and_match_its_certificate() {
     assert_eq!(fault(IDP_PEM, ""), Some(InvalidKeyPair::Certificate));
     assert_eq!(fault("", IDP_PEM), Some(InvalidKeyPair::PrivateKey));
     assert!(Certificate::from_pem(SP_PEM).unwrap().allows_encryption());
-    for unusable in [include_str!("keys/weak.pem"), pem(rcgen::KeyPair::generate()).as_str()] {
+    for unusable in [
+        include_str!("keys/weak.pem"),
+        pem(rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)).as_str(),
+    ] {
         assert_eq!(fault(unusable, unusable), Some(InvalidKeyPair::PrivateKey));
         assert!(!Certificate::from_pem(unusable).unwrap().allows_encryption());
     }

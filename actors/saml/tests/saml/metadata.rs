@@ -63,7 +63,7 @@ fn a_byte_order_mark_and_an_enclosing_list_are_ignored() {
 
 #[test]
 fn a_certificate_without_a_use_is_trusted_once() {
-    let next = pem(KeyPair::generate());
+    let next = pem(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256));
     let keys = key("", &next) + &key(r#" use="signing""#, IDP_PEM) + &key("", IDP_PEM);
     let certificates = read(&with_keys(&keys)).unwrap().certificates;
     let found: Vec<_> = certificates.into_iter().map(|certificate| certificate.der).collect();
@@ -83,7 +83,9 @@ fn the_provider_may_want_signed_requests() {
 fn an_error_names_the_missing_part_or_the_limit() {
     let xml = metadata();
     let descriptor = xml.element("IDPSSODescriptor");
-    let many: String = (0..17).map(|_| key("", &pem(KeyPair::generate()))).collect();
+    let many: String = (0..17)
+        .map(|_| key("", &pem(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256))))
+        .collect();
     for (xml, expected) in [
         ("{}".into(), "must have well-formed XML"),
         (xml.before("<EntityDescriptor", "<!DOCTYPE a>"), "DOCTYPE"),
