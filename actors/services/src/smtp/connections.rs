@@ -1,6 +1,7 @@
 //! Connections to mail servers: a pool for that of the cluster, and single ones for those of tenants.
 
 use std::net::{IpAddr, SocketAddr};
+use std::pin::pin;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -15,8 +16,11 @@ use tokio::time::{Instant, timeout};
 use super::bounded_stream::BoundedStream;
 use super::{Mail, Relay, SmtpError, compose, replies};
 
-/// Timeout for one step of the protocol.
+/// Timeout for opening a connection of the pool. `lettre` does not apply it to replies.
 const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Timeout for all steps of one mail. Without it, a silent server would keep the mail's slot forever.
+const EXCHANGE: Duration = Duration::from_secs(60);
 
 /// Timeout for opening or closing a single connection.
 const CONNECT: Duration = Duration::from_secs(3);
@@ -76,14 +80,15 @@ impl Connections {
     /// True if the server accepts the greeting and the login.
     pub async fn accepts_session(&self) -> bool {
         let Ok(transport) = self.transport().await else { return false };
-        transport.test_connection().await.unwrap_or_default()
+        matches!(self.with_timeout(transport.test_connection()).await, Ok(Ok(true)))
     }
 
     /// Sends a mail to the server, and returns its reply.
     pub fn send<'a>(&'a self, mail: Mail<'a>) -> BoxFuture<'a, Result<String, SmtpError>> {
         Box::pin(async move {
             let message = compose(mail).map_err(SmtpError::Permanent)?;
-            match result(mail, self.transport().await?.send(message).await) {
+            let transport = self.transport().await?;
+            match result(mail, self.with_timeout(transport.send(message)).await?) {
                 // A server that rejects the greeting or the login rejects an empty session, too.
                 Err(SmtpError::Permanent(text) | SmtpError::SenderRejected(text))
                     if !self.accepts_session().await =>
@@ -95,6 +100,16 @@ impl Connections {
                 sent => sent,
             }
         })
+    }
+
+    async fn with_timeout<T>(&self, exchange: impl Future<Output = T>) -> Result<T, SmtpError> {
+        let mut exchange = pin!(exchange);
+        if let Ok(result) = timeout(EXCHANGE, &mut exchange).await {
+            return Ok(result);
+        }
+        // The cancelled connection returns to its pool, where a late reply would count for the next mail.
+        *self.pool.lock().await = None;
+        Err(SmtpError::Temporary(format!("the mail server has not answered within {EXCHANGE:?}")))
     }
 
     async fn transport(&self) -> Result<Transport, SmtpError> {
@@ -150,4 +165,39 @@ fn has_non_ascii_local_part(address: &str) -> bool {
 /// Limits the text of an error, because the server of a tenant chooses it and the log repeats it.
 fn shortened(error: &Error) -> String {
     error.to_string().chars().take(1000).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use janua_base::ids::MessageId;
+    use janua_base::timestamp::Timestamp;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_silent_server_causes_a_temporary_error() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("smtp://{}", listener.local_addr().unwrap());
+        let connections = Relay::new(&url, None).unwrap().connections(1);
+        let server = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            stream.write_all(b"220 mail.test\r\n").await.unwrap();
+            stream.read_u8().await.unwrap();
+            tokio::time::pause();
+            stream
+        };
+        let mail = Mail {
+            id: MessageId::new(1, 0),
+            date: Timestamp::default(),
+            from: "a@example.com",
+            to: "b@example.com",
+            subject: "",
+            text: "",
+            html: "",
+        };
+        let (sent, _stream) = tokio::join!(timeout(2 * EXCHANGE, connections.send(mail)), server);
+        assert!(matches!(sent, Ok(Err(SmtpError::Temporary(_)))), "{sent:?}");
+    }
 }
