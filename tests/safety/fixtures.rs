@@ -267,6 +267,12 @@ impl Fixture {
         let proxy = format!("outbound.proxy={}", issuer.base());
         let arguments = ["--set", proxy.as_str()];
         join_all(nodes.iter().map(|node| node.restart_with(&arguments))).await;
+        // A change of the leader during a callback would use up the provider's code.
+        wait::until("the leaders are balanced", async || {
+            let status = node.operator(Method::GET, "/admin/cluster", None).await;
+            (status.data()["balanced"] == true).then_some(())
+        })
+        .await;
         for customer in &self.customers {
             customer.expect_single_sign_on(node, &issuer).await;
             customer.expect_signed_saml_request(node).await;
@@ -335,6 +341,7 @@ impl Customer {
         let claims = json!({ "sub": "employee", "email": format!("employee@{}", self.domain) });
         let callback = issuer.approve_unchecked(&request, &claims);
         let page = location(&browser.asks(callback.as_str()).await);
+        assert_eq!(parameter(&page, "error"), "");
         let code = json!({ "code": parameter(&page, "code") });
         let login = node.api.post("/auth/oauth/exchange", code).await.expect_ok(200);
         self.expect_permission(&Session::of(&node.api, login.data()), "content:write").await;
