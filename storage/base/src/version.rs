@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 /// Newest data version that this program supports: that of its newest command, field or rule.
-pub const NEWEST: u16 = 1;
+pub const NEWEST: u16 = 2;
 /// Newest data version of a release. The formats and rules of a later one may still change.
 pub const RELEASED: u16 = 1;
 /// The oldest supported data version, with which every cluster starts.
