@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 use std::{env, fmt, fs};
 
-use janua_api::configuration::check_form;
+use janua_api::configuration::{check_form, data_url};
 use janua_base::ids::TenantId;
 use janua_http::configuration::SectionType;
 use serde::Serialize;
@@ -190,7 +190,7 @@ fn is_secret_or_url(field: &str) -> bool {
 }
 
 /// Returns the JSON Pointer (RFC 6901) of keys and indexes.
-fn pointer_to(steps: &[String]) -> String {
+pub fn pointer_to(steps: &[String]) -> String {
     let escape = |step: &String| format!("/{}", step.replace('~', "~0").replace('/', "~1"));
     steps.iter().map(escape).collect()
 }
@@ -240,8 +240,17 @@ impl<'a> Reference<'a> {
                 .ok_or_else(|| format!("the environment variable {name} is not set, or empty")),
             Self::File(path) => {
                 let path = document.with_file_name(path);
-                let text = fs::read_to_string(&path)
+                let content = fs::read(&path)
                     .map_err(|error| format!("{} cannot be read: {error}", path.display()))?;
+                if let Some(image) = data_url(&content) {
+                    return Ok(image);
+                }
+                let text = String::from_utf8(content).map_err(|_| {
+                    format!(
+                        "{} is neither a text in UTF-8 nor a PNG, JPEG or WebP file",
+                        path.display()
+                    )
+                })?;
                 Ok(text.strip_suffix("\r\n").or(text.strip_suffix('\n')).unwrap_or(&text).into())
             }
         }

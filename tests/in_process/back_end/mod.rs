@@ -3,6 +3,7 @@
 mod audit_names;
 mod configuration;
 mod document_keys;
+mod environments;
 mod keys;
 mod lookups;
 mod permissions;

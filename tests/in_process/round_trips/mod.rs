@@ -16,8 +16,9 @@ use crate::test_server::{TestServer, bearing};
 const SECRET: &str = "S3CRET";
 
 /// Each section, with the path that changes or deletes its resources.
-const SECTIONS: [(&str, &str); 12] = [
+const SECTIONS: [(&str, &str); 13] = [
     ("settings", "/tenant"),
+    ("settings", "/tenant/logos/{scheme}"),
     ("texts", "/tenant/texts/{language}"),
     ("groups", "/groups/{groupId}"),
     ("permissions", "/permissions/{permissionId}"),
@@ -32,10 +33,9 @@ const SECTIONS: [(&str, &str); 12] = [
 ];
 
 /// Paths below which resources belong to the operator, to users or to organizations.
-/// A logo is a file, and the document holds only its URL. Nor does it hold the keys that sign.
-const OTHER_PATHS: [&str; 10] = [
+/// The document does not hold the keys that sign.
+const OTHER_PATHS: [&str; 9] = [
     "/tenant/saml/",
-    "/tenant/logos/",
     "/admin/",
     "/users/",
     "/passkeys/",

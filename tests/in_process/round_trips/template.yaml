@@ -6,6 +6,7 @@
 #
 # Fields without random values: tenant, revision, env, file, privateKey, metadataXml, ldapConnection, and the ids userIds, organizationIds and organizationId.
 source: git
+deletedPermissions: ["campaigns:read"]
 settings~:
   applicationUrl~: https://app%.example.com/
   redirectUrls~: [https://b%.example.com/, https://a.example.com/done]
@@ -65,7 +66,7 @@ settings~:
   sms~: {webhookUrl: https://8.8.8.8/sms%, secret: *signing}
   branding~terms:
     logoUrl~: &url https://example.com/%
-    darkLogoUrl~: *url
+    darkLogoUrl~: {oneOf: [*url, "data:image/webp;base64,UklGRjAwMDBXRUJQeHh%"]}
     faviconUrl~: *url
     primaryColor~: "#2F5bd%"
     termsUrl: *url

@@ -1,9 +1,8 @@
 //! The logos that a tenant has uploaded.
 
 use janua_actors::error::RequestError;
-use janua_actors::request::context::Context;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::tenants::{Logo, SetLogo};
+use janua_state::identity::tenants::Logo;
 
 use super::TenantConfiguration;
 
@@ -15,31 +14,26 @@ impl TenantConfiguration<'_> {
     pub async fn logo(self, scheme: &str) -> Result<(&'static str, Vec<u8>), RequestError> {
         let records = self.tenant.read().await?;
         let Logo(image) = self.tenant.view(&records).get(scheme)?.ok_or(Rejection::NotFound)?;
-        Ok((media_type(&image).ok_or(Rejection::NotFound)?, image))
-    }
-
-    /// Replaces a logo.
-    ///
-    /// # Errors
-    /// Rejects an image above 128 KiB, and any format but PNG, JPEG and WebP. An SVG file could contain a script.
-    pub async fn set_logo(
-        self,
-        context: &Context,
-        scheme: &str,
-        image: Vec<u8>,
-    ) -> Result<(), RequestError> {
-        if image.len() > MAX_BYTES {
-            return Err(RequestError::field("image", "must have at most 128 KiB"));
-        }
-        if media_type(&image).is_none() {
-            return Err(RequestError::field("image", "must be a PNG, JPEG or WebP file"));
-        }
-        self.tenant.propose(context, SetLogo { scheme: scheme.into(), logo: Logo(image) }).await
+        Ok((image_media_type(&image).ok_or(Rejection::NotFound)?, image))
     }
 }
 
+/// Validates the image in a field of a request.
+///
+/// # Errors
+/// Rejects an image above 128 KiB, and any format but PNG, JPEG and WebP. An SVG file could contain a script.
+pub fn parse_logo(field: &str, image: Vec<u8>) -> Result<Logo, RequestError> {
+    if image.len() > MAX_BYTES {
+        return Err(RequestError::field(field, "must have at most 128 KiB"));
+    }
+    if image_media_type(&image).is_none() {
+        return Err(RequestError::field(field, "must be a PNG, JPEG or WebP file"));
+    }
+    Ok(Logo(image))
+}
+
 /// Recognizes an image by its first bytes (MIME Sniffing §6.1).
-fn media_type(image: &[u8]) -> Option<&'static str> {
+pub fn image_media_type(image: &[u8]) -> Option<&'static str> {
     match image {
         [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1a, b'\n', ..] => Some("image/png"),
         [0xff, 0xd8, 0xff, ..] => Some("image/jpeg"),

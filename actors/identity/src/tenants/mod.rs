@@ -21,6 +21,7 @@ use serde_json::Value;
 
 pub use self::configuration::{TenantChanges, TenantConfiguration, TenantInfo};
 pub use self::list::{ListedTenant, LostTenantInfo, TenantFilter};
+pub use self::logos::{image_media_type, parse_logo};
 pub use self::offline::ForkReport;
 pub use self::tenant_registry::{CreatedTenant, NewTenant};
 pub use self::texts::LanguageTexts;

@@ -1,5 +1,7 @@
 //! The configuration of a tenant as one document: export, plan and schema.
 
+mod deleted_permissions;
+mod images;
 mod inventory;
 mod planner;
 mod resources;
@@ -32,6 +34,7 @@ use utoipa::ToSchema;
 use utoipa::openapi::request_body::RequestBody;
 use utoipa::openapi::schema::Object;
 
+pub use self::images::data_url;
 use self::inventory::Inventory;
 use self::planner::apply;
 pub use self::planner::check_form;
@@ -66,6 +69,7 @@ pub(crate) fn capability() -> Capability {
 
 /// A tenant's configuration. `/configuration.schema.json` describes its sections.
 #[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "source": "git", "groups": { "admins": {} } })))]
 struct ConfigurationDocument {
     /// Id or slug of the caller's tenant.
@@ -82,6 +86,11 @@ struct ConfigurationDocument {
     #[garde(inner(range(max = 9_007_199_254_740_991)))]
     #[schema(example = 42, maximum = 9007199254740991_u64)]
     revision: Option<u64>,
+    /// Built-in permissions that the tenant does not need. Their deletion is permanent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[garde(skip)]
+    #[schema(example = json!(["campaigns:read"]))]
+    deleted_permissions: Option<Vec<String>>,
     #[serde(flatten)]
     #[garde(skip)]
     sections: BTreeMap<String, Value>,
@@ -198,7 +207,8 @@ async fn export(call: Call, _: Empty) -> Result<Data<ConfigurationDocument>, Err
     let (stored, records) = (tenant.record().await?, tenant.read().await?);
     let plan = Plan::new(&call.app, tenant, &context, &records).await?;
     let (inventories, keys) = Inventory::read_all(&plan).await?;
-    let settings = settings::export(&stored.own_settings(), &keys);
+    let mut settings = settings::export(&stored.own_settings(), &keys);
+    images::embed(&plan, &stored, &mut settings)?;
     let mut sections = BTreeMap::from([(Tenant::SECTION.to_owned(), settings)]);
     for Inventory { section, resources, .. } in inventories {
         if !resources.is_empty() {
@@ -206,7 +216,12 @@ async fn export(call: Call, _: Empty) -> Result<Data<ConfigurationDocument>, Err
             sections.insert(section.outline.name.into(), Value::Object(shown.collect()));
         }
     }
-    Ok(Data(ConfigurationDocument { tenant: Some(stored.slug), sections, ..Default::default() }))
+    Ok(Data(ConfigurationDocument {
+        tenant: Some(stored.slug),
+        deleted_permissions: deleted_permissions::export(&plan)?,
+        sections,
+        ..Default::default()
+    }))
 }
 
 async fn json_schema(call: Call, _: Empty) -> Result<Raw, Error> {

@@ -188,6 +188,12 @@ impl<'r> Planner<'r> {
         for inventory in inventories.iter().rev() {
             planner.delete_omitted(inventory, document.section(&inventory.section.outline))?;
         }
+        // Only these deletions need `allowDelete`, because the document does not name them.
+        let omitted = planner.applied.changes.iter().filter(|one| !one.skipped);
+        let omitted = omitted.map(|one| Detail::new(&one.path, "would be deleted")).collect();
+        planner.delete_built_in_permissions(
+            document.deleted_permissions.as_deref().unwrap_or_default(),
+        )?;
         let early =
             inventories.partition_point(|one| one.section.outline.order < settings::OUTLINE.order);
         for inventory in &inventories[..early] {
@@ -201,10 +207,13 @@ impl<'r> Planner<'r> {
         if planner.command.steps.is_empty() && planner.command.revision > stored_revision {
             planner.command.steps.push(DocumentStep::default());
         }
-        planner.finish()
+        planner.finish(omitted)
     }
 
-    fn finish(self) -> Result<(ApplyDocument, Applied, Vec<SecretHash>), Error> {
+    fn finish(
+        self,
+        omitted: Vec<Detail>,
+    ) -> Result<(ApplyDocument, Applied, Vec<SecretHash>), Error> {
         let Self { plan, options, command, mut applied, digest, .. } = self;
         applied.etag = format!("\"{}\"", URL_SAFE_NO_PAD.encode(digest.finalize()));
         let is_current = |tag: &String| tag == "*" || is_same_version(tag, &applied.etag);
@@ -214,12 +223,8 @@ impl<'r> Planner<'r> {
                 "The plan has changed; review it again",
             ));
         }
-        let deleted =
-            applied.changes.iter().filter(|one| one.action == Action::Delete && !one.skipped);
-        let deleted: Vec<_> =
-            deleted.map(|one| Detail::new(&one.path, "would be deleted")).collect();
-        if !deleted.is_empty() && !options.allow_delete {
-            return Err(Error::from(Code::DeletionNotAllowed).with_details(deleted));
+        if !omitted.is_empty() && !options.allow_delete {
+            return Err(Error::from(Code::DeletionNotAllowed).with_details(omitted));
         }
         if options.dry_run {
             applied.secrets.clear();

@@ -1,6 +1,6 @@
 //! The section `settings`. Each value has its own mark, so several sources and people can share the settings.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use janua_actors::settings::{decrypt_setting, merge, own_catalogue};
@@ -66,7 +66,7 @@ impl Planner<'_> {
         let cached = self.plan.tenant.cached().await?;
         let before = cached.tenant.own_settings();
         let (mut step, may_compare) = (DocumentStep::default(), self.options.compares_secrets);
-        let (mut paths, mut skipped) = (BTreeSet::<String>::new(), Vec::new());
+        let (mut paths, mut skipped) = (self.save_images(&mut patch)?, Vec::new());
         let mut wanted = setting_values(&patch);
         wanted.retain(|path, value| {
             !(value.is_null() || is_secret_setting(path) && value.as_str() == Some(""))

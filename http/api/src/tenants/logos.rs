@@ -5,13 +5,15 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use garde::Validate;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use http::{HeaderValue, StatusCode};
+use janua_actors::tenant::TenantRef;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, put};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::request::input::{Empty, Json, Schemas};
 use janua_http::response::output::{Data, Done, Raw, Response};
-use janua_identity::tenants::TenantConfiguration;
-use janua_state::identity::tenants::RemoveLogo;
+use janua_identity::tenants::{TenantConfiguration, parse_logo};
+use janua_state::frame::command::Rejection;
+use janua_state::identity::tenants::{Logo, RemoveLogo, SetLogo};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
@@ -23,11 +25,18 @@ use super::current::WRITE;
 
 const PATH: &str = "/tenant/logos/{scheme}";
 
+/// Each image of a tenant, with the field of `branding` that shows it.
+pub(crate) const SCHEMES: [(&str, &str); 3] =
+    [("light", "logoUrl"), ("dark", "darkLogoUrl"), ("favicon", "faviconUrl")];
+
+/// The section in the marks of the logos that a configuration document contains.
+pub(crate) const SECTION: &str = "logos";
+
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         put(PATH, WRITE, Limit::Api, upload)
-            .describes("Upload the tenant's logo for the colour scheme `light` or `dark`"),
-        delete(PATH, WRITE, Limit::Api, remove).describes("Remove an uploaded logo"),
+            .describes("Upload the tenant's logo for the colour scheme `light` or `dark`, or its `favicon`").errors(&[Code::ManagedResource]),
+        delete(PATH, WRITE, Limit::Api, remove).describes("Remove an uploaded logo").errors(&[Code::ManagedResource]),
         // Pages and mails of any origin show the image, often through one proxy for many readers.
         get("/tenants/{tenantId}/logos/{scheme}", Access::Service, Limit::Free, show)
             .describes("Get an uploaded logo of a tenant")
@@ -50,7 +59,7 @@ pub struct UploadLogoRequest {
 /// An uploaded logo.
 #[derive(Serialize, ToSchema)]
 pub struct UploadedLogo {
-    /// Public address of the image. Set it as `branding.logoUrl` or `branding.darkLogoUrl`.
+    /// Public address of the image. Set it as `logoUrl`, `darkLogoUrl` or `faviconUrl` of `branding`.
     #[schema(example = "https://id.example.com/tenants/default/logos/light?v=q8Zr2VtL")]
     url: String,
 }
@@ -62,15 +71,35 @@ async fn upload(
     let (tenant, scheme) = (call.tenant()?, scheme(&call)?);
     let invalid = |_| Error::invalid(vec![Detail::new("image", "must be in Base64")]);
     let image = STANDARD.decode(body.image).map_err(invalid)?;
-    // Another address makes browsers load the new image.
-    let version = URL_SAFE_NO_PAD.encode(&Sha256::digest(&image)[..6]);
-    TenantConfiguration::of(tenant).set_logo(&call.context(), scheme, image).await?;
-    let (base, id) = (call.base_url(), tenant.id());
-    Ok(Data(UploadedLogo { url: format!("{base}/tenants/{id}/logos/{scheme}?v={version}") }))
+    let logo = parse_logo("image", image)?;
+    let url = url(tenant, scheme, &logo);
+    require_unmanaged(&call, scheme).await?;
+    call.propose(SetLogo { scheme: scheme.into(), logo }).await?;
+    Ok(Data(UploadedLogo { url }))
+}
+
+/// Returns the public URL of a logo.
+pub(crate) fn url(tenant: &TenantRef, scheme: &str, logo: &Logo) -> String {
+    format!("{}/tenants/{}/logos/{scheme}?{}", tenant.urls().base, tenant.id(), query(logo))
+}
+
+/// Returns the query of a logo's URL. It differs between images, so that browsers load a new one.
+pub(crate) fn query(Logo(image): &Logo) -> String {
+    format!("v={}", URL_SAFE_NO_PAD.encode(&Sha256::digest(image)[..6]))
+}
+
+/// Rejects the change of a logo that a configuration document contains.
+///
+/// Decision: the state machine does not check this, because nodes of data version 1 would accept the same entry.
+async fn require_unmanaged(call: &Call, scheme: &str) -> Result<(), Error> {
+    let source = call.managed_by(SECTION, scheme).await?;
+    source.map_or(Ok(()), |source| Err(Rejection::ManagedBySource(source).into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    call.propose(RemoveLogo { scheme: scheme(&call)?.into() }).await?;
+    let scheme = scheme(&call)?;
+    require_unmanaged(&call, scheme).await?;
+    call.propose(RemoveLogo { scheme: scheme.into() }).await?;
     Ok(Done("Logo removed"))
 }
 
@@ -86,8 +115,9 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 fn scheme(call: &Call) -> Result<&str, Error> {
-    let scheme = call.parameters.get("scheme").filter(|name| ["light", "dark"].contains(name));
-    scheme.ok_or_else(|| Error::not_found().with_message("The scheme is light or dark"))
+    let scheme =
+        call.parameters.get("scheme").filter(|name| SCHEMES.iter().any(|(known, _)| known == name));
+    scheme.ok_or_else(|| Error::not_found().with_message("The scheme is light, dark or favicon"))
 }
 
 fn file(_: &mut Schemas) -> RefOr<Schema> {

@@ -6,7 +6,7 @@ mod current;
 mod domains;
 mod export;
 mod lifecycle;
-mod logos;
+pub(crate) mod logos;
 mod resource;
 mod texts;
 
@@ -76,6 +76,8 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Get the public keys of a tenant's access tokens (RFC 7517)")
             .sends(StatusCode::OK, "application/json", key_set)
             .errors(&[Code::ResourceNotFound, Code::TenantSuspended]),
+        get("/auth/tenant", Access::Public, Limit::Api, identify)
+            .describes("Get the id of the tenant that the API key selects"),
         get("/admin/tenants", Access::OperatorOr(Role::Viewer), Limit::Api, list)
             .describes("List or search the tenants; an administrator sees those of the own roles"),
         post("/admin/tenants", Access::Operator, Limit::Api, create)
@@ -102,6 +104,18 @@ fn endpoints() -> Vec<Endpoint> {
         )
         .describes("Replace all signing keys at once; access tokens end, refresh tokens stay valid"),
     ]
+}
+
+/// The tenant of a request.
+#[derive(Serialize, ToSchema)]
+pub struct SelectedTenant {
+    /// Id of the tenant, as in the claim `tid` and in the parameter `tenant` of hosted pages.
+    #[schema(example = "default")]
+    id: String,
+}
+
+async fn identify(call: Call, _: Empty) -> Result<Data<SelectedTenant>, Error> {
+    Ok(Data(SelectedTenant { id: call.tenant()?.id().to_string() }))
 }
 
 async fn jwks(call: Call, _: Empty) -> Result<Raw, Error> {

@@ -30,7 +30,9 @@ const restoreDefaults = action({
   body: () => DEFAULTS,
   async run(_, idempotencyKey) {
     await send(request('PATCH /tenant', { body: DEFAULTS }), { idempotencyKey });
-    for (const scheme of ['light', 'dark']) await send(request('DELETE /tenant/logos/{scheme}', { path: { scheme } }));
+    for (const scheme of ['light', 'dark', 'favicon']) {
+      await send(request('DELETE /tenant/logos/{scheme}', { path: { scheme } }));
+    }
   },
   success: t('Defaults restored.'),
 });

@@ -10,6 +10,11 @@ pub(super) fn is_optional(permission: &Permission) -> bool {
     OPTIONAL.iter().any(|resource| permission.as_str().starts_with(resource))
 }
 
+/// The permissions of the catalogue that a tenant may delete.
+pub fn optional_permissions() -> impl Iterator<Item = Permission> {
+    Permission::predefined().filter(is_optional)
+}
+
 pub(super) const PERMISSIONS: &[CatalogueEntry] = &[
     entry("users:read", "User Management", "View Users", "View user profiles and information"),
     entry("users:write", "User Management", "Manage Users", "Create, update user profiles"),

@@ -11,6 +11,7 @@ pub(super) mod records;
 mod resources;
 mod tenant_roles;
 
+pub use catalogue::optional_permissions;
 pub use custom::{
     AssignRole, CreateRole, DeleteRole, DeletedRole, UnassignRole, UpdateRole, require_role,
 };

@@ -204,7 +204,7 @@ pub struct Logo(#[serde(with = "codec::bytes")] pub Vec<u8>);
 impl Record for Logo {
     const KIND: u16 = 231;
     const BOUND: Bound = Bound::Servers;
-    /// The colour scheme: `light` or `dark`.
+    /// The colour scheme `light` or `dark`, or `favicon`.
     type Key<'a> = &'a str;
 }
 
