@@ -61,6 +61,26 @@ async fn janua_apply_prints_the_plan_or_the_line_of_a_fault_with_its_exit_code()
 }
 
 #[tokio::test]
+async fn a_plan_shows_the_variables_that_are_no_secret_and_no_content_of_an_image() {
+    let node = Node::start().await;
+    std::fs::write(node.directory().join("logo.png"), b"\x89PNG\r\n\x1a\n").unwrap();
+    let with_logo = format!("{ACME}settings: {{branding: {{logoUrl: {{file: logo.png}}}}}}");
+    apply(&node, &with_logo, "").run().await.expect_success();
+    for (name, value, is_shown) in [
+        ("TITLE", "Handbook", true),
+        ("TITLE", SECRET, false),
+        ("TITLE", "jsk_1_hush", false),
+        ("TITLE", "smtp://me:hush@mail.example", false),
+        ("DEPLOY_TOKEN", "hush", false),
+    ] {
+        let text = ACME.replace("Wiki", &format!("{{env: {name}}}"));
+        let plan = apply(&node, &text, "--dry-run").with(name, value).run().await.stdout;
+        assert_eq!(plan.contains(value), is_shown, "{plan}");
+        assert!(plan.contains("branding.logoUrl: (image/png, 8 bytes) -> (default)"), "{plan}");
+    }
+}
+
+#[tokio::test]
 async fn a_secret_key_applies_and_exports_only_its_tenant() {
     let node = Node::start().await;
     let run = |command: Janua| {

@@ -1,9 +1,6 @@
 //! A plan as a difference. The node names the fields; their values come from the export and from the file.
-//!
-//! Invariant: it shows no secret of the file, and no value of a reference.
 
-use janua::document::{Reference, follow, sections};
-use janua_api::configuration::SETTINGS;
+use janua::document::{Reference, follow};
 use serde_json::{Map, Value, json};
 
 use crate::output::printable;
@@ -23,6 +20,10 @@ pub fn plan_of_new_tenant(document: &Value) -> Value {
     for (name, section) in document.as_object().into_iter().flatten() {
         if name == "settings" {
             changes.push(change("update", name, section));
+        } else if name == "deletedPermissions" {
+            for id in section.as_array().into_iter().flatten() {
+                changes.push(change("delete", &format!("permissions.{}", text(id)), &Value::Null));
+            }
         } else if Reference::of(section).is_none() {
             for (key, resource) in section.as_object().into_iter().flatten() {
                 changes.push(change("create", &format!("{name}.{key}"), resource));
@@ -33,13 +34,12 @@ pub fn plan_of_new_tenant(document: &Value) -> Value {
 }
 
 /// Formats the changes, their number, and the secrets that the node has generated.
-pub fn describe(plan: &Value, before: &Value, written: &Value, is_dry_run: bool) -> String {
+pub fn describe(plan: &Value, before: &Value, after: &Value, is_dry_run: bool) -> String {
     let changes = plan["changes"].as_array().map(Vec::as_slice).unwrap_or_default();
     if changes.is_empty() {
         return "No changes.\n".into();
     }
-    let after = without_secrets(written);
-    let mut lines: Vec<_> = changes.iter().flat_map(|one| lines_of(one, before, &after)).collect();
+    let mut lines: Vec<_> = changes.iter().flat_map(|one| lines_of(one, before, after)).collect();
     let [created, updated, deleted] = ["create", "update", "delete"].map(|action| {
         changes.iter().filter(|one| one["action"] == action && one["skipped"] != true).count()
     });
@@ -85,35 +85,6 @@ fn lines_of(change: &Value, before: &Value, after: &Value) -> Vec<String> {
         });
     }
     lines
-}
-
-fn without_secrets(document: &Value) -> Value {
-    let mut document = document.clone();
-    for path in SETTINGS.secrets {
-        hide(&mut document[SETTINGS.name], path);
-    }
-    for section in sections() {
-        for path in section.outline.secrets {
-            hide(&mut document[section.outline.name], &format!("*.{path}"));
-        }
-    }
-    document
-}
-
-/// Replaces the fields at a path, in which `*` is any name.
-fn hide(value: &mut Value, path: &str) {
-    if path.is_empty() {
-        *value = json!("(secret)");
-    }
-    for item in value.as_array_mut().into_iter().flatten() {
-        hide(item, path);
-    }
-    let (first, rest) = path.split_once('.').unwrap_or((path, ""));
-    for (name, field) in value.as_object_mut().into_iter().flatten() {
-        if first == "*" || first == name.as_str() {
-            hide(field, rest);
-        }
-    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! `janua apply`: makes a tenant match a configuration document.
 
 mod difference;
+mod shown_values;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -19,7 +20,7 @@ use crate::remote::{OperatorClient, Remote, tenant_name};
 
 const HELP: &str = "\
 With --url, set JANUA_OPERATOR_TOKEN or JANUA_SECRET_KEY. With the operator token, a missing tenant is created.
-In the file, {env: NAME} is an environment variable, and {file: PATH} the text of a file.
+In the file, {env: NAME} is an environment variable, and {file: PATH} the text of a file, or an image.
 Exit codes: 0 success, 1 every failure, 2 a dry run with changes.
 
 Example:
@@ -93,7 +94,9 @@ impl Apply {
                 (before, self.send(&node, &document).await?)
             }
         };
-        let text = difference::describe(&plan, &before, &document.written, self.dry_run);
+        let (before, after) =
+            (shown_values::without_images(before), shown_values::of_document(&document));
+        let text = difference::describe(&plan, &before, &after, self.dry_run);
         print_result(self.json, &plan, &text)?;
         Ok(plan)
     }
