@@ -7,6 +7,7 @@ use janua_tests::customers::Customer;
 use janua_tests::ldap::{self, BIND_DN, ScriptedDirectory};
 use janua_tests::node::answer;
 use janua_tests::oauth_client::OAuthClient;
+use janua_tests::second_factors::RememberedDevice;
 use janua_tests::users::User;
 use janua_tests::webhook_receiver::Received;
 use janua_tests::{Node, Response, WebhookReceiver, wait};
@@ -206,6 +207,33 @@ async fn a_sign_out_ends_sessions_and_tokens_but_no_api_key_and_no_epoch() {
     assert_eq!(events.expect_ok(200).data()["events"][0]["epoch"], 1);
     other.session.expect_active().await;
     alice.log_in().await.expect_active().await;
+}
+
+#[tokio::test]
+async fn a_sign_out_and_a_new_key_end_remembered_devices() {
+    let node = Node::start().await;
+    node.configure(json!({ "login": { "rememberMfaDays": 30 } })).await;
+    let alice = node.register("alice").await;
+    let mut app = alice.enrol_app().await;
+    for _ in 0..2 {
+        let device = RememberedDevice::of(&alice, &mut app).await;
+        assert!(device.skips_factor(&node.api).await);
+        run(&node, "tenant sign-out default").await;
+        assert!(!device.skips_factor(&node.api).await);
+    }
+    let listed = alice.log_in_with(&mut app).await.get("/users/me/devices").await.expect_ok(200);
+    let devices = listed.data()["devices"].as_array().unwrap();
+    assert!(devices.iter().all(|device| device["rememberedUntil"].is_null()), "{}", listed.text);
+
+    let device = RememberedDevice::of(&alice, &mut app).await;
+    assert!(device.skips_factor(&node.api).await);
+    let backup = Backup::of_tenant(&node, "default").await;
+    let restore = || backup.restore_tenant(&node, "default").and("--replace").and("--no-save");
+    restore().run().await.expect_success();
+    assert!(device.skips_factor(&node.api).await);
+    restore().and("--new-key").run().await.expect_success();
+    assert!(!device.skips_factor(&node.api).await);
+    assert!(RememberedDevice::of(&alice, &mut app).await.skips_factor(&node.api).await);
 }
 
 #[tokio::test]

@@ -100,6 +100,32 @@ impl User {
     }
 }
 
+/// A device that its user has asked to remember.
+pub struct RememberedDevice {
+    login: Value,
+}
+
+impl RememberedDevice {
+    /// Logs in with a backup code of the app.
+    pub async fn of(user: &User, app: &mut App) -> Self {
+        let factor = json!({
+            "tempToken": user.enter_password().await, "method": "backup_code",
+            "code": app.backup_codes.pop(), "rememberDevice": true,
+        });
+        let response = user.api.post("/auth/login/mfa", factor).await.expect_ok(200);
+        let token = response.text_of("deviceToken");
+        Self {
+            login: json!({ "email": user.email, "password": user.password, "deviceToken": token }),
+        }
+    }
+
+    /// True if the password alone starts a session on the device.
+    pub async fn skips_factor(&self, api: &Api) -> bool {
+        let response = api.post("/auth/login", self.login.clone()).await.expect_ok(200);
+        response.data()["session"].is_object()
+    }
+}
+
 impl Api {
     /// Sends a second factor for a temporary token.
     pub async fn send_factor(

@@ -18,10 +18,10 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::applications::{AccessStep, ApplicationId};
-use janua_state::identity::device_tokens::{DeviceTokens, RemoveDevice};
+use janua_state::identity::device_tokens::RemoveDevice;
 use janua_state::identity::hooks::application_rules;
 use janua_state::identity::sessions::{
-    LogOut, OrganizationChoice, Revoke, RevokeOthers, Session, Transfer,
+    LogOut, OrganizationChoice, Revoke, RevokeOthers, Session, TokenUse, Transfer,
 };
 
 /// A user, their session, and the hash of the cookie that the request has presented or obtained.
@@ -60,14 +60,23 @@ impl<'a> Sessions<'a> {
     }
 
     /// Ends the session of a refresh token.
-    pub async fn log_out(self, context: &Context, token: &Secret) -> Result<(), RequestError> {
-        let token = self.tenant.refresh_token(token)?.presented();
+    ///
+    /// `refresh_key` is the `Idempotency-Key` of the token's refresh. Its holder can repeat that refresh at any time, so
+    /// the replaced token then stands for its successor.
+    pub async fn log_out(self, context: &Context, token: &Secret, refresh_key: Option<&str>) -> Result<(), RequestError> {
+        let given = self.tenant.refresh_token(token)?;
+        let refresh_key = refresh_key.map(|key| SecretHash::of(key).0);
         let logged_out = self.tenant.propose_with(context, async {
-            // A forged token causes no log entry: beside a secret key, each one has its own rate limit.
+            let (token, now) = (given.presented(), self.tenant.node().clock.now());
             let found = self.tenant.view(&self.tenant.read().await?).session_of_token(&token);
-            if let Err(ApplyError::Rejected(Rejection::InvalidToken)) = found {
-                return Err(Rejection::InvalidToken.into());
-            }
+            let token = match found.map(|session| session.token_use(&token, refresh_key, now)) {
+                // A forged token causes no log entry: beside a secret key, each one has its own rate limit.
+                Err(ApplyError::Rejected(Rejection::InvalidToken)) => {
+                    return Err(Rejection::InvalidToken.into());
+                }
+                Ok(TokenUse::Repeated(salt)) => given.successor(&salt).presented(),
+                _ => token,
+            };
             Ok(PreparedCommand::new(&LogOut { token: Some(token) })?.sent_by(token.user))
         });
         logged_out.await.map(drop)
@@ -99,7 +108,7 @@ impl<'a> Sessions<'a> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let (policy, now) = (view.login_policy()?, self.tenant.node().clock.now());
-        let DeviceTokens(tokens) = view.get(caller.user())?.unwrap_or_default();
+        let tokens = view.device_tokens(caller.user())?;
         let devices = tokens.into_iter().rev().map(|token| KnownDevice {
             id: token.device,
             remembered_until: token.remembered_until(&policy, now),

@@ -12,6 +12,7 @@ use janua_base::timestamp::Timestamp;
 pub use records::{DeviceToken, DeviceTokenHashes, DeviceTokens};
 use serde::{Deserialize, Serialize};
 
+use self::records::SignOuts;
 use super::organizations::access;
 use super::passwords::Lockout;
 use super::sessions::Session;
@@ -29,7 +30,7 @@ use crate::identity::users::EmailOwner;
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
     commands: &[CommandType::of::<RemoveDevice>()],
-    records: &[RecordType::of::<DeviceTokens>()],
+    records: &[RecordType::of::<DeviceTokens>(), RecordType::of::<SignOuts>()],
     hooks: Hooks {
         erase_user: Some(|context, user| {
             end_all(context, user.profile.id);
@@ -111,11 +112,13 @@ pub(super) fn issue(
             .user_agent
             .as_ref()
             .map(|text| text.chars().take(MAX_USER_AGENT).collect()),
+        sign_outs: known.as_ref().map_or(0, |known| known.sign_outs),
         remembered: known.and_then(|known| known.remembered),
     };
     if login.remembers_device {
         token.remembered =
             Some((context.now, context.view().login_policy()?.login.remember_mfa_days));
+        token.sign_outs = context.view().sign_outs()?;
         // A copy of the former token must not gain this right.
         token.hashes.presented = None;
     }
@@ -132,14 +135,20 @@ pub(crate) fn end_all(context: &mut ApplyContext<'_, '_>, user: UserId) {
     context.delete::<DeviceTokens>(user);
 }
 
-/// Makes all devices of a user present a second factor again. Their tokens keep their own counters.
+/// Makes all devices of a user present a second factor again.
 pub(crate) fn forget_all(
     context: &mut ApplyContext<'_, '_>,
     user: UserId,
 ) -> Result<(), StorageError> {
-    let Some(DeviceTokens(mut tokens)) = context.get(user)? else { return Ok(()) };
-    tokens.iter_mut().for_each(|token| token.remembered = None);
-    context.put(user, &DeviceTokens(tokens))
+    let Some(mut tokens) = context.get::<DeviceTokens>(user)? else { return Ok(()) };
+    tokens.forget();
+    context.put(user, &tokens)
+}
+
+/// Makes the devices of all users present a second factor again.
+pub(super) fn forget_in_tenant(context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    let sign_outs = SignOuts(context.view().sign_outs()?.wrapping_add(1));
+    context.put((), &sign_outs)
 }
 
 /// Ends all tokens of a user, except those that `keeps` accepts.

@@ -1,5 +1,6 @@
 //! Records of device tokens.
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{DeviceId, UserId};
 use janua_base::secret::SecretHash;
@@ -19,6 +20,23 @@ impl Record for DeviceTokens {
     type Key<'a> = UserId;
 }
 
+impl DeviceTokens {
+    /// Makes all devices present a second factor again. Their tokens keep their own counters.
+    pub fn forget(&mut self) {
+        self.0.iter_mut().for_each(|token| token.remembered = None);
+    }
+}
+
+/// The number of a tenant's sign-outs. Each one ends all remembered devices, without a visit of their users.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct SignOuts(pub u32);
+
+impl Record for SignOuts {
+    const KIND: u16 = 74;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
 /// A device with its token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceToken {
@@ -31,6 +49,9 @@ pub struct DeviceToken {
     pub user_agent: Option<String>,
     /// Time of the second factor that the token replaces, and `login.rememberMfaDays` at that time.
     pub(super) remembered: Option<(Timestamp, u32)>,
+    /// The tenant's [`SignOuts`] at the time of that second factor.
+    #[serde(with = "Since::<2>")]
+    pub(super) sign_outs: u32,
 }
 
 impl DeviceToken {
@@ -48,6 +69,21 @@ pub struct DeviceTokenHashes {
 }
 
 impl View<'_> {
+    /// The devices of a user. None is remembered from before the last sign-out of the tenant.
+    pub fn device_tokens(&self, user: UserId) -> Result<Vec<DeviceToken>, StorageError> {
+        let DeviceTokens(mut tokens) = self.get(user)?.unwrap_or_default();
+        for token in &mut tokens {
+            if token.remembered.is_some() && token.sign_outs != self.sign_outs()? {
+                token.remembered = None;
+            }
+        }
+        Ok(tokens)
+    }
+
+    pub(super) fn sign_outs(&self) -> Result<u32, StorageError> {
+        Ok(self.get::<SignOuts>(())?.unwrap_or_default().0)
+    }
+
     /// The device of a token, if the token is valid for this user.
     pub(crate) fn device_of_token(
         &self,
@@ -55,7 +91,6 @@ impl View<'_> {
         token: Option<SecretHash>,
     ) -> Result<Option<DeviceToken>, StorageError> {
         let Some(hash) = token else { return Ok(None) };
-        let DeviceTokens(tokens) = self.get(user)?.unwrap_or_default();
-        Ok(tokens.into_iter().find(|token| token.matches(hash)))
+        Ok(self.device_tokens(user)?.into_iter().find(|token| token.matches(hash)))
     }
 }

@@ -9,6 +9,7 @@ use super::{SigningKey, TENANT_ID, Tenant};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
+use crate::identity::device_tokens;
 use crate::identity::sessions::{self, EndReason};
 
 pub(super) const SIGNED_OUT: EventType =
@@ -23,7 +24,7 @@ const ENDED_AT_ONCE: u32 = 250;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndSessions;
 
-/// The last step. It is `Stale` if too many sessions have started since [`EndSessions`].
+/// The last step, which also ends remembered devices. It is `Stale` if too many sessions have started since [`EndSessions`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignOut {
     /// The new signing key.
@@ -50,6 +51,9 @@ impl Command for SignOut {
             return Err(Rejection::Stale.into());
         }
         let tenant = Tenant::replace_keys(context, &self.key)?;
+        if context.version()? >= 2 {
+            device_tokens::forget_in_tenant(context)?;
+        }
         context.record(tenant.event(SIGNED_OUT));
         Ok(())
     }

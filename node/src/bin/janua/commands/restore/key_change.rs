@@ -21,6 +21,7 @@ use janua_state::features::mfa::{Factors, Totp};
 use janua_state::frame::ended_secret::{EncryptedSecret, EndedSecretKey};
 use janua_state::frame::record::{self, Record};
 use janua_state::identity::audit::AuditKey;
+use janua_state::identity::device_tokens::DeviceTokens;
 use janua_state::identity::linked_accounts::{ProviderTokens, StoredTokens};
 use janua_state::identity::single_sign_on::saml::SamlSettings;
 use janua_state::identity::single_sign_on::{Connection, Protocol};
@@ -116,6 +117,11 @@ impl KeyChange {
             Some(EndedSecretKey::KIND) => edit(&value, |key: &mut EndedSecretKey| {
                 self.has_ended_secret_key = true;
                 self.reencrypt(Tenant::KEY_CONTEXT, &mut key.0)
+            }),
+            // A holder of the former key may have used an authenticator seed on a device of their own.
+            Some(DeviceTokens::KIND) => edit(&value, |tokens: &mut DeviceTokens| {
+                tokens.forget();
+                Ok(())
             }),
             Some(User::KIND) => {
                 // The account of a directory has an empty hash.
