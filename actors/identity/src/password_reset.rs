@@ -21,7 +21,6 @@ use janua_state::identity::email_verification::MailRequested;
 use janua_state::identity::login_policy::LoginMethod;
 use janua_state::identity::users::{Status, User};
 
-use super::passwords::Rules;
 use crate::email_verification::EmailVerification;
 use crate::passwords::Passwords;
 use crate::users::Users;
@@ -130,9 +129,7 @@ impl<'a> PasswordReset<'a> {
     ) -> Result<u32, RequestError> {
         let ended = self.tenant.propose_with(context, async {
             let user = self.owner_of(token).await?;
-            let rules = Rules::of_user(&self.tenant.settings().await?.passwords, &user);
-            let password =
-                Passwords::of(self.tenant).hash_new(self.tenant.payer(None), new, rules).await?;
+            let password = Passwords::of(self.tenant).hash_replacement(&user, new).await?;
             let notice = match user.profile.email() {
                 Some(email) => {
                     Some(EmailVerification::of(self.tenant).access_removed(email).await?)

@@ -159,8 +159,15 @@ async fn a_change_or_a_reset_link_ends_the_temporary_password() {
     require(&node, &alice, &["enroll_mfa", "set_password"]).await;
     let link =
         node.manage(Method::POST, &format!("/users/{}/password-link", alice.id), Value::Null).await;
-    let reset = json!({ "token": mails::token_in(&link.text_of("url")), "newPassword": PASSWORD });
-    node.api.post("/auth/password/reset", reset).await.expect_ok(200);
+    let reset = async |password: &str| {
+        let body =
+            json!({ "token": mails::token_in(&link.text_of("url")), "newPassword": password });
+        node.api.post("/auth/password/reset", body).await
+    };
+    let refused = reset(OWN).await.expect_error(400, "validation_error");
+    assert!(refused.text.contains("must differ"), "{}", refused.text);
+    expect_actions(&node, &alice, &["enroll_mfa", "set_password"]).await;
+    reset(PASSWORD).await.expect_ok(200);
     expect_actions(&node, &alice, &["enroll_mfa"]).await;
 }
 

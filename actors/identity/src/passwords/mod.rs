@@ -192,7 +192,9 @@ impl<'a> Passwords<'a> {
         Ok(RevokedSessions { count: ended.await?.reply, cookie })
     }
 
-    /// Checks and hashes the new password of a user who has presented the old one. It must differ from a temporary one.
+    /// Checks and hashes a password that a user chooses for their account. It must differ from a temporary one.
+    ///
+    /// Decision: the policy comes first. Otherwise one reset link could test any number of weak passwords.
     pub(crate) async fn hash_replacement(
         self,
         user: &User,
@@ -200,16 +202,17 @@ impl<'a> Passwords<'a> {
     ) -> Result<String, RequestError> {
         let (node, payer) =
             (self.tenant.node(), Payer::of_user(self.tenant.number(), user.profile.id));
+        let rules = Rules::of_user(&self.tenant.settings().await?.passwords, user);
+        let hash = self.hash_new(payer, new.clone(), rules).await?;
         if user.required_actions.contains(&RequiredAction::SetPassword)
-            && node.verify_password(payer, new.clone(), user.password.clone()).await?.matches
+            && node.verify_password(payer, new, user.password.clone()).await?.matches
         {
             return Err(RequestError::conflict(
                 "password",
                 "must differ from the temporary password",
             ));
         }
-        let rules = Rules::of_user(&self.tenant.settings().await?.passwords, user);
-        self.hash_new(payer, new, rules).await
+        Ok(hash)
     }
 
     /// Checks a new password against the policy, and hashes it.
