@@ -40,8 +40,9 @@ pub(crate) struct AccessToken {
     pub aud: Value,
     /// Invariant: no ID token has this claim, so none passes for an access token with the `typ` `JWT`.
     pub client_id: String,
+    /// Invariant: only [`Self::remaining_scopes`] reads it, because the token may have lost some of these scopes.
     #[serde(default)]
-    pub scope: String,
+    scope: String,
     pub iat: u64,
     pub exp: u64,
     pub jti: String,
@@ -75,8 +76,10 @@ impl AccessToken {
         self.aud.get(0).unwrap_or(&self.aud).as_str().unwrap_or_default()
     }
 
-    pub fn has_scope(&self, name: &str) -> bool {
-        self.scope.split(' ').any(|granted| granted == name)
+    /// Returns its scopes among those that the present rules allow. `None` if it has lost them all, which ends it.
+    pub fn remaining_scopes(&self, mut allowed: Vec<String>) -> Option<Vec<String>> {
+        allowed.retain(|name| self.scope.split(' ').any(|granted| granted == name));
+        (self.scope.is_empty() || !allowed.is_empty()).then_some(allowed)
     }
 
     /// Some bytes of the `jti`. It contains the ids, because servers can choose and reuse `client_id` and `sub`.
@@ -114,6 +117,11 @@ impl AccessToken {
 
 fn invalid_token(description: &'static str) -> OAuthError {
     OAuthError::new(ErrorCode::InvalidToken, description)
+}
+
+fn insufficient_scope() -> OAuthError {
+    let description = "Send the access token of a user with the scope openid";
+    OAuthError::new(ErrorCode::InsufficientScope, description)
 }
 
 impl Provider {
@@ -175,11 +183,9 @@ impl Provider {
             return Ok(None);
         }
         let mut claims = Claims::default();
-        let is_in_token = |name: &String| token.has_scope(name);
         let scopes = if let Some(key) = token.family() {
             let Some((_, live)) = self.live_family(key).await? else { return Ok(None) };
-            let mut scopes = live.scopes();
-            scopes.retain(is_in_token);
+            let Some(scopes) = token.remaining_scopes(live.scopes()) else { return Ok(None) };
             let Some(of_user) = self.describe_user(live, &scopes).await? else { return Ok(None) };
             claims = of_user;
             scopes
@@ -199,10 +205,10 @@ impl Provider {
                 let scopes = client.own_kept_scopes(view, resource, Epochs::from_bytes(epochs))?;
                 Ok((scopes, client, ResourceServer::find(view, token.audience())?))
             });
-            let Verdict::Accepted((mut scopes, client, server)) = checked.await? else {
+            let Verdict::Accepted((allowed, client, server)) = checked.await? else {
                 return Ok(None);
             };
-            scopes.retain(is_in_token);
+            let Some(scopes) = token.remaining_scopes(allowed) else { return Ok(None) };
             let parties = TokenParties {
                 client: &client,
                 resource: server.as_ref(),
@@ -212,9 +218,6 @@ impl Provider {
             claims.add_custom(&self.custom_claims(parties, None).await?, ClaimTarget::AccessToken);
             scopes
         };
-        if scopes.is_empty() && !token.scope.is_empty() {
-            return Ok(None);
-        }
         self.add_realm_claims(&mut claims, &token.client_id, "Bearer");
         claims
             .set("iss", token.iss)
@@ -251,26 +254,24 @@ impl Provider {
                 }
             }
         }
-        let granted: Vec<String> = token.scope.split(' ').map(String::from).collect();
-        let has_openid = granted.iter().any(|name| name == scopes::OPENID);
-        let Some(key) = token.family().filter(|_| has_openid && token.expires() > self.now())
-        else {
+        let Some(key) = token.family().filter(|_| token.expires() > self.now()) else {
             self.describe(token).await?.ok_or_else(ended)?;
-            let description = "Send the access token of a user with the scope openid";
-            return Err(OAuthError::new(ErrorCode::InsufficientScope, description));
+            return Err(insufficient_scope());
         };
         let (_, live) = self.live_family(key).await?.ok_or_else(ended)?;
+        let remaining = token.remaining_scopes(live.scopes()).ok_or_else(ended)?;
+        if !remaining.iter().any(|name| name == scopes::OPENID) {
+            return Err(insufficient_scope());
+        }
         let claims = self.check(|view| {
-            let user = live.claims(view, &granted, self.now())?;
+            let user = live.claims(view, &remaining, self.now())?;
             let mut claims = Claims::of_subject(view, &user)?;
-            claims.add_profile(&user, &granted, live.client.settings.username);
+            claims.add_profile(&user, &remaining, live.client.settings.username);
             Ok((claims, user))
         });
         let (mut claims, user) = claims.await?.into_result().map_err(|_| ended())?;
-        let mut kept = live.scopes();
-        kept.retain(|name| granted.contains(name));
-        let custom = self.custom_claims(TokenParties::of(&live, &user, &kept), None).await?;
-        if granted.iter().any(|name| name == scopes::GROUPS) {
+        let custom = self.custom_claims(TokenParties::of(&live, &user, &remaining), None).await?;
+        if remaining.iter().any(|name| name == scopes::GROUPS) {
             let groups = Box::pin(self.all_groups(live)).await?;
             claims.add_groups(groups.into_result().map_err(|_| ended())?);
         }

@@ -60,14 +60,12 @@ impl Provider {
             return Err(invalid("The subject_token is the result of four exchanges, the maximum"));
         }
         let (_, family) = self.live_family(delegation.family).await?.ok_or_else(ended)?;
-        let is_active = if delegation.chain.is_empty() {
-            family.scopes().iter().any(|name| subject.has_scope(name))
+        let remaining = if delegation.chain.is_empty() {
+            subject.remaining_scopes(family.scopes()).filter(|names| !names.is_empty())
         } else {
-            self.live_exchange(&subject, &delegation.chain, &family).await?.is_some()
+            self.live_exchange(&subject, &delegation.chain, &family).await?.map(|live| live.scopes)
         };
-        if !is_active {
-            return Err(ended());
-        }
+        let remaining = remaining.ok_or_else(ended)?;
 
         let resource = match (request.resource, &client.settings.exchanges[..]) {
             (Some(resource), _) => resource,
@@ -76,8 +74,8 @@ impl Provider {
         };
         let id = u64::from_be_bytes(self.tenant.node().clock.random());
         let checked = self.check(|view| {
-            let (audience, scope) = (subject.audience(), &subject.scope);
-            delegation.chain.push(Exchange::new(view, id, client, audience, scope, resource)?);
+            let next = Exchange::new(view, id, client, subject.audience(), &remaining, resource)?;
+            delegation.chain.push(next);
             Exchange::check(&delegation.chain, view, &family, now)
         });
         let exchange = checked.await?.into_result().map_err(explain)?.narrow(request.scope)?;
@@ -141,20 +139,21 @@ impl Provider {
             let context = Context::system();
             self.revoke_id(&context, own.revocation(), token.expires()).await?;
         }
-        let Verdict::Accepted(mut exchange) = checked else { return Ok(None) };
-        exchange.scopes.retain(|name| token.has_scope(name));
-        Ok((token.scope.is_empty() || !exchange.scopes.is_empty()).then_some(exchange))
+        let Verdict::Accepted(exchange) = checked else { return Ok(None) };
+        let remaining = token.remaining_scopes(exchange.scopes);
+        Ok(remaining.map(|scopes| LiveExchange { scopes, ..exchange }))
     }
 
-    /// Reads `sub`, `restricted` and the custom claims, and `org` if the token has it. `None` if the account has ended.
+    /// Reads `sub`, `restricted` and the custom claims, and `org` if the token has kept it. `None` if the account has ended.
     async fn exchanged_claims(
         &self,
         token: &AccessToken,
         family: &LiveFamily,
         exchange: &LiveExchange,
     ) -> Result<Option<(Claims, UserClaims)>, RequestError> {
-        let granted = token.org.is_some().then(|| scopes::ORGANIZATION.to_owned());
-        let user = self.check(|view| family.claims(view, granted.as_slice(), self.now())).await?;
+        let mut kept = family.scopes();
+        kept.retain(|name| name == scopes::ORGANIZATION && token.org.is_some());
+        let user = self.check(|view| family.claims(view, &kept, self.now())).await?;
         let Verdict::Accepted(user) = user else { return Ok(None) };
         let mut claims = Claims::default();
         claims

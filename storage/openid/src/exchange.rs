@@ -86,13 +86,13 @@ impl LiveExchange {
 }
 
 impl Exchange {
-    /// Finds the rule of a client for `aud` and `scope` of a subject token, and the parameter `resource`. `id` is random.
+    /// Finds the rule of a client for `aud` and the remaining scopes of a subject token, and the parameter `resource`. `id` is random.
     pub fn new(
         view: &View<'_>,
         id: u64,
         client: &Client,
         audience: &str,
-        scope: &str,
+        scopes: &[String],
         resource: &str,
     ) -> Result<Self, Failure> {
         let target = ResourceServer::find(view, resource)?.ok_or(Denial::Target)?;
@@ -102,7 +102,7 @@ impl Exchange {
         if rules.iter().any(|rule| is_from(rule) && is_to(rule)) {
             let epochs = Epochs::of(client, Some(&target));
             let subject_scopes =
-                scope.split_whitespace().take(MAX_SUBJECT_SCOPES).map(scope_digest).collect();
+                scopes.iter().take(MAX_SUBJECT_SCOPES).map(|name| scope_digest(name)).collect();
             return Ok(Self { id, client: client.id, target: target.id, epochs, subject_scopes });
         }
         let is_foreign_token = rules.iter().any(is_to) && !rules.iter().any(is_from);

@@ -91,6 +91,20 @@ async fn an_exchanged_token_keeps_its_user_and_names_each_acting_client() {
 }
 
 #[tokio::test]
+async fn an_exchanged_token_loses_its_organization_with_the_scope_of_its_subject() {
+    let mut scene = Scene::start().await;
+    let subject = scene.subject().await;
+    let Scene { node, app, agent, .. } = &scene;
+    let earlier = exchanged(agent, &subject).await;
+    let denial = json!({ "deniedScopes": ["organization"] });
+    node.manage(Method::PATCH, &format!("/clients/{}", app.id), denial).await.expect_ok(200);
+    let described = app.post("introspect", &[("token", &earlier)]).await.body;
+    for claims in [described, part(&exchanged(agent, &subject).await, 1)] {
+        assert!(claims["sub"].is_string() && claims["org"].is_null(), "{claims}");
+    }
+}
+
+#[tokio::test]
 async fn an_exchange_leaves_a_log_line_without_its_tokens() {
     let mut scene = Scene::start().await;
     let subject = scene.subject().await;

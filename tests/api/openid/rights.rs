@@ -62,3 +62,30 @@ async fn a_denied_standard_scope_ends_and_returns_only_with_a_new_login() {
     let again = client.tokens(&mut browser, all).await;
     assert_eq!(client.refresh(again.member("refresh_token")).await.member("scope"), all);
 }
+
+#[tokio::test]
+async fn userinfo_and_introspection_omit_the_claims_of_a_lost_scope() {
+    let node = Node::start().await;
+    let alice = node.register_verified("alice").await;
+    alice.session.creates_organization("Acme").await;
+    let client = OAuthClient::create(&node, json!({})).await;
+    let all = "openid email profile groups organization";
+    let tokens = client.tokens(&mut node.signed_in(&alice).await, all).await;
+    let (token, path) = (tokens.member("access_token"), format!("/clients/{}", client.id));
+    let claims = [
+        ("email", "email"),
+        ("profile", "updated_at"),
+        ("groups", "groups"),
+        ("organization", "org"),
+    ];
+    for (last_lost, (scope, _)) in claims.iter().enumerate() {
+        node.manage(Method::PATCH, &path, json!({ "deniedScopes": [scope] })).await.expect_ok(200);
+        let introspected = client.post("introspect", &[("token", token)]).await;
+        for response in [client.userinfo(token).await.expect_http(200), introspected] {
+            for (index, (_, claim)) in claims.iter().enumerate() {
+                let is_shown = response.body.get(claim).is_some();
+                assert_eq!(is_shown, index > last_lost, "{claim}: {}", response.text);
+            }
+        }
+    }
+}
