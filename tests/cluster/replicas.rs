@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use janua_base::version::NEWEST;
 use janua_tests::clients::Clients;
 use janua_tests::cluster::Cluster;
 use janua_tests::command::Janua;
@@ -34,7 +35,7 @@ async fn replicas_are_made_and_removed_under_a_running_cluster() {
     every_shard_has(&cluster, 3).await;
 
     let shown = Janua::command(["cluster", "status"]).against(cluster.node(1)).run().await;
-    assert!(shown.expect_success().stdout.contains(", version 1, 3 replicas"));
+    assert!(shown.expect_success().stdout.contains(&format!(", version {NEWEST}, 3 replicas")));
     cluster.set_replicas(1, 2).await.expect_error(400, "validation_error");
     assert_eq!(command("4").against(cluster.node(1)).run().await.code, Some(2));
 

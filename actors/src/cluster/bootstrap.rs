@@ -6,6 +6,7 @@ use janua_base::secret::{Purpose, Secret};
 use janua_engine::Shards;
 use janua_state::cluster::tenant_registry::TenantRegistryEntry;
 use janua_state::cluster::{Cluster, CreateCluster};
+use janua_state::frame::expiry::RemoveExpired;
 use janua_state::frame::permission::Permissions;
 use janua_state::frame::view::View;
 use janua_state::identity::api_keys::{ApiKey, ApiKeyKind};
@@ -70,6 +71,14 @@ impl Runtime {
         self.create_first_tenant(console, TenantNumber::CLUSTER, "Console", Vec::new()).await?;
         self.record_cluster(&secrets).await?;
         Ok(Some(secrets))
+    }
+
+    /// Writes an empty entry to the shard of the default tenant, whose creation precedes the version agreement.
+    ///
+    /// Dry runs use the version of a shard's last entry, and the first configuration document begins with one.
+    pub async fn raise_default_shard(&self) -> Result<(), RequestError> {
+        let (node, empty) = (self.node(), RemoveExpired { entries: Vec::new() });
+        node.propose_to_shard(node.shards.of(TenantNumber::DEFAULT), &empty).await.map(drop)
     }
 
     fn generate_secrets(&self, bootstrap: Bootstrap) -> ClusterSecrets {

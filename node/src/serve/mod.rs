@@ -273,11 +273,24 @@ impl Storage {
             runtime.connect(links).await.map_err(failed)?;
         }
         if founds {
-            // A single node agrees with itself immediately, so that new features work from the
-            // start.
-            drop(timeout(AGREEMENT_TIMEOUT, membership.wait_for_target_version()).await);
+            agree_on_version(&membership, runtime, keys.is_some()).await;
         }
         app.set_membership(Arc::new(membership));
         Ok(keys)
+    }
+}
+
+/// Waits until a single node has agreed with itself, so that the newest rules apply to its first request.
+///
+/// Decision: a failure does not end the start, because the keys of a new cluster would be lost.
+async fn agree_on_version(membership: &Membership, runtime: &Runtime, is_new: bool) {
+    let agreement = async {
+        membership.wait_for_target_version().await;
+        if is_new { runtime.raise_default_shard().await } else { Ok(()) }
+    };
+    if !matches!(timeout(AGREEMENT_TIMEOUT, agreement).await, Ok(Ok(()))) {
+        tracing::warn!(
+            "the data version is not recorded yet, so the first requests may use older rules"
+        );
     }
 }

@@ -6,6 +6,7 @@ mod hooks;
 mod lifecycle;
 mod mounted;
 mod sessions;
+mod versions;
 
 use std::net::SocketAddr;
 use std::path::Path;
