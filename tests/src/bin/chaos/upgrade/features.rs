@@ -1,74 +1,42 @@
-//! The changes of the later program: a field, a command, a rule and a message.
+//! A changed rule of the new data version: the sign-out of a tenant ends its remembered devices.
 
-use janua_tests::cluster::Status;
-use janua_tests::{Node, Session, User};
-use serde_json::{Value, json};
+use janua_tests::node::answer;
+use janua_tests::second_factors::RememberedDevice;
+use janua_tests::{Node, User};
+use reqwest::Method;
+use serde_json::json;
 
 use super::nodes::Nodes;
 
-const NEW_ENDPOINT: &str = "/users/me/job-title";
+/// A tenant without other clients, whose sessions would end.
+const TENANT: &str = "features";
 
-/// A user of the old program, who tries the new features.
-pub struct Features(User);
+/// A device that the old program has remembered.
+pub struct Features {
+    device: RememberedDevice,
+    operator: String,
+}
 
 impl Features {
     pub async fn of(node: &Node) -> Self {
-        Self(node.register("early-adopter").await)
+        node.create_tenant(TENANT).await;
+        let (api, operator) = (node.api.for_tenant(TENANT), node.keys().operator);
+        let change = json!({ "settings": { "login": { "rememberMfaDays": 30 } } });
+        let request = node.api.request(Method::PATCH, &format!("/admin/tenants/{TENANT}"));
+        answer(request.bearer_auth(&operator).json(&change)).await.expect_ok(200);
+        let user = User::register(api, "early-adopter").await;
+        let device = RememberedDevice::of(&user, &mut user.enrol_app().await).await;
+        Self { device, operator }
     }
 
-    /// Tries them at every node.
-    pub async fn check(&self, nodes: &Nodes, leader: usize) {
-        let session = self.0.log_in().await;
-        for number in 1..=3 {
-            let session = session.at(nodes.cluster.node(number));
-            if nodes.is_upgraded() {
-                let has_notices = |status: &Status| {
-                    let ids = status.nodes("member");
-                    ids.iter().all(|id| status.warns(&format!("a notice of node {id}")))
-                };
-                nodes.cluster.status_when(number, "all send the new field", has_notices).await;
-                expect_available(&session).await;
-            } else {
-                expect_unavailable(&session, nodes.is_old(number), nodes.is_old(leader)).await;
-            }
+    /// Checks at every node that the rule applies from the agreement on, and not before.
+    pub async fn check(&self, nodes: &Nodes) {
+        let path = format!("/admin/tenants/{TENANT}/sign-out");
+        for node in nodes.cluster.nodes() {
+            let sign_out = node.api.request(Method::POST, &path).bearer_auth(&self.operator);
+            answer(sign_out).await.expect_ok(200);
+            let skips_factor = self.device.skips_factor(&node.api.for_tenant(TENANT)).await;
+            assert_eq!(skips_factor, !nodes.is_upgraded());
         }
     }
-}
-
-async fn profile(session: &Session) -> [Value; 3] {
-    let profile = session.me().await.expect_ok(200);
-    ["jobTitle", "lastName", "locale"].map(|field| profile.data()[field].clone())
-}
-
-async fn expect_available(session: &Session) {
-    session.put("/users/me", json!({ "jobTitle": "Pilot", "lastName": "B" })).await.expect_ok(200);
-    assert_eq!(profile(session).await, ["Pilot", "B", "es"]);
-    session.delete(NEW_ENDPOINT).await.expect_ok(200);
-    assert!(profile(session).await[0].is_null());
-}
-
-async fn expect_unavailable(session: &Session, is_old: bool, has_old_leader: bool) {
-    for name in ["B", "A"] {
-        session.put("/users/me", json!({ "lastName": name })).await.expect_ok(200);
-    }
-    let mut refusals = Vec::new();
-    if has_old_leader {
-        // The API ignores unknown fields.
-        session.put("/users/me", json!({ "jobTitle": "Pilot" })).await.expect_ok(200);
-    } else {
-        refusals
-            .push(session.put("/users/me", json!({ "jobTitle": "Pilot", "lastName": "B" })).await);
-    }
-    let command = session.delete(NEW_ENDPOINT).await;
-    if is_old || has_old_leader {
-        command.expect_error(404, "resource_not_found");
-    } else {
-        refusals.push(command);
-    }
-    for refusal in refusals {
-        let text = refusal.expect_error(503, "service_unavailable").text;
-        assert!(text.contains("finish the upgrade"), "{text}");
-        assert!(text.contains("cluster.max_data_version"), "{text}");
-    }
-    assert_eq!(profile(session).await, [Value::Null, "A".into(), Value::Null]);
 }

@@ -30,9 +30,6 @@ pub struct Options {
     /// The program of the last release
     #[arg(long, value_name = "PROGRAM")]
     from: PathBuf,
-    /// The later program, built with the patches in tests/fixtures [default: the present one]
-    #[arg(long, value_name = "PROGRAM")]
-    patched: Option<PathBuf>,
     /// Seed of the first run; it selects the order of the nodes and the requests
     #[arg(long, default_value_t = 1)]
     seed: u64,
@@ -43,12 +40,10 @@ pub struct Options {
 
 /// Runs the upgrades, and panics at the first violated guarantee.
 pub async fn run(options: &Options) {
-    let find = |path: &Path| -> &'static Path {
-        let found = path.canonicalize();
-        Box::leak(found.unwrap_or_else(|error| panic!("{}: {error}", path.display())).into())
-    };
-    let (old, new) =
-        (find(&options.from), options.patched.as_deref().map_or_else(program::janua, find));
+    let found = options.from.canonicalize();
+    let found = found.unwrap_or_else(|error| panic!("{}: {error}", options.from.display()));
+    let old: &'static Path = Box::leak(found.into_boxed_path());
+    let new = program::janua();
     for seed in options.seed..options.seed.saturating_add(options.runs) {
         let (started, issuer) = (Instant::now(), Issuer::start().await);
         let nodes = Nodes::start(old, new, &issuer).await;
@@ -56,11 +51,7 @@ pub async fn run(options: &Options) {
         let upgrade = Upgrade {
             tenants: Tenants::create(first).await,
             credentials: Credentials::issue(first, issuer).await,
-            features: if options.patched.is_some() {
-                Some(Features::of(first).await)
-            } else {
-                None
-            },
+            features: Features::of(first).await,
             budget: WriteBudget::unlimited(),
             random: SeededRandom::from_seed(seed),
             nodes,
@@ -74,8 +65,7 @@ struct Upgrade {
     nodes: Nodes,
     tenants: Tenants,
     credentials: Credentials,
-    /// `None` if the later program has no patches.
-    features: Option<Features>,
+    features: Features,
     budget: WriteBudget,
     random: SeededRandom,
 }
@@ -134,9 +124,7 @@ impl Upgrade {
         nodes.purge_log(leader).await;
         nodes.lead_at(leader).await;
         nodes.expect_agreed_version().await;
-        if let Some(features) = &self.features {
-            features.check(nodes, leader).await;
-        }
+        self.features.check(nodes).await;
         self.budget.set(WRITES_PER_STEP);
         self.tenants.move_next(nodes.cluster.node(follower)).await;
         self.credentials.check(nodes.cluster.node(follower)).await;

@@ -47,7 +47,7 @@ impl Nodes {
         Self { cluster, programs: [Program::Old; 3], old, new }
     }
 
-    pub fn is_old(&self, number: usize) -> bool {
+    fn is_old(&self, number: usize) -> bool {
         self.programs[number - 1] == Program::Old
     }
 
