@@ -134,8 +134,14 @@ fn each_cause_removes_the_keys_that_depend_on_it() {
     for (index, (cause, remaining)) in causes.into_iter().enumerate() {
         let mut world = new_world();
         let (name, description, none) = ("Robot".into(), String::new(), Permissions::default());
-        let role =
-            Role { id: CUSTOM, name, description, permissions: none.clone(), created: START };
+        let role = Role {
+            id: CUSTOM,
+            name,
+            description,
+            permissions: none.clone(),
+            created: START,
+            first_rename: None,
+        };
         world.act(acting(1), CreateRole { role }).expect("a role");
         let plain = Authority::User { user: user(2), organization: None, permissions: none };
         for (number, authority) in (1..).zip([plain, personal("content:read"), with_role(VIEWER)]) {

@@ -103,6 +103,7 @@ pub(crate) fn save_name(
         attributes: json::to_text(json!({ "displayName": name })),
         indexed: IndexedValues(vec![(IndexedAttribute::GroupName, name.to_lowercase())]),
         role: None,
+        named_role: None,
         version: before.as_ref().map_or(0, |group| group.version),
         created: before.as_ref().map_or(context.now, |group| group.created),
         modified: context.now,

@@ -3,7 +3,9 @@
 mod check;
 mod resources;
 
-pub use check::{DenialReason, PermissionCheck, PermissionResult};
+pub use check::{
+    DenialReason, HeldPermissions, PermissionCheck, PermissionQuery, PermissionResult,
+};
 use janua_actors::error::{Detail, RequestError};
 use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
@@ -172,6 +174,25 @@ impl<'a> Roles<'a> {
         }
     }
 
+    /// Returns the display names of roles, without those that were deleted.
+    pub async fn names(
+        self,
+        organization: OrganizationId,
+        ids: &[RoleId],
+    ) -> Result<Vec<(RoleId, String)>, RequestError> {
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        let mut names = Vec::new();
+        for &id in ids {
+            if let RoleId::System(role) = id {
+                names.push((id, role.title().into()));
+            } else if let Some((name, _)) = view.role_content(organization, id)? {
+                names.push((id, name));
+            }
+        }
+        Ok(names)
+    }
+
     /// Creates a role in the organization of the request.
     pub async fn create(self, context: &Context, new: NewRole) -> Result<RoleInfo, RequestError> {
         let (ms, random) = self.tenant.node().clock.id_bits();
@@ -181,6 +202,7 @@ impl<'a> Roles<'a> {
             description: new.description,
             permissions: new.permissions,
             created: Timestamp::from_unix_ms(ms),
+            first_rename: None,
         };
         let role = self.tenant.propose(context, CreateRole { role }).await?;
         Ok(RoleInfo::of_custom(role, 0))

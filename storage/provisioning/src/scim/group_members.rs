@@ -155,7 +155,7 @@ fn apply_some(
     changes: Vec<MemberChange>,
     pace: Pace,
 ) -> Result<Vec<MemberChange>, ApplyError> {
-    let default = default_role(&context.view(), scope)?;
+    let default = default_role(context, scope)?;
     let mut changes = changes.into_iter();
     let (mut added, mut removed) = (Vec::new(), Vec::new());
     while (pace == Pace::Atomic || context.has_room())
@@ -235,7 +235,7 @@ impl Job for GroupUpdate {
             return Ok(false);
         }
         let exists = context.contains::<Group>((scope, group))?;
-        let default = default_role(&context.view(), scope)?;
+        let default = default_role(context, scope)?;
         let after = self.after.map(|user| (scope, (group, user)));
         let members = context.view().list_after::<GroupMember>((scope, group), after, CHUNK)?;
         context.reads += members.len();

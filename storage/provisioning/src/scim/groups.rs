@@ -46,8 +46,8 @@ pub(super) fn save(
         before.as_ref().map_or(Ok(()), Group::require_unmanaged)?;
         admit(context, id, &data.name, before.is_none())?;
     }
-    let role =
-        GroupRoles::of(&context.view(), scope)?.find(&data.name, &data.indexed, before.as_ref());
+    let (role, named_role) =
+        GroupRoles::of(context, scope)?.find(&data.name, &data.indexed, before.as_ref());
     let is_same = before.as_ref().is_some_and(|before| {
         (before.role, &before.name, &before.attributes) == (role, &data.name, &data.attributes)
     });
@@ -57,6 +57,7 @@ pub(super) fn save(
     let group = Group {
         id,
         role,
+        named_role,
         name: data.name,
         description: before.as_ref().and_then(|group| group.description.clone()),
         source: before.as_ref().map_or(GroupSource::Scim, |group| group.source),

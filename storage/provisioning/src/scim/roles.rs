@@ -1,14 +1,15 @@
 //! Roles that groups assign.
+//!
+//! Invariant: a rename of a role changes the role of no existing group.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
-use janua_state::frame::view::View;
 use janua_state::identity::groups::{Group, IndexedValues, Scope, role_sources};
 use janua_state::identity::organizations::Member;
-use janua_state::identity::roles::{Role, RoleId, SystemRole, TenantRole};
+use janua_state::identity::roles::{Rename, Role, RoleId, SystemRole, TenantRole};
 
 /// The number of reads for which the search of a group in the mappings counts.
 const GROUP_READS: usize = 16;
@@ -18,59 +19,95 @@ const GROUP_READS: usize = 16;
 pub(super) struct GroupRoles {
     /// The `roleMapping` of the enabled connections.
     mapped: Vec<(String, RoleId)>,
-    named: Vec<(String, RoleId)>,
-    /// The keys and then the names of the tenant roles, each with the time of its creation.
-    of_tenant: Vec<(String, RoleId, Timestamp)>,
+    /// The custom roles, the system roles, and the keys and then the names of the tenant roles.
+    named: Vec<RoleName>,
+    /// The data version of the entry.
+    version: u16,
+}
+
+/// A name by which a group receives a role.
+struct RoleName {
+    name: String,
+    role: RoleId,
+    /// The time of creation, for a tenant role.
+    since: Option<Timestamp>,
+    first_rename: Option<Rename>,
 }
 
 fn normalize(name: &str) -> String {
     name.trim().to_lowercase()
 }
 
+impl RoleName {
+    fn new(name: &str, role: RoleId) -> Self {
+        Self { name: normalize(name), role, since: None, first_rename: None }
+    }
+
+    /// True if an existing group that keeps its `name` receives the role.
+    ///
+    /// Invariant: a tenant role reaches no older group, unless that group is renamed or mapped to it.
+    fn reaches(&self, group: &Group, name: &str) -> bool {
+        let has_name = match &self.first_rename {
+            // The group may be older than the role, or than data version 2, and then has no `named_role` yet.
+            Some(rename) => group.modified < rename.time && normalize(&rename.former_name) == name,
+            None => self.name == name,
+        };
+        has_name
+            && self.since.is_none_or(|since| group.role == Some(self.role) || group.created > since)
+    }
+}
+
 impl GroupRoles {
-    pub(super) fn of(view: &View<'_>, scope: Scope) -> Result<Self, StorageError> {
+    pub(super) fn of(context: &ApplyContext<'_, '_>, scope: Scope) -> Result<Self, StorageError> {
         let Scope::Organization(organization) = scope else { return Ok(Self::default()) };
-        let custom = view.list::<Role>(organization)?;
-        let custom = custom.iter().map(|role| (normalize(&role.name), RoleId::Custom(role.id)));
+        let view = context.view();
+        let custom = view.list::<Role>(organization)?.into_iter().map(|role| RoleName {
+            first_rename: role.first_rename,
+            ..RoleName::new(&role.name, RoleId::Custom(role.id))
+        });
         let system = SystemRole::ALL.into_iter().flat_map(|role| {
-            [role.name(), role.title()].map(|name| (normalize(name), RoleId::System(role)))
+            [role.name(), role.title()].map(|name| RoleName::new(name, RoleId::System(role)))
         });
         let connections = view.enabled_connections(organization)?;
         let mapped = connections.iter().flat_map(|connection| &connection.role_mapping);
         let mapped = mapped.map(|(group, role)| (normalize(group), *role)).collect();
         let roles = view.list::<TenantRole>(())?;
-        let keys = roles.iter().map(|role| (normalize(role.key.as_str()), role.id(), role.created));
-        let names = roles.iter().map(|role| (normalize(&role.name), role.id(), role.created));
-        Ok(Self {
-            mapped,
-            named: custom.chain(system).collect(),
-            of_tenant: keys.chain(names).collect(),
-        })
+        let keys = roles.iter().map(|role| RoleName {
+            since: Some(role.created),
+            ..RoleName::new(role.key.as_str(), role.id())
+        });
+        let names = roles.iter().map(|role| RoleName {
+            since: Some(role.created),
+            first_rename: role.first_rename.clone(),
+            ..RoleName::new(&role.name, role.id())
+        });
+        let named = custom.chain(system).chain(keys).chain(names).collect();
+        Ok(Self { mapped, named, version: context.version()? })
     }
 
-    /// The role that is mapped to the name or the `externalId` of a group, else the role with its name. No group makes
-    /// its members owners.
-    ///
-    /// Invariant: a tenant role reaches no older group, unless that group is renamed or mapped to it.
+    /// The `role` and the `named_role` of a group. A mapping of its name or `externalId` comes before the role with its
+    /// name. No group makes its members owners.
     pub(super) fn find(
         &self,
         name: &str,
         indexed: &IndexedValues,
         before: Option<&Group>,
-    ) -> Option<RoleId> {
+    ) -> (Option<RoleId>, Option<RoleId>) {
         let (name, id) = (normalize(name), indexed.group_external_id().map(normalize));
         let mapped = self.mapped.iter().find(|(key, _)| *key == name || Some(key) == id.as_ref());
-        if let Some((_, role)) = mapped.or_else(|| self.named.iter().find(|(key, _)| *key == name))
-        {
-            return Some(*role).filter(|role| *role != RoleId::OWNER);
-        }
-        let unchanged = before.filter(|group| normalize(&group.name) == name);
-        let found = self.of_tenant.iter().find(|(key, role, created)| {
-            *key == name
-                && unchanged
-                    .is_none_or(|group| group.role == Some(*role) || group.created > *created)
-        });
-        found.map(|(_, role, _)| *role)
+        let named = self.find_by_name(&name, before);
+        let role = mapped.map(|(_, role)| *role).or(named).filter(|role| *role != RoleId::OWNER);
+        (role, named.filter(|_| self.version >= 2))
+    }
+
+    /// A group that keeps its name keeps its role. Another role can only replace a deleted one.
+    fn find_by_name(&self, name: &str, before: Option<&Group>) -> Option<RoleId> {
+        let Some(group) = before.filter(|group| normalize(&group.name) == name) else {
+            return self.named.iter().find(|one| one.name == name).map(|one| one.role);
+        };
+        let kept = self.named.iter().find(|one| Some(one.role) == group.named_role);
+        let found = kept.or_else(|| self.named.iter().find(|one| one.reaches(group, name)));
+        found.map(|one| one.role).or(group.named_role)
     }
 }
 
@@ -94,12 +131,13 @@ pub(crate) fn mapping_changed(
     groups: &[Group],
 ) -> Result<(), StorageError> {
     let scope = Scope::Organization(organization);
-    let assignable = GroupRoles::of(&context.view(), scope)?;
+    let assignable = GroupRoles::of(context, scope)?;
     for group in groups {
         context.reads += GROUP_READS + group.read_cost();
-        let role = assignable.find(&group.name, &group.indexed, Some(group));
+        let (role, named_role) = assignable.find(&group.name, &group.indexed, Some(group));
         if role != group.role {
-            context.put::<Group>((scope, group.id), &Group { role, ..group.clone() })?;
+            context
+                .put::<Group>((scope, group.id), &Group { role, named_role, ..group.clone() })?;
         }
     }
     Ok(())

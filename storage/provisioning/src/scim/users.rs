@@ -163,7 +163,7 @@ pub(super) fn create(
         }
         context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
     } else if let Scope::Organization(organization) = scope {
-        let default = default_role(&context.view(), scope)?;
+        let default = default_role(context, scope)?;
         let sources = RoleSources { default, ..RoleSources::default() };
         Member::from_sources(organization, profile.id, sources, context.now)
             .add(context, &profile)?;

@@ -191,14 +191,14 @@ fn groups_assign_the_roles_with_their_names() {
     let id = CustomRoleId::new(1, 1);
     let permissions = [Permission::new("content:write")].into_iter().collect();
     let (name, description) = ("Editors".into(), String::new());
-    let role = Role { id, name, description, permissions, created: START };
+    let role = Role { id, name, description, permissions, created: START, first_rename: None };
     world.propose_in(acting(1), 1, CreateRole { role }).expect("a role");
     let editor = RoleId::Custom(id);
     world.provision_user(2);
     let roles = |world: &World| world.membership(2).expect("a member").roles().collect::<Vec<_>>();
     let member = RoleId::System(SystemRole::Member);
     world.save_group(None, "editors", &[2], &[]);
-    assert_eq!(roles(&world), [member, editor]);
+    assert_eq!(roles(&world), [editor]);
     world.save_group(Some(1), "Administrator", &[], &[]);
     assert_eq!(roles(&world), [RoleId::System(SystemRole::Admin)]);
     world.save_group(Some(2), "owner", &[], &[]);

@@ -2,6 +2,7 @@
 
 mod authority;
 mod escapes;
+mod narrow_roles;
 mod people;
 mod role_sources;
 mod saml;

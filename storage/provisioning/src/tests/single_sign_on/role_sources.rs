@@ -25,7 +25,7 @@ pub(super) fn creation(number: u8, name: &str) -> Write {
     Write { changes: vec![Change::CreateUser { id: user(number), data, may_register: true }] }
 }
 
-trait RoleSourcesSteps {
+pub(super) trait RoleSourcesSteps {
     /// Alice is user 5. A directory has created her.
     fn with_mapping(entries: &[(&str, RoleId)]) -> Self;
     /// Writes the only group, whose `externalId` is `A1`, with or without Alice.
@@ -100,20 +100,28 @@ fn a_demotion_by_hand_holds_until_the_groups_give_the_role_anew() {
 fn a_custom_role_that_is_added_by_hand_outlasts_its_group_and_ends_with_its_deletion() {
     let mut world = World::with_mapping(&[]);
     let (id, name, description) = (CustomRoleId::new(1, 1), "Editors".into(), String::new());
-    let role = Role { id, name, description, permissions: Default::default(), created: START };
+    let role = Role {
+        id,
+        name,
+        description,
+        permissions: Default::default(),
+        created: START,
+        first_rename: None,
+    };
     world.set_up(1, CreateRole { role });
-    let further = |world: &World| {
-        world.get::<Member>((organization(1), user(5))).expect("a member").further_roles
+    let custom = |world: &World| {
+        let member = world.get::<Member>((organization(1), user(5))).expect("a member");
+        member.roles().filter(|role| !role.is_system()).collect::<Vec<_>>()
     };
     world.set_up(1, AssignRole { role: RoleId::Custom(id), user: user(5) });
     for has_alice in [true, false, true] {
         world.push_group("Editors", has_alice);
-        assert_eq!(further(&world), [RoleId::Custom(id)]);
+        assert_eq!(custom(&world), [RoleId::Custom(id)]);
     }
     world.set_up(1, DeleteRole { id });
     world.sweep();
     world.map(&[("IT", ADMIN)]);
-    assert_eq!(further(&world), []);
+    assert_eq!(custom(&world), []);
 }
 
 #[test]

@@ -37,7 +37,7 @@ impl Command for RecordTestLogin {
             Ok(mut account) => {
                 connection.check_address(context, &mut account)?;
                 let result = if account.email_verified {
-                    TestResult::Accepted(connection.role(&context.view(), &account.groups)?)
+                    TestResult::Accepted(connection.role(context, &account.groups)?)
                 } else {
                     TestResult::AddressRejected
                 };

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use janua_base::codec::Since;
 use janua_base::ids::{LdapConnectionId, OrganizationId, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::timestamp::Timestamp;
@@ -100,6 +101,9 @@ pub struct Group {
     pub indexed: IndexedValues,
     /// The role that its members have.
     pub role: Option<RoleId>,
+    /// The role that its name has matched. It applies without a mapping, also after a rename of that role.
+    #[serde(with = "Since::<2>")]
+    pub named_role: Option<RoleId>,
     /// The number of changes.
     pub version: u32,
     /// Time of creation.

@@ -89,7 +89,7 @@ impl Remapping {
     ) -> Result<Position, ApplyError> {
         let (organization, scope) = (self.organization, Scope::Organization(self.organization));
         let connections = context.view().enabled_connections(organization)?;
-        let default = roles::default_role(&context.view(), scope)?;
+        let default = roles::default_role(context, scope)?;
         let key = after.map(|user| (organization, user));
         let members = context.view().list_after::<Member>(organization, key, CHUNK)?;
         if members.is_empty() {
@@ -101,7 +101,7 @@ impl Remapping {
             }
             context.reads += member.sources.logins.len();
             let sources = RoleSources {
-                logins: single_sign_on::remap(&context.view(), &connections, &member)?,
+                logins: single_sign_on::remap(context, &connections, &member)?,
                 ..roles::role_sources(context, &member)?
             };
             member.set_group_roles(context, sources, default)?;

@@ -7,35 +7,45 @@ use janua_base::error::StorageError;
 
 use super::Scope;
 use crate::frame::context::ApplyContext;
-use crate::frame::view::View;
 use crate::identity::organizations::{Member, RoleSources};
 use crate::identity::roles::RoleId;
 
-/// The `defaultRole` of the first enabled connection, unless it was deleted.
-pub fn default_role(view: &View<'_>, scope: Scope) -> Result<Option<RoleId>, StorageError> {
+/// The `defaultRole` of the first enabled connection; `viewer` if it was deleted.
+pub fn default_role(
+    context: &ApplyContext<'_, '_>,
+    scope: Scope,
+) -> Result<Option<RoleId>, StorageError> {
     let Scope::Organization(organization) = scope else { return Ok(None) };
+    let view = context.view();
     let Some(first) = view.enabled_connections(organization)?.into_iter().next() else {
         return Ok(None);
     };
-    let role = first.default_role;
-    Ok(view.has_role(organization, role)?.then_some(role))
+    if context.version()? < 2 {
+        return first.default_role_v1(&view);
+    }
+    view.role_or_viewer(organization, first.default_role).map(Some)
 }
 
-/// The sources of a member with the roles of their present groups.
+/// The sources of a member with the roles of their present groups. If all these roles were deleted, they give `viewer`.
 pub fn role_sources(
     context: &mut ApplyContext<'_, '_>,
     member: &Member,
 ) -> Result<RoleSources, StorageError> {
     let (view, organization) = (context.view(), member.organization);
     let (mut scim, mut reads) = (Vec::new(), 4 + member.further_roles.len());
+    let mut has_role = false;
     for group in view.scim_groups_of(Scope::Organization(organization), member.user)? {
         let group = group?;
         reads += group.read_cost();
+        has_role |= group.role.is_some();
         if let Some(role) = group.role.filter(|role| !scim.contains(role))
             && view.has_role(organization, role)?
         {
             scim.push(role);
         }
+    }
+    if has_role && scim.is_empty() && context.version()? >= 2 {
+        scim.push(RoleId::VIEWER);
     }
     context.reads += reads;
     Ok(RoleSources { scim, ..member.sources.clone() })

@@ -3,6 +3,8 @@
 //! Invariant: a member cannot undo a demotion, although a login makes the person a member again. It survives leaving,
 //! a change of the email address, and the deletion of the account.
 
+use std::collections::BTreeSet;
+
 use janua_base::encryption::mac;
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
@@ -12,6 +14,7 @@ use super::role_sources::rank;
 use super::{LoginGroup, Member};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::Profile;
 
@@ -29,6 +32,43 @@ impl Record for RetainedDemotion {
     const OF_ORGANIZATION: bool = true;
     /// The organization, and the keyed digest of an email address or a user id.
     type Key<'a> = (OrganizationId, [u8; 32]);
+}
+
+impl RetainedDemotion {
+    /// Removes the parts that are a promotion for the returning member. Custom roles have no order, so their
+    /// permissions decide. The role `admin` never returns.
+    fn drop_promotion(&mut self, view: &View<'_>, member: &Member) -> Result<(), StorageError> {
+        let Some(manual) = self.by_hand else { return Ok(()) };
+        let known = view.known_permissions()?;
+        let permissions = |role| {
+            let holder = Member::new(member.organization, member.user, role, member.joined);
+            view.grants(&holder).map(|grants| BTreeSet::from_iter(grants.expand(&known)))
+        };
+        let held = permissions(manual)?;
+        let overruled = self.overruled.iter().map(|group| group.role);
+        let mut lost = Vec::new();
+        for role in member.roles().chain(overruled).collect::<BTreeSet<_>>() {
+            let is_lower = if role.is_system() && manual.is_system() {
+                role < manual
+            } else {
+                let given = permissions(role)?;
+                given.is_subset(&held) && given != held
+            };
+            if role != manual && !is_lower {
+                lost.push(role);
+            }
+        }
+        self.overruled.retain(|group| lost.contains(&group.role));
+        if lost.is_empty() || manual == RoleId::System(SystemRole::Admin) {
+            self.by_hand = None;
+        }
+        Ok(())
+    }
+
+    /// Data version 1 compares only the ranks of the main roles.
+    fn drop_promotion_v1(&mut self, member: &Member) {
+        self.by_hand.take_if(|role| rank(*role) >= rank(member.role));
+    }
 }
 
 /// The random key of an organization's digests. No response contains it, and it ends with the organization.
@@ -101,7 +141,7 @@ impl Member {
         Ok(())
     }
 
-    /// Continues the demotion of an earlier membership. The role from then returns only instead of a higher one.
+    /// Continues the demotion of an earlier membership.
     pub(super) fn resume_demotion(
         &mut self,
         context: &mut ApplyContext<'_, '_>,
@@ -116,13 +156,17 @@ impl Member {
                 found = found.or(Some(retained));
             }
         }
-        let Some(retained) = found else { return Ok(()) };
+        let Some(mut retained) = found else { return Ok(()) };
+        if context.version()? < 2 {
+            retained.drop_promotion_v1(self);
+        } else {
+            retained.drop_promotion(&context.view(), self)?;
+        }
         let mut sources = self.sources.clone();
-        if let Some(role) = retained.by_hand.filter(|role| rank(*role) < rank(self.role))
+        if let Some(role) = retained.by_hand
             && sources.by_hand.or(sources.invitation).is_none()
         {
-            let exists = context.view().has_role(self.organization, role)?;
-            sources.by_hand = Some(if exists { role } else { RoleId::System(SystemRole::Viewer) });
+            sources.by_hand = Some(context.view().role_or_viewer(self.organization, role)?);
         }
         sources.overruled.extend(retained.overruled.iter().map(|group| group.role));
         sources.logins.extend(

@@ -21,7 +21,7 @@ use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::view::View;
-use crate::identity::roles::{Role, RoleId, SystemRole};
+use crate::identity::roles::{Role, RoleId};
 use crate::identity::users::{Profile, User};
 use crate::identity::{linked_accounts, sessions};
 
@@ -33,8 +33,7 @@ impl Member {
         sources: RoleSources,
         joined: Timestamp,
     ) -> Self {
-        Self::new(organization, user, RoleId::System(SystemRole::Viewer), joined)
-            .with_sources(sources)
+        Self::new(organization, user, RoleId::VIEWER, joined).with_sources(sources)
     }
 
     /// Adds the user to the organization, and ends an invitation of the address.
@@ -280,6 +279,15 @@ impl View<'_> {
     /// True if a role exists in an organization.
     pub fn has_role(&self, organization: OrganizationId, id: RoleId) -> Result<bool, StorageError> {
         Ok(id.is_system() || self.role_content(organization, id)?.is_some())
+    }
+
+    /// The role itself, or `viewer` if it was deleted.
+    pub(crate) fn role_or_viewer(
+        &self,
+        organization: OrganizationId,
+        id: RoleId,
+    ) -> Result<RoleId, StorageError> {
+        Ok(if self.has_role(organization, id)? { id } else { RoleId::VIEWER })
     }
 
     /// A custom role of an organization; `None` if it does not exist.

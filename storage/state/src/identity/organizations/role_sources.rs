@@ -1,6 +1,6 @@
 //! Sources of the roles of a member.
 //!
-//! Invariant: each writer changes only its own source, and [`Member::with_sources`] alone computes the roles. A login
+//! Invariant: each writer changes only its own source, and [`Member::with_fallback`] alone computes the roles. A login
 //! therefore takes no role away that a directory or a person has given.
 
 use super::{Member, RoleSources};
@@ -20,10 +20,16 @@ impl RoleSources {
         logins.filter_map(|groups| Some(groups.first()?.role))
     }
 
-    /// The roles of groups that can be the main role. A custom role of a SCIM group is always a further one.
+    /// The roles of groups that compete for the main role. A custom role of a SCIM group replaces only the default role.
     fn main_of_groups(&self) -> impl Iterator<Item = RoleId> {
         let system = self.scim.iter().copied().filter(|role| role.is_system());
         system.chain(self.of_logins())
+    }
+
+    /// In data version 1, a manual role overrules only higher roles, and no custom role of a SCIM group.
+    fn overruled_by_v1(&self, role: RoleId) -> impl Iterator<Item = RoleId> {
+        let given = self.main_of_groups().chain(self.logins.iter().map(|group| group.role));
+        given.filter(move |other| rank(*other) > rank(role))
     }
 }
 
@@ -36,8 +42,19 @@ pub(super) fn rank(role: RoleId) -> (SystemRole, bool) {
 }
 
 impl Member {
-    /// The same member with the roles of these sources. The highest role is the main one; other custom roles are added.
-    pub(crate) fn with_sources(&self, mut sources: RoleSources) -> Self {
+    /// The same member with the roles of these sources. The default role applies only if no source gives a role.
+    pub(crate) fn with_sources(&self, sources: RoleSources) -> Self {
+        let of_group = sources.scim.iter().copied().find(|role| !sources.overruled.contains(role));
+        self.with_fallback(of_group.or(sources.default), sources)
+    }
+
+    /// Data version 1 adds the default role to the custom roles of SCIM groups.
+    fn with_sources_v1(&self, sources: RoleSources) -> Self {
+        self.with_fallback(sources.default, sources)
+    }
+
+    /// Computes the roles. The main one is the highest competing role, else `fallback`. Other custom roles are added.
+    fn with_fallback(&self, fallback: Option<RoleId>, mut sources: RoleSources) -> Self {
         let overruled = sources.of_groups().filter(|role| sources.overruled.contains(role));
         sources.overruled = overruled.collect();
         let is_valid = |role: &RoleId| !sources.overruled.contains(role);
@@ -45,7 +62,7 @@ impl Member {
         // The last one of equal roles counts.
         let candidates = sources.main_of_groups().filter(is_valid).chain(assigned);
         let highest = candidates.max_by_key(|role| rank(*role));
-        let role = highest.or(sources.default).unwrap_or(RoleId::System(SystemRole::Member));
+        let role = highest.or(fallback).unwrap_or(RoleId::System(SystemRole::Member));
         let mut further_roles = Vec::new();
         let others = sources.further.iter().copied().chain(assigned);
         let of_groups = sources.scim.iter().copied().chain(sources.of_logins());
@@ -57,14 +74,16 @@ impl Member {
         Self { role, further_roles, sources, ..self.clone() }
     }
 
-    /// The same member with a main role that is set by hand. It overrules the higher roles that groups give now.
-    pub(crate) fn with_main_role(&self, role: RoleId) -> Self {
+    /// The same member with a main role that is set by hand. It overrules all other roles that groups give now.
+    pub(crate) fn with_main_role(&self, role: RoleId, version: u16) -> Self {
         let mut sources = self.sources.clone();
         (sources.by_hand, sources.invitation) = (Some(role), None);
         sources.further.retain(|other| *other != role);
-        let given =
-            self.sources.main_of_groups().chain(self.sources.logins.iter().map(|one| one.role));
-        sources.overruled.extend(given.filter(|one| rank(*one) > rank(role)));
+        if version < 2 {
+            sources.overruled.extend(self.sources.overruled_by_v1(role));
+        } else {
+            sources.overruled.extend(self.sources.of_groups().filter(|other| *other != role));
+        }
         self.with_sources(sources)
     }
 
@@ -72,7 +91,7 @@ impl Member {
     pub(crate) fn with_further_role(&self, role: RoleId) -> Self {
         let mut sources = self.sources.clone();
         sources.further.push(role);
-        self.with_sources(sources)
+        self.with_fallback(Some(self.role), sources)
     }
 
     /// The same member without a role, whatever its source. Without another source, a member who loses the main role
@@ -85,9 +104,9 @@ impl Member {
             source.take_if(|held| *held == role);
         }
         if self.role == role && sources.by_hand.or(sources.invitation).is_none() {
-            sources.by_hand = Some(RoleId::System(SystemRole::Viewer));
+            sources.by_hand = Some(RoleId::VIEWER);
         }
-        self.with_sources(sources)
+        self.with_fallback(Some(self.role), sources)
     }
 
     /// Stores other roles of groups. `default` is the present default role, if there is one.
@@ -100,8 +119,12 @@ impl Member {
         if sources == self.sources {
             return Ok(());
         }
-        let changed =
-            self.with_sources(RoleSources { default: default.or(sources.default), ..sources });
+        let sources = RoleSources { default: default.or(sources.default), ..sources };
+        let changed = if context.version()? < 2 {
+            self.with_sources_v1(sources)
+        } else {
+            self.with_sources(sources)
+        };
         Ok(changed.replace(context, self)?)
     }
 }

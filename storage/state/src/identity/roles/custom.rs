@@ -3,7 +3,7 @@
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::records::is_same_name;
+use super::records::{Rename, is_same_name};
 use super::{
     CREATED, CustomRoleId, DELETED, Role, RoleId, SystemRole, TenantRole, UPDATED,
     require_grantable, require_known,
@@ -175,8 +175,10 @@ impl Command for UpdateRole {
         if let Some(permissions) = &mut self.permissions {
             require_known(context, permissions)?;
         }
+        let name = self.name.unwrap_or_else(|| before.name.clone());
         let role = Role {
-            name: self.name.unwrap_or(before.name),
+            first_rename: before.first_rename.or(Rename::between(context, &before.name, &name)?),
+            name,
             description: self.description.unwrap_or(before.description),
             permissions: self.permissions.unwrap_or(before.permissions),
             ..before

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{InvalidId, OrganizationId, UserId};
 use janua_base::key_part::KeyPart;
@@ -203,6 +204,9 @@ impl RoleId {
     /// The role `owner`.
     pub const OWNER: Self = Self::System(SystemRole::Owner);
 
+    /// The role `viewer`, which replaces a deleted role.
+    pub const VIEWER: Self = Self::System(SystemRole::Viewer);
+
     /// True for a system role. All others can be further roles of a member.
     pub const fn is_system(self) -> bool {
         matches!(self, Self::System(_))
@@ -218,6 +222,25 @@ impl RoleId {
     }
 }
 
+/// A change of a role's name. The new name gives the role to no existing SCIM group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rename {
+    pub former_name: String,
+    pub time: Timestamp,
+}
+
+impl Rename {
+    /// The change from one name to another, if they differ. Data version 1 stores none.
+    pub(super) fn between(
+        context: &ApplyContext<'_, '_>,
+        former: &str,
+        name: &str,
+    ) -> Result<Option<Self>, StorageError> {
+        let is_stored = former != name && context.version()? >= 2;
+        Ok(is_stored.then(|| Self { former_name: former.into(), time: context.now }))
+    }
+}
+
 /// A role that an organization has created.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Role {
@@ -229,6 +252,8 @@ pub struct Role {
     pub permissions: Permissions,
     /// Time of creation.
     pub created: Timestamp,
+    #[serde(with = "Since::<2>")]
+    pub first_rename: Option<Rename>,
 }
 
 impl Record for Role {
@@ -253,6 +278,8 @@ pub struct TenantRole {
     pub permissions: Permissions,
     /// Time of creation.
     pub created: Timestamp,
+    #[serde(with = "Since::<2>")]
+    pub first_rename: Option<Rename>,
 }
 
 impl Record for TenantRole {

@@ -124,6 +124,10 @@ impl Connection {
         context: &ApplyContext<'_, '_>,
     ) -> Result<(), StorageError> {
         self.role_mapping.clear();
+        if context.version()? >= 2 {
+            self.default_role =
+                context.view().role_or_viewer(self.organization, self.default_role)?;
+        }
         let definitions = context.view().definitions()?;
         let of_members = Grants::of_role(SystemRole::Member, &definitions);
         let is_basic = match self.default_role {

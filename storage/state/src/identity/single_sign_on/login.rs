@@ -30,7 +30,7 @@ pub(crate) fn enabled_connection(
 
 /// The groups of a member's logins, with the roles that these connections map to them now.
 pub(crate) fn remap(
-    view: &View<'_>,
+    context: &ApplyContext<'_, '_>,
     connections: &[Connection],
     member: &Member,
 ) -> Result<Vec<LoginGroup>, StorageError> {
@@ -38,10 +38,8 @@ pub(crate) fn remap(
     for login in member.sources.logins.chunk_by(|one, next| one.connection == next.connection) {
         let id = login.first().map(|group| group.connection);
         if let Some(connection) = connections.iter().find(|one| Some(one.id) == id) {
-            groups.extend(
-                connection
-                    .mapped_groups(view, |name| login.iter().any(|group| group.name == *name))?,
-            );
+            let has_group = |name: &String| login.iter().any(|group| group.name == *name);
+            groups.extend(connection.mapped_groups(context, has_group)?);
         }
     }
     Ok(groups)
@@ -59,37 +57,53 @@ impl Connection {
         Ok(())
     }
 
-    /// The entries of the mapping with a group of the user. An entry whose role was deleted does not count.
+    /// The entries of the mapping with a group of the user. Those with a deleted role give `viewer`, and count only
+    /// if there is no other one.
     fn mapped_groups(
         &self,
-        view: &View<'_>,
+        context: &ApplyContext<'_, '_>,
         has_group: impl Fn(&String) -> bool,
     ) -> Result<Vec<LoginGroup>, StorageError> {
-        let mut groups = Vec::new();
-        for (name, role) in self.role_mapping.iter().filter(|(name, _)| has_group(name)) {
-            if view.has_role(self.organization, *role)? {
-                groups.push(LoginGroup { connection: self.id, name: name.clone(), role: *role });
-            }
+        let (mut groups, mut deleted) = (Vec::new(), Vec::new());
+        for (name, mapped) in self.role_mapping.iter().filter(|(name, _)| has_group(name)) {
+            let role = context.view().role_or_viewer(self.organization, *mapped)?;
+            let list = if role == *mapped { &mut groups } else { &mut deleted };
+            list.push(LoginGroup { connection: self.id, name: name.clone(), role });
         }
-        Ok(groups)
+        Ok(if groups.is_empty() && context.version()? >= 2 { deleted } else { groups })
     }
 
-    /// The default role; `member` if it was deleted.
-    fn existing_default_role(&self, view: &View<'_>) -> Result<RoleId, StorageError> {
-        let exists = view.has_role(self.organization, self.default_role)?;
-        Ok(if exists { self.default_role } else { RoleId::System(SystemRole::Member) })
+    /// The default role; `viewer` if it was deleted.
+    fn existing_default_role(
+        &self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<RoleId, StorageError> {
+        let view = context.view();
+        if context.version()? < 2 {
+            return Ok(self.default_role_v1(&view)?.unwrap_or(RoleId::System(SystemRole::Member)));
+        }
+        view.role_or_viewer(self.organization, self.default_role)
+    }
+
+    /// Data version 1 ignores a deleted default role.
+    pub(crate) fn default_role_v1(&self, view: &View<'_>) -> Result<Option<RoleId>, StorageError> {
+        Ok(view.has_role(self.organization, self.default_role)?.then_some(self.default_role))
     }
 
     /// The role with which a user with these groups joins.
-    pub(crate) fn role(&self, view: &View<'_>, groups: &[String]) -> Result<RoleId, StorageError> {
-        let mapped = self.mapped_groups(view, |name| groups.contains(name))?;
-        mapped.first().map_or_else(|| self.existing_default_role(view), |group| Ok(group.role))
+    pub(crate) fn role(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        groups: &[String],
+    ) -> Result<RoleId, StorageError> {
+        let mapped = self.mapped_groups(context, |name| groups.contains(name))?;
+        mapped.first().map_or_else(|| self.existing_default_role(context), |group| Ok(group.role))
     }
 
     /// The sources with the groups of a login. If the provider has omitted groups, those of the last login count too.
     fn sources_after(
         &self,
-        view: &View<'_>,
+        context: &ApplyContext<'_, '_>,
         mut sources: RoleSources,
         account: &Account,
     ) -> Result<RoleSources, StorageError> {
@@ -99,7 +113,7 @@ impl Connection {
             account.groups.contains(name)
                 || (account.has_more_groups && last.iter().any(|group| group.name == *name))
         };
-        sources.logins.extend(self.mapped_groups(view, has_group)?);
+        sources.logins.extend(self.mapped_groups(context, has_group)?);
         sources.logins.sort_by_key(|group| group.connection);
         Ok(sources)
     }
@@ -123,16 +137,16 @@ impl Connection {
     ) -> Result<(), ApplyError> {
         let organization = organizations::find(context, self.organization)?;
         let (view, profile) = (context.view(), &user.profile);
-        let default = Some(self.existing_default_role(&view)?);
+        let default = Some(self.existing_default_role(context)?);
         if let Some(member) = view.get::<Member>((organization.id, profile.id))? {
             if account.has_more_groups && self.saml().is_some() {
                 return Ok(());
             }
-            let sources = self.sources_after(&view, member.sources.clone(), account)?;
+            let sources = self.sources_after(context, member.sources.clone(), account)?;
             return member.set_group_roles(context, sources, default);
         }
         let sources = RoleSources { default, ..RoleSources::default() };
-        let sources = self.sources_after(&view, sources, account)?;
+        let sources = self.sources_after(context, sources, account)?;
         if let Some(invitation) = view.invitation_for(user, organization.id, context.now)? {
             return invitation.accept_at_login(context, profile, sources);
         }
