@@ -108,6 +108,12 @@ async fn a_tenant_role_reaches_mapped_groups_and_new_ones_with_its_name() {
     visitor.submit("/ui/sign-in", &[("email", &owner.email), ("password", &owner.password)]).await;
     visitor.go_to(&format!("{form}?user={}", acme.alice)).await;
     visitor.expect_text(r#"value="books""#);
+    let assignment = json!({ "userId": owner.id });
+    owner.session.post("/roles/role_books/members", assignment).await.expect_ok(200);
+    for list in ["/ui/organization/members", "/ui/organizations"] {
+        visitor.go_to(list).await;
+        visitor.expect_text("Owner, Accountant");
+    }
 
     acme.node.manage(Method::DELETE, "/tenant/roles/books", Value::Null).await.expect_http(200);
     acme.change(json!({ "roleMapping": { "Finance": "books", "IT": "admin" } })).await;

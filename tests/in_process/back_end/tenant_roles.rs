@@ -51,6 +51,10 @@ async fn a_tenant_role_is_in_lists_checks_and_tokens_until_it_is_deleted() {
             .await,
     );
     assert_eq!(product.check(bob, BILLING, None).await, "role_books");
+    let listed = product.column("~/members?role=books", "members", "roles").await;
+    assert_eq!(listed, json!([["viewer", "books"]]));
+    let of_bob = format!("/organizations?userId={}", bob.id);
+    assert_eq!(product.column(&of_bob, "organizations", "userRoles").await, listed);
     let unassign = format!("DELETE /roles/role_books/members/{}", bob.id);
     data(product.send(&alice.token, &unassign, Value::Null).await);
     assert_eq!(product.check(bob, BILLING, None).await, "insufficient_privileges");

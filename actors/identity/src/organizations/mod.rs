@@ -54,6 +54,8 @@ pub struct OrganizationInfo {
 pub struct MembershipInfo {
     /// The main role.
     pub role: RoleId,
+    /// The main role, and then the further ones.
+    pub roles: Vec<RoleId>,
     /// Every permission that a role grants or that was granted directly.
     pub permissions: Vec<Permission>,
 }
@@ -77,8 +79,10 @@ impl MembershipInfo {
         member: &Member,
         known: &[Permission],
     ) -> Result<Self, StorageError> {
+        let effective = view.effective_member(member)?;
         Ok(Self {
-            role: view.effective_member(member)?.role,
+            role: effective.role,
+            roles: effective.roles().collect(),
             permissions: view.grants(member)?.expand(known),
         })
     }

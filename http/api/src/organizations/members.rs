@@ -126,7 +126,8 @@ pub struct AddMemberRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct MemberRoleRequest {
-    /// Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
+    /// Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role. It overrules all roles that groups
+    /// give now.
     #[garde(dive)]
     role: Option<Role>,
     /// Permissions that no role grants. They replace the previous ones.
@@ -171,6 +172,9 @@ pub struct Member {
     /// Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
     #[schema(example = "member")]
     role: String,
+    /// Every role of the member: the main role, and then the additional ones.
+    #[schema(example = json!(["member"]))]
+    roles: Vec<String>,
     /// Every permission that a role grants or that was granted directly.
     #[schema(value_type = Vec<String>, example = json!(["content:read", "content:write"]))]
     permissions: Vec<Permission>,
@@ -194,6 +198,7 @@ impl From<MemberInfo> for Member {
             last_name: user.profile.last_name,
             avatar: user.profile.avatar,
             role: member.role.name(),
+            roles: member.roles().map(RoleId::name).collect(),
             permissions,
             status: if is_suspended { UserStatus::Suspended } else { user.status.into() },
             joined_at: member.joined,

@@ -199,6 +199,9 @@ pub struct OrganizationSummary {
     /// Role of the current user or of `userId`: a system role, or the id of a custom role. `null` without a user.
     #[schema(example = "owner")]
     user_role: Option<String>,
+    /// Every role of that user: the main role, and then the additional ones. `null` without a user.
+    #[schema(example = json!(["owner"]))]
+    user_roles: Option<Vec<String>>,
     /// Every permission of that user in the organization. `null` without a user.
     #[schema(value_type = Option<Vec<String>>, example = json!(["members:read", "content:read"]))]
     user_permissions: Option<Vec<Permission>>,
@@ -214,6 +217,8 @@ pub struct OrganizationSummary {
 impl From<OrganizationInfo> for OrganizationSummary {
     fn from(info: OrganizationInfo) -> Self {
         let OrganizationInfo { organization, member_count, membership, .. } = info;
+        let roles =
+            membership.as_ref().map(|one| one.roles.iter().map(|role| role.name()).collect());
         let (role, permissions) = membership.map(|one| (one.role.name(), one.permissions)).unzip();
         Self {
             server_fields: ServerFields::of(&organization),
@@ -223,6 +228,7 @@ impl From<OrganizationInfo> for OrganizationSummary {
             logo: organization.logo,
             plan: organization.plan,
             user_role: role,
+            user_roles: roles,
             user_permissions: permissions,
             created_at: organization.created,
             member_count,

@@ -64,6 +64,11 @@ impl MembersPage<'_> {
         let role = self.roles.iter().find(|role| role.id == *id);
         role_title(&self.page.t, *id, role.map_or("", |role| role.title.as_str()))
     }
+
+    /// Returns the display names of all roles of a member.
+    fn role_titles(&self, member: &Member) -> String {
+        member.roles().map(|id| self.role_title(&id)).collect::<Vec<_>>().join(", ")
+    }
 }
 
 /// A role that a member can have.

@@ -83,7 +83,7 @@ struct OrganizationsPage<'a> {
 struct OrganizationRow {
     id: String,
     name: String,
-    role: String,
+    roles: String,
     members: String,
     /// Address of its page.
     address: String,
@@ -158,15 +158,13 @@ async fn render(
     let mut organizations = Vec::new();
     for info in found {
         let id = info.organization.id;
-        let role = match info.membership.map(|membership| membership.role) {
-            Some(role) if !role.is_system() => Roles::of(&caller.tenant).get(id, role).await?.name,
-            Some(role) => role_title(t, role, "").to_owned(),
-            None => String::new(),
-        };
+        let held = info.membership.map(|membership| membership.roles).unwrap_or_default();
+        let names = Roles::of(&caller.tenant).names(id, &held).await?;
+        let titles: Vec<_> = names.iter().map(|(role, name)| role_title(t, *role, name)).collect();
         organizations.push(OrganizationRow {
             id: id.to_string(),
             name: info.organization.name,
-            role,
+            roles: titles.join(", "),
             members: count(&t.organization_members, info.member_count as usize),
             address: page.frame.flow.with(members::PATH, &format!("organization={id}")),
             is_selected: is_only || caller.active.session.organization == Some(id),

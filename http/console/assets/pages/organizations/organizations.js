@@ -142,7 +142,11 @@ function Members({ organization: { id: orgId }, params: { search, role, cursor }
         filters: ['search', 'role'],
         columns: [
           { label: t('Member'), cell: (member) => person(member, link(`users/${member.id}`)) },
-          { label: t('Role'), cell: (member) => roleName(member.role, roles) },
+          {
+            label: t('Role'),
+            // During an upgrade, a node of 0.2.0 sends only the main role.
+            cell: (member) => (member.roles ?? [member.role]).map((role) => html`<div>${roleName(role, roles)}</div>`),
+          },
           {
             label: t('Status'),
             cell: (member) =>

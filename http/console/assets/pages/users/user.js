@@ -53,7 +53,7 @@ const ORGANIZATION_COLUMNS = [
     label: t('Organization'),
     cell: ({ id, name, slug }) => subject({ name, detail: slug, icon: 'building', href: link(`organizations/${id}`) }),
   },
-  { label: t('Role'), cell: ({ userRole }) => roleName(userRole ?? '') },
+  { label: t('Role'), cell: ({ userRoles }) => userRoles?.map((role) => roleName(role)).join(', ') },
 ];
 
 /** @param {PageProps} props */

@@ -14,7 +14,8 @@ use crate::table::{self, Column, text};
 const COLUMNS: &[Column] = &[
     ("ID", |member| text(&member["id"])),
     ("EMAIL", crate::commands::users::login_name),
-    ("ROLE", |member| text(&member["role"])),
+    // A node of 0.2.0 sends only the main role.
+    ("ROLE", |member| member.get("roles").map_or_else(|| text(&member["role"]), table::joined)),
     ("STATUS", |member| text(&member["status"])),
     ("NAME", full_name),
 ];

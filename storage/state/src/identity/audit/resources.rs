@@ -96,7 +96,7 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
     Ok(Some(snapshot))
 }
 
-/// `roles` and `directPermissions` are additional. A copy computes `permissions` from them after a role has changed.
+/// `directPermissions` is additional. A copy computes `permissions` from it and `roles` after a role has changed.
 fn member(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(key) = event.organization.zip(event.user) else { return Ok(None) };
     let Some(member) = view.get::<Member>(key)? else { return Ok(None) };
