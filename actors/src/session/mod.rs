@@ -21,7 +21,7 @@ use janua_state::identity::users::{Activity, RecordActivity, Status, User};
 
 pub use self::browser::{MAX_COOKIE_LIFETIME, SessionCookie, parse_cookie};
 pub(crate) use self::registry::SessionActors;
-pub use self::rights::PresentRights;
+pub use self::rights::{PresentRights, SessionRights};
 pub use self::tokens::{LoggedIn, Tokens};
 pub(crate) use self::watch::serve_watcher;
 pub use self::watch::{SessionKey, SessionWatch};

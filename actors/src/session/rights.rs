@@ -1,15 +1,22 @@
-//! The present rights of a session, for an application that reads them from its access token.
+//! The present rights of a session, for an application that holds its access token or its refresh token.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use janua_base::dependencies;
+use janua_base::ids::OrganizationId;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::Rejection;
+use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations::Organization;
 use janua_state::identity::organizations::access::SessionRequest;
-use janua_state::identity::sessions::Claims;
+use janua_state::identity::sessions::{Claims, Session, TokenUse};
 
+use super::{ActiveSession, Usage};
 use crate::error::RequestError;
 use crate::runtime::SessionCaller;
+use crate::tenant::TenantRef;
 
 /// The rights that a refresh would give to a session.
 pub struct PresentRights {
@@ -17,6 +24,82 @@ pub struct PresentRights {
     pub organization: Option<Organization>,
     /// A token with these rights, if the presented one has others.
     pub access_token: Option<String>,
+}
+
+/// All rights of a session in one organization, with a token for them.
+pub struct SessionRights {
+    pub active: Arc<ActiveSession>,
+    /// The organization in which the session acts.
+    pub organization: Option<Organization>,
+    /// The permissions in that organization, also if they are too long for the token.
+    pub permissions: Vec<Permission>,
+    pub access_token: String,
+    /// Expiry of the access token.
+    pub expires: Timestamp,
+}
+
+impl TenantRef {
+    /// Checks the session of a refresh token for an authenticated server, and rotates nothing.
+    ///
+    /// Invariant: with a `named` organization, the rights are of that one or of none. The application selects its data by it.
+    ///
+    /// Decision: a confidential client needs no rotation (RFC 9700 §4.14.2). Only its refreshes detect a stolen token.
+    ///
+    /// # Errors
+    /// `InvalidToken` for a replaced token, the rejections of an ended session, and those of [`SessionCaller::present_rights`].
+    pub async fn session_rights(
+        &self,
+        token: &Secret,
+        named: Option<OrganizationId>,
+        address: IpAddr,
+    ) -> Result<SessionRights, RequestError> {
+        let (token, now) = (self.refresh_token(token)?.presented(), self.node().clock.now());
+        let stored = self.view(&self.read().await?).session_of_token(&token)?;
+        if stored.token_use(&token, None, now) == TokenUse::Reused {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let active = self.check(token.user, token.session, Usage::Activity).await?;
+        let mut session = active.session.clone();
+        if named.is_some() {
+            if active.restriction.is_some() && active.restriction != named {
+                return Err(Rejection::RestrictedSession.into());
+            }
+            (session.organization, session.is_personal) = (named, false);
+        }
+        let expires = now.after_ms(self.settings().await?.tokens.access_ttl * 1000);
+        let (mut claims, mut organization) =
+            self.present_claims(&session, address, expires).await?;
+        if named.is_some() && claims.organization != named {
+            session.is_personal = true;
+            (claims, organization) = self.present_claims(&session, address, expires).await?;
+        }
+        let permissions =
+            claims.grants.expand(&self.view(&self.read().await?).known_permissions()?);
+        let access_token = self.access_token(&claims, false).await?;
+        Ok(SessionRights {
+            active,
+            organization,
+            permissions,
+            access_token,
+            expires: claims.expires,
+        })
+    }
+
+    /// Reads the claims that a refresh from this IP address would give, and the organization that they name.
+    async fn present_claims(
+        &self,
+        session: &Session,
+        address: IpAddr,
+        expires: Timestamp,
+    ) -> Result<(Claims, Option<Organization>), RequestError> {
+        let records = self.read().await?;
+        let (view, clock) = (self.view(&records), &self.node().clock);
+        let request = SessionRequest { session, address: Some(address), now: clock.now() };
+        session.require_login_rules(&view, request.now)?;
+        let claims = Claims::until(&view, request, expires, clock.random())?;
+        let organization = claims.organization.map(|id| view.get::<Organization>(id));
+        Ok((claims, organization.transpose()?.flatten()))
+    }
 }
 
 impl SessionCaller {
@@ -35,15 +118,7 @@ impl SessionCaller {
     ) -> Result<PresentRights, RequestError> {
         let (tenant, session) = (&self.tenant, &self.active.session);
         let expires = self.token_expires.ok_or(Rejection::InvalidToken)?;
-        let (claims, organization) = {
-            let records = tenant.read().await?;
-            let (view, clock) = (tenant.view(&records), &tenant.node().clock);
-            let request = SessionRequest { session, address: Some(address), now: clock.now() };
-            session.require_login_rules(&view, request.now)?;
-            let claims = Claims::until(&view, request, expires, clock.random())?;
-            let organization = claims.organization.map(|id| view.get::<Organization>(id));
-            (claims, organization.transpose()?.flatten())
-        };
+        let (claims, organization) = tenant.present_claims(session, address, expires).await?;
         if tenant.has_claims(token, &claims).await? {
             return Ok(PresentRights { organization, access_token: None });
         }

@@ -4,6 +4,7 @@ use garde::Validate;
 use http::StatusCode;
 use janua_actors::error::RequestError;
 use janua_actors::session::Tokens;
+use janua_actors::tenant::TenantRef;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -20,7 +21,9 @@ use janua_http::response::pagination::{ListId, PageInfo};
 use janua_http::response::serialize;
 use janua_http::streams::{event_stream, session_stream};
 use janua_http::types::fields::{FieldValue, Token};
-use janua_http::types::resources::{CheckedSession, CurrentUser, OwnSessions, Session};
+use janua_http::types::resources::{
+    CheckedSession, CurrentUser, OwnSessions, Session, SessionWithRights,
+};
 use janua_identity::sessions::Sessions;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -74,6 +77,21 @@ pub fn capability() -> Capability {
             .describes("Check the current session, and get its present rights")
             .errors(&[Code::ReauthenticationRequired, Code::SsoRequired])
             .errors(RESTRICTED_SESSION),
+        post("/sessions/check", Access::Public, Limit::Api, check)
+            .with_impersonation(true)
+            .describes("With a secret key, get the present rights of a refresh token's session; the token stays valid")
+            .reads()
+            .counted_for(CountedFor::Session)
+            .errors(&[
+                Code::InsufficientPermissions,
+                Code::OrganizationNotFound,
+                Code::SessionRevoked,
+                Code::SessionExpired,
+                Code::AccountSuspended,
+                Code::ReauthenticationRequired,
+                Code::SsoRequired,
+            ])
+            .errors(RESTRICTED_SESSION),
         get("/sessions/current/stream", Access::Session, Limit::Api, stream)
             .describes("Receive an event when the current session ends (server-sent events)")
             .without_activity()
@@ -105,6 +123,24 @@ pub struct LogOutRequest {
     #[garde(skip)]
     #[schema(example = "rt_1_…")]
     refresh_token: Option<String>,
+    /// The `Idempotency-Key` with which you refresh that token. The logout then also works after a lost response to the refresh.
+    #[garde(length(chars, max = 255))]
+    #[schema(max_length = 255, example = "8e03978e-40d5-43e8-bc93-6894a57f9324")]
+    refresh_key: Option<String>,
+}
+
+/// Request to check the session of a refresh token.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "refreshToken": "rt_1_…" })))]
+pub struct CheckSessionRequest {
+    /// Latest refresh token of the session.
+    #[garde(dive)]
+    refresh_token: Token,
+    /// The organization to act in; by default that of the session. The response never names another one.
+    #[garde(length(chars, max = 100))]
+    #[schema(max_length = 100, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    organization_id: Option<String>,
 }
 
 async fn refresh(
@@ -112,12 +148,33 @@ async fn refresh(
     Json(body): Json<RefreshTokenRequest>,
 ) -> Result<Data<SessionTokens>, Error> {
     let token = body.refresh_token.value()?;
-    let tenant = call.tenant_of(&token, Purpose::RefreshToken).await?;
-    if let Some(application) = call.caller.api_key.as_ref().and_then(|it| it.key.application) {
-        tenant.require_token_of(application, &token).await?;
-    }
-    let tokens = tenant.refresh(&call.context(), &token).await?;
+    let tokens = issuer_of(&call, &token).await?.refresh(&call.context(), &token).await?;
     Ok(Data(tokens.into()))
+}
+
+async fn check(
+    call: Call,
+    Json(body): Json<CheckSessionRequest>,
+) -> Result<SessionWithRights, Error> {
+    // Otherwise the thief of a token would obtain access tokens without the rotation that detects the theft.
+    if !call.caller.is_server() {
+        let message = "Only a server may do this; send a secret key as X-API-Key: jsk_…";
+        return Err(Error::new(Code::InsufficientPermissions, message));
+    }
+    let token = body.refresh_token.value()?;
+    let named = body.organization_id.map(|id| id.parse().map_err(|_| Code::OrganizationNotFound));
+    let tenant = issuer_of(&call, &token).await?;
+    let rights = tenant.session_rights(&token, named.transpose()?, call.client).await?;
+    Ok(SessionWithRights(CurrentUser(rights.active.clone(), tenant.node().clock.now()), rights))
+}
+
+/// Returns the tenant of a refresh token. The key of an application accepts only the tokens of that application.
+async fn issuer_of(call: &Call, token: &Secret) -> Result<TenantRef, Error> {
+    let tenant = call.tenant_of(token, Purpose::RefreshToken).await?;
+    if let Some(application) = call.caller.api_key.as_ref().and_then(|it| it.key.application) {
+        tenant.require_token_of(application, token).await?;
+    }
+    Ok(tenant)
 }
 
 const LOGGED_OUT: Done = Done("Logged out successfully");
@@ -130,7 +187,9 @@ async fn log_out(
         Some(token) => {
             let token = Secret::given(&token);
             let tenant = call.tenant_of(&token, Purpose::RefreshToken).await?;
-            Sessions::of(&tenant).log_out(&call.context(), &token).await?;
+            Sessions::of(&tenant)
+                .log_out(&call.context(), &token, body.refresh_key.as_deref())
+                .await?;
         }
         None => {
             let caller = call.authenticate().await;

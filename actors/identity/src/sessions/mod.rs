@@ -63,7 +63,12 @@ impl<'a> Sessions<'a> {
     ///
     /// `refresh_key` is the `Idempotency-Key` of the token's refresh. Its holder can repeat that refresh at any time, so
     /// the replaced token then stands for its successor.
-    pub async fn log_out(self, context: &Context, token: &Secret, refresh_key: Option<&str>) -> Result<(), RequestError> {
+    pub async fn log_out(
+        self,
+        context: &Context,
+        token: &Secret,
+        refresh_key: Option<&str>,
+    ) -> Result<(), RequestError> {
         let given = self.tenant.refresh_token(token)?;
         let refresh_key = refresh_key.map(|key| SecretHash::of(key).0);
         let logged_out = self.tenant.propose_with(context, async {

@@ -1,7 +1,10 @@
-//! The response to the check of an application's session. Like `CurrentUser`, it is serialized in this crate for speed.
+//! The responses to the checks of an application's session. Like `CurrentUser`, they are serialized in this crate for speed.
 
 use http::StatusCode;
-use janua_actors::session::PresentRights;
+use janua_actors::session::{PresentRights, SessionRights};
+use janua_base::timestamp::Timestamp;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::organizations::Organization;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -26,6 +29,27 @@ struct CurrentSession<'a> {
     access_token: Option<String>,
 }
 
+/// 200 with the user and all rights of a session in one organization.
+pub struct SessionWithRights(pub CurrentUser, pub SessionRights);
+
+/// A session with all its present rights in one organization.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+struct SessionCheck<'a> {
+    /// Profile of the user.
+    user: Profile<'a>,
+    /// Organization in which the session acts; `null` if there is none, or if it does not admit the session.
+    organization: Option<SessionOrganization>,
+    /// All permissions of the user in that organization, also if they are too long for the token.
+    #[schema(value_type = Vec<String>, example = json!(["content:read"]))]
+    permissions: Vec<Permission>,
+    /// New access token with the present claims.
+    #[schema(example = "eyJhbGciOiJFUzI1NiIs…")]
+    access_token: String,
+    /// Expiry time of the access token.
+    expires_at: Timestamp,
+}
+
 /// The organization in which a session acts.
 #[derive(Serialize, ToSchema)]
 struct SessionOrganization {
@@ -40,19 +64,39 @@ struct SessionOrganization {
     slug: String,
 }
 
+impl From<Organization> for SessionOrganization {
+    fn from(Organization { id, name, slug, .. }: Organization) -> Self {
+        Self { id: id.to_string(), name, slug }
+    }
+}
+
 impl Output for CheckedSession {
     fn respond(self) -> Result<Response, Error> {
         let Self(user, PresentRights { organization, access_token }) = self;
-        let organization = organization.map(|it| SessionOrganization {
-            id: it.id.to_string(),
-            name: it.name,
-            slug: it.slug,
-        });
+        let organization = organization.map(SessionOrganization::from);
         let session = CurrentSession { user: user.profile(), organization, access_token };
         envelope(StatusCode::OK, None, Some(session))
     }
 
     fn describe(schemas: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
         Data::<CurrentSession<'static>>::describe(schemas)
+    }
+}
+
+impl Output for SessionWithRights {
+    fn respond(self) -> Result<Response, Error> {
+        let Self(user, rights) = self;
+        let check = SessionCheck {
+            user: user.profile(),
+            organization: rights.organization.map(SessionOrganization::from),
+            permissions: rights.permissions,
+            access_token: rights.access_token,
+            expires_at: rights.expires,
+        };
+        envelope(StatusCode::OK, None, Some(check))
+    }
+
+    fn describe(schemas: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
+        Data::<SessionCheck<'static>>::describe(schemas)
     }
 }

@@ -97,12 +97,7 @@ impl Refresh {
     }
 
     fn token_use(&self, session: &Session, now: Timestamp) -> TokenUse {
-        TokenUse::of(
-            &self.presented.hashes,
-            (&session.token, &session.rotation),
-            self.idempotency_key,
-            now,
-        )
+        session.token_use(&self.presented, self.idempotency_key, now)
     }
 }
 
@@ -187,9 +182,7 @@ pub(super) fn session_to_log_out(
     token: &PresentedToken,
 ) -> Result<Session, ApplyError> {
     let session = live_session(context, token)?;
-    if TokenUse::of(&token.hashes, (&session.token, &session.rotation), None, context.now)
-        == TokenUse::Reused
-    {
+    if session.token_use(token, None, context.now) == TokenUse::Reused {
         return revoke_reused(context, &session);
     }
     Ok(session)

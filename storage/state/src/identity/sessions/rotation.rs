@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use janua_base::refresh_token::TokenHashes;
+use janua_base::refresh_token::{PresentedToken, TokenHashes};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 
@@ -73,6 +73,16 @@ impl Rotation {
 }
 
 impl Session {
+    /// Compares one of the session's refresh tokens with the current one; see [`TokenUse::of`].
+    pub fn token_use(
+        &self,
+        token: &PresentedToken,
+        idempotency_key: Option<[u8; 32]>,
+        now: Timestamp,
+    ) -> TokenUse {
+        TokenUse::of(&token.hashes, (&self.token, &self.rotation), idempotency_key, now)
+    }
+
     /// Records that a refresh token of the session, or of one of its families, was used again.
     pub fn record_reuse(&self, context: &mut ApplyContext<'_, '_>) {
         let detected = PendingEvent::new(REUSE_DETECTED, self.user);
