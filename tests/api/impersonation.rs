@@ -15,12 +15,14 @@ use serde_json::{Value, json};
 const DENIED: &str = "impersonation_not_allowed";
 
 /// The reviewed exceptions from the rule that an impersonated session may send exactly the requests that change nothing.
-const EXCEPTIONS: [&str; 16] = [
+const EXCEPTIONS: [&str; 18] = [
     "GET /users/me/export",
     "GET /ui/data/export",
     "POST /auth/refresh",
     "POST /auth/logout",
     "POST /auth/oauth/exchange",
+    "POST /sessions/check",
+    "POST /users/{userId}/permissions/list",
     "POST /organizations/{orgId}/switch",
     "POST /ui/account",
     "POST /ui/organizations",

@@ -13,11 +13,12 @@ use serde_json::{Value, json};
 use super::{PAGE, connected, id, parameter, scene, sign_in};
 
 /// The endpoints outside an organization that a restricted session may call.
-const PERMITTED: [&str; 9] = [
+const PERMITTED: [&str; 10] = [
     "GET /users/me",
     "GET /sessions/current",
     "GET /permissions",
     "POST /users/{userId}/permissions/check",
+    "POST /users/{userId}/permissions/list",
     "POST /organizations/{orgId}/leave",
     "POST /organizations/{orgId}/switch",
     "POST /ui/account",

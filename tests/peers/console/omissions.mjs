@@ -20,7 +20,9 @@ export const OMISSIONS = {
     'POST /audit/events',
     'POST /claims/preview',
     'POST /clients/{clientId}/access/check',
+    'POST /sessions/check',
     'POST /users/{userId}/permissions/check',
+    'POST /users/{userId}/permissions/list',
     'POST /webhooks/verify',
   ],
   'The console sends it from a form that appears only in a certain state. Another test of the console submits that form.': [

@@ -1,5 +1,6 @@
-//! Permission checks for applications. A check reads the membership, the custom roles and one resource grant of a user.
+//! Permission checks for applications. A check reads the membership, the custom roles and the named resource grants of a user.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use janua_actors::error::RequestError;
@@ -27,6 +28,24 @@ pub struct PermissionCheck {
     /// The resource whose grant counts too.
     pub resource: Option<String>,
     pub permissions: Vec<Permission>,
+}
+
+/// Request for all permissions of a user in an organization.
+#[derive(Debug, Clone)]
+pub struct PermissionQuery {
+    pub user: UserId,
+    /// The organization. A user in exactly one may omit it.
+    pub organization: Option<OrganizationId>,
+    /// The resources whose grants are listed too.
+    pub resources: Vec<String>,
+}
+
+/// The permissions of a user, without wildcards.
+#[derive(Debug, Default)]
+pub struct HeldPermissions {
+    pub in_organization: Vec<Permission>,
+    /// The further permissions for each resource that has a grant.
+    pub by_resource: BTreeMap<String, Vec<Permission>>,
 }
 
 /// Result for one permission: its source, or the reason for which the user does not have it.
@@ -58,6 +77,69 @@ impl Roles<'_> {
         check: PermissionCheck,
     ) -> Result<Vec<PermissionResult>, RequestError> {
         let PermissionCheck { user, organization, resource, permissions } = check;
+        let member = self.checked_member(caller, address, user, organization).await?;
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        let for_resource = match (&member, &resource) {
+            (Some(member), Some(resource)) => view.resource_grant(member, resource)?,
+            _ => None,
+        };
+        let for_resource = for_resource.map(|grant| grant.permissions).unwrap_or_default();
+        let is_suspended = member.as_ref().is_some_and(|member| member.is_suspended);
+        let definitions = view.definitions()?;
+        let grants = member.map(|member| view.grants(&member)).transpose()?;
+        let check = |permission: Permission| {
+            let result = match &grants {
+                _ if is_suspended => Err(DenialReason::AccountSuspended),
+                None => Err(DenialReason::NotAMember),
+                Some(_) if !definitions.is_known(&permission) => {
+                    Err(DenialReason::UnknownPermission)
+                }
+                Some(_) if for_resource.covers(&permission) => Ok(Source::Resource),
+                Some(grants) => {
+                    grants.source(&permission).ok_or(DenialReason::InsufficientPrivileges)
+                }
+            };
+            (permission, result)
+        };
+        Ok(permissions.into_iter().map(check).collect())
+    }
+
+    /// Lists the permissions that [`Self::check_permissions`] would grant, for the same callers.
+    pub async fn list_permissions(
+        self,
+        caller: Option<&SessionCaller>,
+        address: IpAddr,
+        query: PermissionQuery,
+    ) -> Result<HeldPermissions, RequestError> {
+        let PermissionQuery { user, organization, resources } = query;
+        let member = self.checked_member(caller, address, user, organization).await?;
+        let Some(member) = member.filter(|member| !member.is_suspended) else {
+            return Ok(HeldPermissions::default());
+        };
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        let grants = view.grants(&member)?;
+        let (in_organization, others): (Vec<_>, Vec<_>) =
+            view.known_permissions()?.iter().cloned().partition(|one| grants.include(one));
+        let mut by_resource = BTreeMap::new();
+        for resource in resources {
+            if let Some(grant) = view.resource_grant(&member, &resource)? {
+                let added = others.iter().filter(|one| grant.permissions.covers(one));
+                by_resource.insert(resource, added.cloned().collect());
+            }
+        }
+        Ok(HeldPermissions { in_organization, by_resource })
+    }
+
+    /// Reads the membership that a check concerns, if the caller may check it. It is suspended if its account is.
+    async fn checked_member(
+        &self,
+        caller: Option<&SessionCaller>,
+        address: IpAddr,
+        user: UserId,
+        organization: Option<OrganizationId>,
+    ) -> Result<Option<Member>, RequestError> {
         let is_own = caller.is_some_and(|caller| caller.user() == user);
         let organization = match caller {
             Some(caller) if !is_own => {
@@ -103,28 +185,10 @@ impl Roles<'_> {
                 None,
             )?;
         }
-        let for_resource = match (&member, &resource) {
-            (Some(member), Some(resource)) => view.resource_grant(member, resource)?,
-            _ => None,
-        };
-        let for_resource = for_resource.map(|grant| grant.permissions).unwrap_or_default();
-        let definitions = view.definitions()?;
-        let grants = member.map(|member| view.grants(&member)).transpose()?;
-        let check = |permission: Permission| {
-            let result = match &grants {
-                _ if is_suspended => Err(DenialReason::AccountSuspended),
-                None => Err(DenialReason::NotAMember),
-                Some(_) if !definitions.is_known(&permission) => {
-                    Err(DenialReason::UnknownPermission)
-                }
-                Some(_) if for_resource.covers(&permission) => Ok(Source::Resource),
-                Some(grants) => {
-                    grants.source(&permission).ok_or(DenialReason::InsufficientPrivileges)
-                }
-            };
-            (permission, result)
-        };
-        Ok(permissions.into_iter().map(check).collect())
+        Ok(member.map(|mut member| {
+            member.is_suspended = is_suspended;
+            member
+        }))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Roles of an organization, the permission catalogue and permission checks.
 
+mod checks;
 mod permissions;
 mod resources;
 mod tenant_roles;
@@ -7,21 +8,15 @@ mod tenant_roles;
 use garde::Validate;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::checks::ForUser;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use janua_http::error::{Code, Error, IN_ORGANIZATION};
-use janua_http::limits::visitors::CountedFor;
+use janua_http::error::{Code, Error};
 use janua_http::openapi::Tag;
-use janua_http::pipeline::access;
 use janua_http::request::input::{Empty, Json};
-use janua_http::request::json;
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::types::fields::{self, FieldValue, NonEmptyPermissions, Permissions, RequiredName};
-use janua_identity::roles::{
-    NewRole, PermissionCheck, PermissionResult, RoleChanges, RoleInfo, Roles,
-};
+use janua_http::types::fields::{self, FieldValue, Permissions, RequiredName};
+use janua_identity::roles::{NewRole, RoleChanges, RoleInfo, Roles};
 use janua_state::frame::permission::Permission;
-use janua_state::identity::roles::{RoleId, Source};
+use janua_state::identity::roles::RoleId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -31,7 +26,6 @@ const READ_ROLES: &Permission = &Permission::new("roles:read");
 const WRITE_ROLES: &Permission = &Permission::new("roles:write");
 const READ: Access = Access::Organization(READ_ROLES);
 const WRITE: Access = Access::Organization(WRITE_ROLES);
-const CHECK: Access = Access::SessionOr(&Permission::new("users:read"));
 
 /// OpenAPI tag of these endpoints.
 const TAG: Tag = Tag {
@@ -42,8 +36,13 @@ const TAG: Tag = Tag {
 
 /// The endpoints for roles and permissions.
 pub fn capability() -> Capability {
-    let all =
-        [endpoints(), permissions::endpoints(), resources::endpoints(), tenant_roles::endpoints()];
+    let all = [
+        endpoints(),
+        checks::endpoints(),
+        permissions::endpoints(),
+        resources::endpoints(),
+        tenant_roles::endpoints(),
+    ];
     Capability::new(all.into_iter().flatten().collect())
         .with_tag(TAG)
         .with_section::<permissions::PermissionSection>()
@@ -74,13 +73,6 @@ fn endpoints() -> Vec<Endpoint> {
         delete("/roles/{roleId}/members/{userId}", WRITE, Limit::Api, unassign)
             .describes("Take a role from a member; a member without a main role becomes a viewer")
             .errors(&[Code::LastOwner]),
-        post("/users/{userId}/permissions/check", CHECK, Limit::Api, check)
-            .describes("Check permissions of the current user, or of another one with `users:read`")
-            .reads()
-            .token_check()
-            .counted_for(CountedFor::Session)
-            .allows_restricted_session()
-            .errors(IN_ORGANIZATION),
     ]
 }
 
@@ -133,29 +125,6 @@ async fn unassign(call: Call, _: Empty) -> Result<Data<Member>, Error> {
     Ok(Data(Roles::of(call.tenant()?).unassign(&call.context(), role, user).await?.into()))
 }
 
-async fn check(
-    call: Call,
-    Json(body): Json<CheckPermissionsRequest>,
-) -> Result<ForUser<Data<CheckedPermissions>>, Error> {
-    let CheckContext { organization_id, resource_id } = body.context.unwrap_or_default();
-    let organization = match organization_id {
-        Some(id) => Some(id.parse().map_err(|_| Error::from(Code::OrganizationNotFound))?),
-        None => access::organization_header(&call.headers)?,
-    };
-    let permissions = body.permissions.value()?;
-    let check = PermissionCheck {
-        user: call.parameter("userId")?,
-        organization,
-        resource: resource_id,
-        permissions: permissions.iter().cloned().collect(),
-    };
-    let caller = call.session().ok();
-    let user = caller.map_or(check.user, |caller| caller.user());
-    let results = Roles::of(call.tenant()?).check_permissions(caller, call.client, check).await?;
-    let results = results.into_iter().map(CheckedPermission::from).collect();
-    Ok(ForUser(Data(CheckedPermissions { results }), user.to_string()))
-}
-
 /// Request to create a role.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
@@ -198,33 +167,6 @@ pub struct AssignRoleRequest {
     /// Id of the member who receives the role.
     #[garde(dive)]
     user_id: fields::UserId,
-}
-
-/// Request to check permissions.
-#[derive(Default, Deserialize, Validate, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct CheckPermissionsRequest {
-    /// Permissions to check, such as `members:write`.
-    #[garde(dive)]
-    permissions: NonEmptyPermissions,
-    /// Organization and resource for which the permissions are checked.
-    #[serde(default, deserialize_with = "json::object")]
-    #[garde(dive)]
-    context: Option<CheckContext>,
-}
-
-/// Context of a permission check.
-#[derive(Default, Deserialize, Validate, ToSchema)]
-#[serde(rename_all = "camelCase", default)]
-pub struct CheckContext {
-    /// The organization. The default is `X-Organization-ID`, then the organization of the session.
-    #[garde(length(chars, max = 100))]
-    #[schema(max_length = 100, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    organization_id: Option<String>,
-    /// A resource of the application. The permissions that the user has for it count too.
-    #[garde(length(chars, max = 256))]
-    #[schema(max_length = 256, example = "project-42")]
-    resource_id: Option<String>,
 }
 
 /// A list of roles.
@@ -270,31 +212,6 @@ pub struct Role {
     managed_by: Option<String>,
 }
 
-/// Results of a permission check, in the order of the request.
-#[derive(Serialize, ToSchema)]
-pub struct CheckedPermissions {
-    /// One result for each checked permission.
-    results: Vec<CheckedPermission>,
-}
-
-/// Result for one permission.
-#[derive(Serialize, ToSchema)]
-pub struct CheckedPermission {
-    /// The permission that was checked.
-    #[schema(value_type = String, example = "users:read")]
-    permission: Permission,
-    /// True if the user has the permission.
-    granted: bool,
-    /// The granting role, `direct` or `resource`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, example = "role_admin")]
-    source: Option<String>,
-    /// `insufficient_privileges`, `not_a_member`, `unknown_permission` or `account_suspended`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, example = "insufficient_privileges")]
-    reason: Option<&'static str>,
-}
-
 impl From<RoleInfo> for Role {
     fn from(role: RoleInfo) -> Self {
         let is_tenant_role = matches!(role.id, RoleId::Tenant(..));
@@ -309,17 +226,5 @@ impl From<RoleInfo> for Role {
             member_count: Some(role.member_count),
             managed_by: None,
         }
-    }
-}
-
-impl From<PermissionResult> for CheckedPermission {
-    fn from((permission, result): PermissionResult) -> Self {
-        let source = result.ok().map(|source| match source {
-            Source::Role(role) => role.to_string(),
-            Source::Direct => "direct".into(),
-            Source::Resource => "resource".into(),
-        });
-        let reason = result.err().map(|reason| reason.name());
-        Self { permission, granted: result.is_ok(), source, reason }
     }
 }
