@@ -10,6 +10,8 @@ use crate::error::{Detail, Error};
 
 /// Header with the API key.
 pub const API_KEY: HeaderName = HeaderName::from_static("x-api-key");
+/// Header with a secret key that only selects the tenant, and authenticates the stated address of a visitor.
+pub const APPLICATION_KEY: HeaderName = HeaderName::from_static("x-janua-application-key");
 /// Header with the id or slug of the tenant.
 pub const TENANT_ID: HeaderName = HeaderName::from_static("x-tenant-id");
 
@@ -64,12 +66,22 @@ pub fn has_no_credentials(headers: &HeaderMap) -> bool {
 fn shown(headers: &HeaderMap) -> Result<(Option<&str>, Option<&str>), Error> {
     let bearer = single(headers, &AUTHORIZATION)?.and_then(bearer);
     let api_key = single(headers, &API_KEY)?.filter(|key| *key != PLACEHOLDER_KEY);
-    Ok((bearer, api_key))
+    match (api_key, single(headers, &APPLICATION_KEY)?) {
+        (Some(_), Some(_)) => {
+            let detail =
+                Detail::new("X-Janua-Application-Key", "cannot be combined with X-API-Key");
+            Err(Error::invalid(vec![detail]))
+        }
+        (api_key, application_key) => Ok((bearer, api_key.or(application_key))),
+    }
 }
 
 /// Returns the single value of a header. Several values are rejected, because two readers could
 /// choose different ones.
-fn single<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Result<Option<&'a str>, Error> {
+pub(crate) fn single<'a>(
+    headers: &'a HeaderMap,
+    name: &HeaderName,
+) -> Result<Option<&'a str>, Error> {
     let mut values = headers.get_all(name).iter();
     let Some(value) = values.next() else { return Ok(None) };
     let text = value.to_str().ok().filter(|_| values.next().is_none());

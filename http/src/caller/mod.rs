@@ -32,7 +32,7 @@ use janua_state::frame::permission::Permission;
 
 use self::claims::API_KEY;
 pub use self::claims::Claims;
-pub(crate) use self::claims::TENANT_ID;
+pub(crate) use self::claims::{APPLICATION_KEY, TENANT_ID, single};
 pub use self::client::{Client, ClientRequest};
 pub use self::console::ConsoleCookie;
 pub(crate) use self::operator::has_local_token;
@@ -379,7 +379,9 @@ pub fn access_token(headers: &HeaderMap) -> Option<&str> {
 
 /// True if a request has a header that can name a tenant, valid or not.
 pub fn has_tenant_header(headers: &HeaderMap) -> bool {
-    [&AUTHORIZATION, &API_KEY, &TENANT_ID].into_iter().any(|name| headers.contains_key(name))
+    [&AUTHORIZATION, &API_KEY, &APPLICATION_KEY, &TENANT_ID]
+        .into_iter()
+        .any(|name| headers.contains_key(name))
 }
 
 async fn session(

@@ -54,8 +54,10 @@ fn is_read_by_checks(name: &str) -> bool {
             | "idempotency-key"
             | "x-api-key"
             | "x-forwarded-for"
+            | "x-janua-application-key"
             | "x-janua-console"
             | "x-janua-issuer-path"
+            | "x-janua-visitor-address"
             | "x-organization-id"
             | "x-tenant-id"
     )

@@ -2,14 +2,19 @@
 
 use std::net::IpAddr;
 
+use http::{HeaderMap, HeaderName};
+
 use crate::app::App;
-use crate::caller::{self, Caller, CredentialSource};
+use crate::caller::{self, APPLICATION_KEY, Caller, CredentialSource};
 use crate::endpoint::Endpoint;
-use crate::error::Error;
+use crate::error::{Detail, Error};
 use crate::pipeline::RequestContext;
 use crate::request::body::{RequestBody, Stream};
 use crate::request::client_address;
 use crate::request::request_head::RequestHead;
+
+/// Header in which a server with a secret key states the exact address of its visitor.
+const VISITOR_ADDRESS: HeaderName = HeaderName::from_static("x-janua-visitor-address");
 
 /// Verifies the caller. The address is that of the request, or of the user for whom a server acts.
 pub(crate) async fn identify<B: Stream>(
@@ -25,13 +30,43 @@ pub(crate) async fn identify<B: Stream>(
         CredentialSource { headers: &request.headers, body: &read, listener: request.listener };
     let resolved =
         caller::resolve(app, endpoint, claimed, context.credentials, context.admitted).await;
-    let client = match &resolved {
-        Ok(caller) if caller.is_server() => {
+    let (caller, stated) = match resolved.and_then(|it| for_visitor(endpoint, it, &request.headers))
+    {
+        Ok(identified) => identified,
+        Err(error) => return (Err(error), request.client),
+    };
+    let client = match stated {
+        Some(address) => address,
+        None if caller.is_server() => {
             let read = body.read_for(Some(endpoint), &request.headers, &app.settings).await;
             let (read, trusted) = (read.unwrap_or_default(), &app.settings.trusted_proxies);
             client_address::user(request.client, &request.headers, &read, trusted)
         }
-        _ => request.client,
+        None => request.client,
     };
-    (resolved, client)
+    (Ok(caller), client)
+}
+
+/// Returns the caller, and the address that it states for a visitor.
+///
+/// Invariant: a key in `X-Janua-Application-Key` ends here, so the request has neither its rights nor its rate limit.
+fn for_visitor(
+    endpoint: &Endpoint,
+    mut caller: Caller,
+    headers: &HeaderMap,
+) -> Result<(Caller, Option<IpAddr>), Error> {
+    let is_server = caller.is_server();
+    if headers.contains_key(APPLICATION_KEY) {
+        caller.api_key = None;
+    }
+    // An endpoint without a tenant verifies no key, and has no rule for addresses.
+    let stated =
+        caller::single(headers, &VISITOR_ADDRESS)?.filter(|_| endpoint.access.has_tenant());
+    let Some(stated) = stated else { return Ok((caller, None)) };
+    let invalid = |rule| Error::invalid(vec![Detail::new("X-Janua-Visitor-Address", rule)]);
+    if !is_server {
+        return Err(invalid("needs a secret key, in X-API-Key or X-Janua-Application-Key"));
+    }
+    let address: IpAddr = stated.parse().map_err(|_| invalid("must be an IP address"))?;
+    Ok((caller, Some(address.to_canonical())))
 }

@@ -241,7 +241,7 @@ const KEY_CACHING: HeaderValue = HeaderValue::from_static("public, max-age=300")
 /// Value of `Vary`. Without it, a cache could return the keys of one tenant to a request for
 /// another.
 const TENANT_HEADERS: HeaderValue =
-    HeaderValue::from_static("authorization, x-api-key, x-tenant-id");
+    HeaderValue::from_static("authorization, x-api-key, x-tenant-id, x-janua-application-key");
 
 async fn published(tenant: &TenantRef) -> Result<Raw, Error> {
     let mut response = output::json(&tenant.jwks().await?)?;

@@ -186,7 +186,9 @@ pub(crate) fn select_tenant(endpoint: &Endpoint, head: &mut Parts) {
         let id = HeaderValue::from_str(id).ok().filter(|_| id.parse::<TenantId>().is_ok());
         id.unwrap_or(HeaderValue::from_static("-"))
     });
-    head.headers.remove("x-api-key");
+    for name in ["x-api-key", "x-janua-application-key", "x-janua-visitor-address"] {
+        head.headers.remove(name);
+    }
     match id {
         Some(id) => head.headers.insert(TENANT_HEADER, id),
         None => head.headers.remove(TENANT_HEADER),
