@@ -264,8 +264,10 @@ impl Page {
         if named == Some(NONE) {
             return Ok(Selection::Done(None));
         }
-        Ok(Organizations::of(&self.owner)
-            .select_for_application(user, session, call.client, named)
-            .await?)
+        let organizations = Organizations::of(&self.owner);
+        if named.is_none() && self.frame.flow.asks_for_organization {
+            return Ok(organizations.choices_of(user).await?);
+        }
+        Ok(organizations.select_for_application(user, session, call.client, named).await?)
     }
 }

@@ -12,6 +12,7 @@ mod tenant;
 mod tenant_roles;
 mod user_lists;
 mod user_support;
+mod visitors;
 
 use http::Request;
 use serde_json::{Value, json};

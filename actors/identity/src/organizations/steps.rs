@@ -47,7 +47,7 @@ pub fn find(view: &View<'_>, id_or_slug: &str) -> Result<Option<OrganizationId>,
     }
 }
 
-/// Lets a member of several organizations choose one.
+/// Lets a user choose one of their organizations.
 pub fn offer_choice(view: &View<'_>, user: UserId) -> Result<Selection, StorageError> {
     let memberships = view.organizations_of(user)?.into_iter();
     let visible = memberships.filter(|(_, member)| member.admission != Admission::Hidden);
@@ -92,6 +92,11 @@ pub fn apply_rules(
 }
 
 impl Organizations<'_> {
+    /// Offers all organizations of a user, even the only one.
+    pub async fn choices_of(self, user: UserId) -> Result<Selection, RequestError> {
+        Ok(offer_choice(&self.tenant.view(&self.tenant.read().await?), user)?)
+    }
+
     /// Selects the organization in which an application with an SDK receives the login of a browser.
     pub async fn select_for_application(
         self,

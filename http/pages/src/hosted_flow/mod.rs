@@ -33,6 +33,9 @@ const MAX_RECEIVER_LENGTH: usize = 254;
 /// Maximum length of a pending request. It must fit into the head of an HTTP request.
 pub const MAX_PENDING_LENGTH: usize = 10 * 1024;
 
+/// The value of `prompt` that demands the selection of an organization.
+const SELECT_ORGANIZATION: &str = "select_organization";
+
 /// Parameters of a hosted flow.
 #[derive(Debug, Clone, Default)]
 pub struct HostedFlow {
@@ -53,6 +56,8 @@ pub struct HostedFlow {
     pub challenge: Option<Challenge>,
     /// The organization in which the application receives the login: an id, a slug or `none`.
     pub organization: Option<String>,
+    /// True if the user must select an organization, even the only one.
+    pub asks_for_organization: bool,
     /// The language that the visitor has chosen.
     pub language: Option<String>,
     /// The identity provider that a page concerns.
@@ -108,6 +113,8 @@ impl HostedFlow {
             tenant: parameter(query, "tenant").and_then(|id| id.parse().ok()),
             redirect,
             organization: checked_organization(organization.unwrap_or_default())?,
+            asks_for_organization: parameter(query, "prompt")
+                .is_some_and(|it| it == SELECT_ORGANIZATION),
             application: listed("application")?,
             application_path: short("application_path", MAX_PATH_LENGTH)
                 .filter(|path| is_path(path)),
@@ -255,6 +262,7 @@ impl HostedFlow {
             ("lang", language),
             ("reauthenticate", self.reauthenticate.then_some("1")),
             ("organization", self.organization.as_deref()),
+            ("prompt", self.asks_for_organization.then_some(SELECT_ORGANIZATION)),
             ("application_path", self.application_path.as_deref()),
             ("chosen", self.chosen.as_deref()),
             ("provider", self.provider.as_deref()),

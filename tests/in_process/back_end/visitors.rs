@@ -1,0 +1,154 @@
+//! The requests that the middleware of an application sends for its visitors.
+
+use janua_services::jwt::Jwt;
+
+use super::*;
+use crate::clock::Machine;
+use crate::support::send;
+
+const ADDRESS: &str = "x-janua-visitor-address";
+const APPLICATION_KEY: &str = "x-janua-application-key";
+
+impl Product {
+    /// Signs Bob in, and returns a body with his refresh token.
+    async fn session_of_bob(&self) -> Value {
+        let login = self.server.log_in("bob@example.com").await;
+        json!({ "refreshToken": login["session"]["refreshToken"] })
+    }
+
+    /// Refreshes a session with the idempotency key `key`, and returns the new tokens.
+    async fn rotate(&self, session: &Value) -> Value {
+        let request = Request::post("/auth/refresh").header("idempotency-key", "key");
+        data(self.server.send(request, session).await)
+    }
+}
+
+#[tokio::test]
+async fn a_check_gives_the_named_organization_or_none() {
+    let product = Product::new().await;
+    let globex = json!({ "name": "Globex", "ownerId": product.bob.id });
+    product.must("POST /organizations", globex).await;
+    let session = product.session_of_bob().await;
+    let in_acme =
+        json!({ "refreshToken": session["refreshToken"], "organizationId": product.acme });
+    let checked = product.must("POST /sessions/check", in_acme.clone()).await;
+    assert_eq!(checked["organization"]["name"], "Acme");
+    assert!(checked["permissions"].as_array().unwrap().contains(&json!("content:read")));
+
+    product.must(&format!("DELETE ~/members/{}", product.bob.id), Value::Null).await;
+    let checked = product.must("POST /sessions/check", in_acme).await;
+    let claims: Value = Jwt::new(&text(&checked["accessToken"])).claims().unwrap();
+    let rights = json!([checked["organization"], checked["permissions"], claims["org"]]);
+    assert_eq!(rights, json!([null, [], null]));
+    assert_eq!(
+        product.must("POST /sessions/check", session).await["organization"]["name"],
+        "Globex"
+    );
+}
+
+#[tokio::test]
+async fn a_check_needs_the_key_of_its_application_and_the_latest_token() {
+    let machine = Machine::default();
+    let product = Product::on(machine.server().await).await;
+    let session = product.session_of_bob().await;
+    let without_key = product.server.post("/sessions/check", session.clone()).await;
+    without_key.expect_error(403, "insufficient_permissions");
+    let shop = json!({ "name": "Shop", "sdk": { "origin": "https://shop.example" } });
+    let other_key = text(&product.must("POST /clients", shop).await["secretKey"]);
+    let foreign = product.send(&other_key, "POST /sessions/check", session.clone()).await;
+    foreign.expect_error(401, "invalid_token");
+
+    let rotated = product.rotate(&session).await;
+    machine.pass(11_000);
+    product.call("POST /sessions/check", session).await.expect_error(401, "invalid_token");
+    product.must("POST /sessions/check", rotated.clone()).await;
+    product.must("POST /auth/logout", rotated.clone()).await;
+    product.call("POST /sessions/check", rotated).await.expect_error(401, "session_revoked");
+}
+
+#[tokio::test]
+async fn a_logout_after_a_lost_refresh_is_no_reuse_with_the_key_of_that_refresh() {
+    let machine = Machine::default();
+    let product = Product::on(machine.server().await).await;
+    for (key, status) in [("key", 200), ("other", 401)] {
+        let mut session = product.session_of_bob().await;
+        let rotated = product.rotate(&session).await;
+        machine.pass(11_000);
+        session["refreshKey"] = key.into();
+        assert_eq!(product.call("POST /auth/logout", session).await.status, status);
+        product.call("POST /auth/refresh", rotated).await.expect_error(401, "session_revoked");
+    }
+}
+
+#[tokio::test]
+async fn the_key_of_an_application_states_an_address_and_adds_no_right() {
+    let product = Product::new().await;
+    let (server, acme) = (&product.server, format!("/organizations/{}", product.acme));
+    product.must("PATCH ~", json!({ "settings": { "allowedIpRanges": ["10.1.0.0/16"] } })).await;
+    let get = async |path: &str, key: &str, address: &str| {
+        let request = bearing(Request::get(path), &product.bob.token);
+        send(&server.app, request.header(APPLICATION_KEY, key).header(ADDRESS, address), "").await
+    };
+    let remaining = |it: TestResponse| it.header("x-ratelimit-remaining").parse::<u32>().unwrap();
+    let own = remaining(server.get("/users/me", &product.bob.token).await);
+    assert!((own - 1..=own).contains(&remaining(get(&acme, &server.secret, "10.1.2.3").await)));
+
+    for address in ["10.1.2.3", "::ffff:10.1.2.3"] {
+        assert_eq!(get(&acme, &server.secret, address).await.status, 200);
+    }
+    get(&acme, &server.secret, "10.2.2.3").await.expect_error(403, "ip_not_allowed");
+    get(&acme, &server.secret, "office").await.expect_error(400, "validation_error");
+    get(&acme, &server.publishable, "10.1.2.3").await.expect_error(400, "validation_error");
+    get(&acme, "", "10.1.2.3").await.expect_error(400, "validation_error");
+
+    get("/api-keys", &server.secret, "10.1.2.3")
+        .await
+        .expect_error(403, "insufficient_permissions");
+    for path in ["/api-keys", "/scim/v2/Users"] {
+        let anonymous = Request::get(path).header(APPLICATION_KEY, &server.secret);
+        assert_eq!(send(&server.app, anonymous, "").await.status, 401, "{path}");
+    }
+    // The cache of checks keeps the addresses apart.
+    for (address, name) in [("10.2.2.3", Value::Null), ("10.1.2.3", json!("Acme"))] {
+        let current = data(get("/sessions/current", &server.secret, address).await);
+        assert_eq!(current["organization"]["name"], name);
+    }
+}
+
+#[tokio::test]
+async fn one_request_lists_the_permissions_for_many_resources() {
+    let product = Product::new().await;
+    let bob = &product.bob;
+    let grant = json!({ "permissions": ["content:read", "members:write"] });
+    product.must(&format!("PUT ~/members/{}/resources/7", bob.id), grant).await;
+    let line = format!("POST /users/{}/permissions/list", bob.id);
+    let body = |count: u32| json!({ "resourceIds": (0..count).map(|id| id.to_string()).collect::<Value>() });
+    let listed = data(product.send(&bob.token, &line, body(200)).await);
+    assert_eq!(listed["resources"], json!({ "7": ["members:write"] }));
+    assert!(listed["permissions"].as_array().unwrap().contains(&json!("content:read")));
+    product.send(&bob.token, &line, body(201)).await.expect_error(400, "validation_error");
+    let stranger = register(&product.server, "mallory").await;
+    product.send(&stranger.token, &line, body(9)).await.expect_error(404, "organization_not_found");
+
+    product.must(&format!("POST /users/{}/suspend", bob.id), json!({})).await;
+    assert_eq!(product.must(&line, body(9)).await, json!({ "permissions": [], "resources": {} }));
+}
+
+#[tokio::test]
+async fn an_application_can_demand_the_selection_of_the_only_organization() {
+    let product = Product::new().await;
+    let shop = json!({ "name": "Shop", "sdk": { "origin": "https://shop.example" } });
+    product.must("POST /clients", shop).await;
+    let cookies = product.server.sign_in("bob@example.com").await;
+    let receives_code = async |prompt: &str, organization: &str| {
+        let path =
+            format!("/ui/continue?redirect_uri=https://shop.example/auth/callback&prompt={prompt}");
+        let request = Request::post(path).header("cookie", &cookies);
+        let request = request.header("content-type", "application/x-www-form-urlencoded");
+        let fields = format!("formToken=f&organization={organization}");
+        send(&product.server.app, request, &fields).await.headers.contains_key("refresh")
+    };
+    assert!(receives_code("", "").await);
+    assert!(!receives_code("select_organization", "").await);
+    assert!(receives_code("select_organization", &product.acme).await);
+}
