@@ -225,6 +225,7 @@ impl Storage {
             opened => opened.map_err(failed)?,
         };
         let mut options = wiring::actor_options(config, hooks)?;
+        options.outbound.allows_local_providers = app.settings.trial_token.is_some();
         options.acme = wiring::acme(config, app.file_certificate.clone())?;
         let runtime = Runtime::start(self.shards.clone(), key.clone(), clock.clone(), options);
         Ok((runtime.await.map_err(failed)?, key))

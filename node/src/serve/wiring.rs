@@ -220,6 +220,7 @@ fn outbound(config: &Config) -> Result<OutboundSettings, Error> {
     Ok(OutboundSettings {
         allows_private_addresses: config.outbound.allow_private_addresses,
         allowed_networks: config.outbound.allowed_networks.clone(),
+        allows_local_providers: false,
         proxy: proxy.transpose().map_err(|error| failed(format!("outbound.proxy {error}")))?,
     })
 }

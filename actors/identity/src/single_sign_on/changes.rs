@@ -181,10 +181,11 @@ impl Connections<'_> {
     /// Rejects an issuer without a discovery document. Nobody could sign in with it.
     async fn check_issuer(self, connection: &Connection) -> Result<(), RequestError> {
         let node = self.tenant.node();
+        let source = node.outbound.provider_source(connection.issuer(), connection.url_source);
         node.outbound
-            .check(connection.issuer(), connection.url_source)
+            .check(connection.issuer(), source)
             .map_err(|problem| RequestError::field("issuer", problem))?;
-        let provider = provider_of(connection, None);
+        let provider = provider_of(&node.outbound, connection, None);
         let provider = provider.ok_or_else(|| RequestError::field("issuer", "must be a URL"))?;
         match node.upstream.issuer(self.tenant.payer(provider.organization()), &provider).await {
             Err(UpstreamError::Unavailable(reason)) => {

@@ -8,6 +8,7 @@ use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::Secret;
+use janua_services::outbound::Outbound;
 use janua_services::upstream::{ConnectionOptions, ConnectionSettings, MappedGroups, Provider};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::Feature;
@@ -164,12 +165,14 @@ impl<'a> Connections<'a> {
         let secret = encrypted
             .map(|encrypted| text(cached.key.decrypt(id.as_bytes(), encrypted)?))
             .transpose()?;
-        Ok(provider_of(&connection, secret).map(|provider| FlowProvider::OAuth(provider.into())))
+        let provider = provider_of(&self.tenant.node().outbound, &connection, secret);
+        Ok(provider.map(|provider| FlowProvider::OAuth(provider.into())))
     }
 }
 
 /// Creates the OpenID provider of a connection. `None` if it has none, or if its issuer is not known yet.
 pub(super) fn provider_of(
+    outbound: &Outbound,
     connection: &Connection,
     client_secret: Option<Secret>,
 ) -> Option<Provider> {
@@ -186,7 +189,7 @@ pub(super) fn provider_of(
         },
         options: ConnectionOptions {
             organization: connection.organization,
-            url_source: connection.url_source,
+            url_source: outbound.provider_source(connection.issuer(), connection.url_source),
             is_enabled: connection.is_enabled,
             is_test: false,
         },

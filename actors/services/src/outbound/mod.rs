@@ -154,6 +154,15 @@ impl Outbound {
         Ok(url)
     }
 
+    /// Returns the source by which the URL of an organization's identity provider is judged.
+    ///
+    /// Decision: in a trial, a provider on loopback counts as the backend's. No web page can set one: that needs a setup
+    /// link, or an owner with a verified email address and the feature `sso`.
+    pub fn provider_source(&self, url: &str, source: UrlSource) -> UrlSource {
+        let is_local = Url::parse(url).is_ok_and(|url| is_loopback(&url));
+        if self.settings.allows_local_providers && is_local { UrlSource::Server } else { source }
+    }
+
     /// True if a browser may be sent to the login page of a provider: by `https`, or to a permitted private address.
     pub fn allows_in_browser(&self, url: &str) -> bool {
         let is_allowed = |url: Url| {

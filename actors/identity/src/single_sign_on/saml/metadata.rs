@@ -100,6 +100,7 @@ async fn download_metadata(
     source: UrlSource,
 ) -> Result<Vec<u8>, RequestError> {
     let invalid = |rule: &str| RequestError::field("metadataUrl", rule);
+    let source = node.outbound.provider_source(url, source);
     let url = node.outbound.check(url, source).map_err(invalid)?;
     let mut request = Request::default();
     *request.uri_mut() = url.as_str().parse().map_err(|_| invalid("must be a URL"))?;
