@@ -25,6 +25,7 @@ use janua_http::streams::stream::Broken;
 #[derive(Debug, Clone)]
 pub struct Service {
     mount: Mount,
+    listener: Listener,
     peer_of: fn(&Extensions) -> Result<IpAddr, Error>,
 }
 
@@ -35,11 +36,19 @@ impl Service {
     {
         Self {
             mount,
+            listener: Listener::Public,
             peer_of: |extensions| match extensions.get::<Peer>() {
                 Some(peer) => Ok(peer.ip()),
                 None => Err(missing_peer(type_name::<Peer>())),
             },
         }
+    }
+
+    /// Returns a service that answers like the listener for local commands: it always accepts the operator token.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn into_local(self) -> Self {
+        Self { listener: Listener::Local, ..self }
     }
 }
 
@@ -69,7 +78,7 @@ where
         let response = match (self.peer_of)(request.extensions()) {
             Ok(peer) => {
                 let request = request.map(|body| body.map_err(Into::into).boxed_unsync());
-                self.mount.answer(Listener::Public, peer, request)
+                self.mount.answer(self.listener, peer, request)
             }
             Err(error) => ready(error.into_response()).boxed(),
         };

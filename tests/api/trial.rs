@@ -8,6 +8,7 @@ use janua_tests::command::{Done, Janua};
 use janua_tests::node::{Api, answer};
 use janua_tests::process::Process;
 use janua_tests::response::Response;
+use janua_tests::visitor::Visitor;
 use janua_tests::{Node, User};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -34,6 +35,36 @@ impl Trial {
 
     async fn get(&self, key: &str, path: &str) -> Response {
         answer(self.api.request(Method::GET, path).header("X-API-Key", self.printed(key))).await
+    }
+
+    async fn post(&self, path: &str, body: Value) -> Response {
+        let request = self.api.request(Method::POST, path).json(&body);
+        answer(request.header("X-API-Key", self.printed("secretKey"))).await.expect_ok(201)
+    }
+
+    /// Signs the printed employee in through the provider.
+    async fn sign_in_employee(&self) {
+        let (email, base) = (self.printed("ssoEmail"), self.api.base());
+        let mut visitor = Visitor::of(&self.api, "/ui/sign-in").await;
+        for (password, next_page) in
+            [("", "Globex identity provider"), (self.printed("ssoPassword"), "Your account")]
+        {
+            visitor.post_form("/ui/sign-in", &[("email", email), ("password", password)]).await;
+            loop {
+                let page = &visitor.page;
+                let url = page
+                    .header("refresh")
+                    .strip_prefix("0;url=")
+                    .unwrap_or(page.header("location"));
+                if url.is_empty() {
+                    break;
+                }
+                let request = visitor.request(Method::GET, url.trim_start_matches(base.as_str()));
+                visitor.receive(request).await;
+            }
+            visitor.expect_text(next_page);
+        }
+        visitor.expect_signed_in().await;
     }
 
     /// Returns the number of days with a login in the statistics.
@@ -95,8 +126,36 @@ async fn a_trial_has_sample_data_and_a_user_who_can_sign_in() {
         assert!(!login.await.expect_ok(200).text_of("session.accessToken").is_empty());
     }
     let webhook = json!({ "url": "http://localhost:4000/events", "events": ["user.created"] });
-    let create = trial.api.request(Method::POST, "/webhooks").json(&webhook);
-    answer(create.header("X-API-Key", trial.printed("secretKey"))).await.expect_ok(201);
+    trial.post("/webhooks", webhook).await;
+}
+
+#[tokio::test]
+async fn the_employee_has_single_sign_on_at_each_port_until_the_provider_is_replaced() {
+    let directory = tempfile::tempdir().unwrap();
+    let admin_listener = ["--set", "http.admin_listen=127.0.0.1:0"];
+    Trial::start(directory.path(), &admin_listener).await.sign_in_employee().await;
+    let trial = Trial::start(directory.path(), &[]).await;
+    trial.sign_in_employee().await;
+
+    let listed = trial.get("secretKey", "/organizations?search=globex").await;
+    let path =
+        format!("/organizations/{}", listed.data()["organizations"][0]["id"].as_str().unwrap());
+    let link = trial.post(&format!("{path}/setup-links"), json!({})).await.text_of("url");
+    let link = format!("{}&step=connection", link.trim_start_matches(trial.api.base().as_str()));
+    let mut visitor = Visitor::of(&trial.api, &link).await;
+    let local = format!("{}/tenants/default", trial.api.base());
+    for (issuer, is_refused) in [("http://169.254.169.254", true), (local.as_str(), false)] {
+        let fields =
+            [("action", "connect"), ("issuer", issuer), ("clientId", "a"), ("clientSecret", "b")];
+        visitor.submit("/ui/setup", &fields).await;
+        assert_eq!(visitor.page.text.contains(r#"aria-invalid="true""#), is_refused, "{issuer}");
+    }
+    drop(trial);
+
+    let trial = Trial::start(directory.path(), &[]).await;
+    assert_eq!(trial.ready["ssoEmail"], Value::Null);
+    let listed = trial.get("secretKey", &format!("{path}/connections")).await;
+    assert_eq!(listed.data()["connections"][0]["issuer"], local);
 }
 
 #[tokio::test]

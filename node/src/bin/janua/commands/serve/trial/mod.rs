@@ -1,5 +1,7 @@
 //! `janua serve --dev`: a trial for a first look and for local development.
 
+mod api;
+mod customer;
 mod sample;
 
 use std::fs;
@@ -17,6 +19,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tempfile::NamedTempFile;
 
+use self::api::{Api, Credential};
+use self::customer::Customer;
 use crate::failure::{Failure, failed};
 use crate::location::TRIAL_DIRECTORY;
 use crate::output::Output;
@@ -63,6 +67,8 @@ struct Stored {
     sample_password: Option<String>,
     /// Key of the sample application; `None` until the sample data is complete.
     sample_app_key: Option<String>,
+    /// The sample customer with single sign-on; `None` if the sample data has none.
+    customer: Option<Customer>,
 }
 
 impl Trial {
@@ -104,15 +110,28 @@ impl Trial {
         output: &Output,
     ) -> Result<(), Failure> {
         let stored = &mut self.stored;
+        let api = Api { node, credential: Credential::SecretKey(&stored.secret_key) };
         if let (Some(password), None) = (&stored.sample_password, &stored.sample_app_key) {
-            let key = sample::create(node, &stored.secret_key, password).await.map_err(|problem| {
+            let operator =
+                Api { node, credential: Credential::OperatorToken(&stored.operator_token) };
+            let created = Box::pin(sample::create(&api, &operator, password)).await;
+            let (key, customer) = created.map_err(|problem| {
                 let directory = self.directory.display();
                 failed(format!(
                     "the sample data cannot be created: {problem}. Delete {directory} and start again; --empty omits the sample data"
                 ))
             })?;
             stored.sample_app_key = Some(key);
+            stored.customer = Some(customer);
             stored.write(&self.directory)?;
+        }
+        let public_url = config.http.public_url.as_str();
+        let mut sso_password = None;
+        if let Some(customer) = &stored.customer {
+            match customer.connect(&api, public_url).await {
+                Ok(()) => sso_password = stored.sample_password.clone(),
+                Err(problem) => tracing::warn!(problem, "the sample employee cannot sign in"),
+            }
         }
         let base = config.admin_url().unwrap_or_else(|| config.http.public_url.clone());
         let (path, token) = (janua_console::trial::PATH, self.token.expose());
@@ -126,13 +145,15 @@ impl Trial {
             "sampleAppKey": stored.sample_app_key,
             "sampleEmail": stored.sample_password.as_ref().map(|_| sample::EMAIL),
             "samplePassword": stored.sample_password,
+            "ssoEmail": sso_password.as_ref().map(|_| customer::EMAIL),
+            "ssoPassword": sso_password,
         });
         output
-            .print_secrets(&object, &self.text(&link, config.http.public_url.as_str()))
+            .print_secrets(&object, &self.text(&link, public_url, sso_password.as_deref()))
             .map_err(failed)
     }
 
-    fn text(&self, link: &str, public_url: &str) -> String {
+    fn text(&self, link: &str, public_url: &str, sso_password: Option<&str>) -> String {
         let Stored { publishable_key, secret_key, operator_token, .. } = &self.stored;
         let mut text = format!(
             "\nThis is a trial, with its data in {}. Production and measurements need a build with\n\
@@ -149,11 +170,22 @@ impl Trial {
             text += &format!(
                 "Sample application at {}:\n\n\
                  \x20 key              {key}\n\n\
+                 The application reads its key from JANUA_APP_KEY. JANUA_SECRET_KEY is for your backend.\n\n\
                  Sample user, for {public_url}/ui/sign-in:\n\n\
                  \x20 email            {}\n\
                  \x20 password         {password}\n\n",
                 sample::ORIGIN,
                 sample::EMAIL
+            );
+        }
+        if let Some(password) = sso_password {
+            text += &format!(
+                "Employee of {}, with single sign-on. Enter only the email address on that page,\n\
+                 and the password at the company's identity provider:\n\n\
+                 \x20 email            {}\n\
+                 \x20 password         {password}\n\n",
+                customer::NAME,
+                customer::EMAIL
             );
         }
         text + &format!("Open the console, signed in:\n\n  {link}\n\n")
@@ -182,6 +214,7 @@ impl Stored {
             ),
             sample_password: (!is_empty).then(|| format!("Sample-{a:02x}{b:02x}-{c:02x}{d:02x}")),
             sample_app_key: None,
+            customer: None,
         }
     }
 

@@ -1,21 +1,17 @@
 //! Sample data of a trial. It is created through the REST API, as a backend would create it.
 
-use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
-use http::header::{CONTENT_TYPE, HOST, USER_AGENT};
-use http::request::Builder;
+use http::header::{CONTENT_TYPE, USER_AGENT};
 use http::{Method, Request};
-use http_body_util::{BodyExt, Full};
-use janua::{Node, Service};
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::{Clock, SystemClock};
 use janua_services::hashing::{Cost, Memory, Plaintext};
-use serde_json::{Value, json};
-use tower_service::Service as _;
+use serde_json::json;
+
+use super::api::{Api, text_of};
+use super::customer::{self, Customer, Provider};
 
 /// Origin of the sample application.
 pub const ORIGIN: &str = "http://localhost:4000";
@@ -32,7 +28,7 @@ const NAMES: &str = "Ada Moreau,Noah Berg,Mei Tanaka,Lucas Ferreira,Amara Okafor
     Sana Malik,Hugo Lambert,Talia Cohen,Erik Nilsson,Rosa Ortega,Deniz Kaya,Maya Singh,Theo Clarke";
 
 /// Organizations. Every fourth user belongs to none.
-const COMPANIES: [&str; 3] = ["Acme", "Globex", "Initech"];
+const COMPANIES: [&str; 3] = ["Acme", customer::NAME, "Initech"];
 
 /// Permissions of the sample application, each with its name, its description and its lowest system role.
 ///
@@ -77,24 +73,43 @@ const TOTP_SECRET: &str = "JANUASAMPLEUSERS";
 /// Time between the registrations of two users.
 const REGISTRATION_INTERVAL: Duration = Duration::from_secs(13 * 3600);
 
-/// Creates users, roles, organizations, groups and an application. Returns the key of that application.
-pub async fn create(node: &Node, secret_key: &str, password: &str) -> Result<String, String> {
-    let api = Api { service: node.service::<Arc<SocketAddr>>(), secret_key };
-    let users = import_users(&api, password).await?;
-    add_roles(&api).await?;
+/// Creates all sample data. Returns the key of the application, and the customer with single sign-on.
+pub async fn create(
+    api: &Api<'_>,
+    operator: &Api<'_>,
+    password: &str,
+) -> Result<(String, Customer), String> {
+    let plaintext = Plaintext::new(password).ok_or("the password is invalid")?;
+    let hash = Cost::default().hash(&plaintext, &super::random(), &mut Memory::default());
+    let hash = hash.map_err(|error| error.to_string())?;
+    // The provider's RSA key takes long to generate, so both tenants are filled in parallel.
+    let (provider, organization) =
+        tokio::try_join!(Provider::create(operator, &hash), add_people(api, password, &hash))?;
+    let customer = Customer::create(api, &organization, provider).await?;
+    Ok((add_application(api).await?, customer))
+}
+
+/// Creates users, roles, organizations, groups and sessions. Returns the id of the organization `customer::NAME`.
+async fn add_people(api: &Api<'_>, password: &str, hash: &str) -> Result<String, String> {
+    let users = import_users(api, hash).await?;
+    add_roles(api).await?;
+    let mut customer_id = String::new();
     for (first, name) in COMPANIES.into_iter().enumerate() {
         let mut members = users.iter().skip(first).step_by(COMPANIES.len() + 1);
         let body = json!({ "name": name, "slug": name.to_lowercase(), "ownerId": members.next() });
-        let id = id_of(&api.call(Method::POST, "/organizations", body).await?);
+        let id = text_of(&api.call(Method::POST, "/organizations", body).await?, "id")?;
         for (index, user) in members.enumerate() {
             let role = FIRST_ROLES.get(index).unwrap_or(&"member");
             let member = json!({ "userId": user, "role": role });
             api.call(Method::POST, &format!("/organizations/{id}/members"), member).await?;
         }
+        if name == customer::NAME {
+            customer_id = id;
+        }
     }
     for (name, description, distance) in GROUPS {
         let body = json!({ "name": name, "description": description });
-        let id = id_of(&api.call(Method::POST, "/groups", body).await?);
+        let id = text_of(&api.call(Method::POST, "/groups", body).await?, "id")?;
         for user in users.iter().step_by(distance) {
             api.call(Method::PUT, &format!("/groups/{id}/members/{user}"), json!({})).await?;
         }
@@ -104,7 +119,7 @@ pub async fn create(node: &Node, secret_key: &str, password: &str) -> Result<Str
         let request = Request::post("/auth/login").header(USER_AGENT, browser);
         api.send(request.header(CONTENT_TYPE, "application/json"), login.to_string()).await?;
     }
-    add_application(&api).await
+    Ok(customer_id)
 }
 
 struct Person {
@@ -122,11 +137,8 @@ fn person(index: usize) -> Person {
 }
 
 /// Imports all users with the same password, and returns their ids in the order of `NAMES`.
-async fn import_users(api: &Api<'_>, password: &str) -> Result<Vec<String>, String> {
-    let (now, password) = (SystemClock::default().now(), Plaintext::new(password));
-    let password = password.ok_or("the password is invalid")?;
-    let hash = Cost::default().hash(&password, &super::random(), &mut Memory::default());
-    let hash = hash.map_err(|error| error.to_string())?;
+async fn import_users(api: &Api<'_>, hash: &str) -> Result<Vec<String>, String> {
+    let now = SystemClock::default().now();
     let (mut ids, mut lines) = (Vec::new(), String::new());
     for index in 0..NAMES.split(',').count() {
         let Person { first_name, last_name, email } = person(index);
@@ -147,8 +159,7 @@ async fn import_users(api: &Api<'_>, password: &str) -> Result<Vec<String>, Stri
         lines += &format!("{line}\n");
         ids.push(id);
     }
-    let import = Request::post("/users/import").header(CONTENT_TYPE, "application/x-ndjson");
-    api.send(import, lines).await?;
+    api.import_users(lines).await?;
     Ok(ids)
 }
 
@@ -179,44 +190,5 @@ async fn add_application(api: &Api<'_>) -> Result<String, String> {
         "sdk": { "origin": ORIGIN },
         "access": { "impersonation": true },
     });
-    let created = api.call(Method::POST, "/clients", client).await?;
-    Ok(created["secretKey"].as_str().ok_or("the new key is missing")?.into())
-}
-
-fn id_of(created: &Value) -> String {
-    created["id"].as_str().unwrap_or_default().into()
-}
-
-/// The REST API of this process, with the secret key of the tenant.
-struct Api<'a> {
-    service: Service,
-    secret_key: &'a str,
-}
-
-impl Api<'_> {
-    async fn call(&self, method: Method, path: &str, body: Value) -> Result<Value, String> {
-        let request =
-            Request::builder().method(method).uri(path).header(CONTENT_TYPE, "application/json");
-        self.send(request, if body.is_null() { String::new() } else { body.to_string() }).await
-    }
-
-    /// Returns `data` of the response, or its error with the path.
-    async fn send(&self, request: Builder, body: String) -> Result<Value, String> {
-        let request = request
-            .header(HOST, "localhost")
-            .header("X-API-Key", self.secret_key)
-            .extension(Arc::new(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))))
-            .body(Full::new(Bytes::from(body)))
-            .map_err(|error| error.to_string())?;
-        let path = request.uri().path().to_owned();
-        let Ok(response) = self.service.clone().call(request).await;
-        let is_success = response.status().is_success();
-        let body = response.into_body().collect().await.map_err(|error| error.to_string())?;
-        let mut answer: Value = serde_json::from_slice(&body.to_bytes()).unwrap_or_default();
-        if is_success {
-            Ok(answer["data"].take())
-        } else {
-            Err(format!("{path} returned {}", answer["error"]))
-        }
-    }
+    text_of(&api.call(Method::POST, "/clients", client).await?, "secretKey")
 }

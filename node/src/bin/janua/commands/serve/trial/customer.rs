@@ -1,0 +1,118 @@
+//! The sample customer with single sign-on. A second tenant of the trial is its identity provider.
+
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::api::{Api, text_of};
+
+/// Name of the customer's organization.
+pub const NAME: &str = "Globex";
+
+/// The employee that a start prints. The first login creates the account in the tenant `default`.
+pub const EMAIL: &str = "sam.rivera@globex.example";
+
+const DOMAIN: &str = "globex.example";
+const PROVIDER_TENANT: &str = "globex-idp";
+
+/// Client id of the connection at the provider.
+const CLIENT_ID: &str = "trial";
+
+/// The tenant that acts as the identity provider.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Provider {
+    secret_key: String,
+    client_secret: String,
+}
+
+impl Provider {
+    /// Creates the tenant with the employee and a client.
+    pub async fn create(operator: &Api<'_>, password_hash: &str) -> Result<Self, String> {
+        let name = format!("{NAME} identity provider");
+        let settings = json!({
+            "registration": "closed",
+            "login": { "methods": ["password"] },
+            "mail": { "brand": name },
+            "branding": { "primaryColor": "#b45309" },
+        });
+        let id = PROVIDER_TENANT;
+        let tenant = json!({ "id": id, "slug": id, "name": name, "settings": settings });
+        let tenant = operator.call(Method::POST, "/admin/tenants", tenant).await?;
+        let secret_key = text_of(&tenant, "secretKey")?;
+        let api = operator.with_key(&secret_key);
+        let employee = json!({
+            "email": EMAIL,
+            "emailVerified": true,
+            "firstName": "Sam",
+            "lastName": "Rivera",
+            "passwordHash": password_hash,
+        });
+        api.import_users(format!("{employee}\n")).await?;
+        let client = json!({
+            "name": "Sample application",
+            "clientId": CLIENT_ID,
+            "firstParty": true,
+            // `Customer::connect` replaces this URI.
+            "redirectUris": ["http://localhost/"],
+        });
+        let client_secret = text_of(&api.call(Method::POST, "/clients", client).await?, "secret")?;
+        Ok(Self { secret_key, client_secret })
+    }
+}
+
+/// An organization with a connection to the provider.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Customer {
+    provider: Provider,
+    /// Path of the connection in the REST API.
+    connection: String,
+}
+
+impl Customer {
+    /// Gives an organization its verified domain, and a connection without an issuer.
+    pub async fn create(
+        api: &Api<'_>,
+        organization: &str,
+        provider: Provider,
+    ) -> Result<Self, String> {
+        let path = format!("/organizations/{organization}");
+        api.call(Method::PUT, &path, json!({ "features": ["sso", "scim"] })).await?;
+        let domain = json!({ "domain": DOMAIN, "verified": true });
+        api.call(Method::POST, &format!("{path}/domains"), domain).await?;
+        let connection = json!({ "type": "oidc", "enabled": false });
+        let created = api.call(Method::POST, &format!("{path}/connections"), connection).await?;
+        let connection = format!("{path}/connections/{}", text_of(&created, "id")?);
+        Ok(Self { provider, connection })
+    }
+
+    /// Updates the URLs of the connection and its client, because each start can have another port.
+    ///
+    /// # Errors
+    ///
+    /// The developer has deleted, disabled or replaced one of them, or the node cannot reach `public_url`.
+    pub async fn connect(&self, api: &Api<'_>, public_url: &str) -> Result<(), String> {
+        let issuer_path = format!("/tenants/{PROVIDER_TENANT}");
+        let connection = api.call(Method::GET, &self.connection, Value::Null).await?;
+        if let Some(issuer) = connection["issuer"].as_str()
+            && (!issuer.ends_with(&issuer_path) || connection["enabled"] == false)
+        {
+            return Err("the connection is disabled, or has another provider".into());
+        }
+        let provider = api.with_key(&self.provider.secret_key);
+        let client = json!({ "redirectUris": [connection["redirectUri"]] });
+        provider.call(Method::PATCH, &format!("/clients/{CLIENT_ID}"), client).await?;
+        let issuer = format!("{public_url}{issuer_path}");
+        if connection["issuer"] != issuer {
+            let changes = json!({
+                "issuer": issuer,
+                "clientId": CLIENT_ID,
+                "clientSecret": self.provider.client_secret,
+                "enabled": true,
+            });
+            api.call(Method::PATCH, &self.connection, changes).await?;
+        }
+        Ok(())
+    }
+}
