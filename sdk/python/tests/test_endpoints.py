@@ -82,7 +82,7 @@ def request_of(method: Callable[..., Any]) -> httpx.Request:
         arguments["key"] = "jak_1_" + "x" * 43 + "e6778e01"
     if method.__qualname__ == "CurrentTenant.apply_configuration":
         # The caller writes the whole body.
-        arguments["document"] = {"tenant": "acme", "source": "git", "revision": 1}
+        arguments["document"] = {"tenant": "acme", "source": "git", "revision": 1, "deletedPermissions": []}
     try:
         result = method(**arguments)
         if isinstance(result, List):

@@ -4,6 +4,7 @@
 
 - `janua/models.py` and `janua/params.py`: responses and requests of the OpenAPI document (datamodel-code-generator)
 - `janua/events.py` and `janua/objects.py`: the objects of events
+- the scope and the errors in the docstrings of `janua/_async`
 - `janua/_sync`: the synchronous client, from `janua/_async` (unasync)
 """
 
@@ -17,6 +18,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from docstrings import generate_docstrings
 from event_types import OBJECTS, events_module, object_schemas
 from unasync import Rule, unasync_files
 
@@ -222,6 +224,7 @@ def generate(document: dict[str, Any], project: Path = PROJECT) -> None:
     """Writes all generated files of a project directory."""
     # The order of the members depends on the build of the server.
     generate_types(json.loads(json.dumps(document, sort_keys=True)), project)
+    generate_docstrings(document, project / PACKAGE)
     generate_sync(project)
     written = [str(project / PACKAGE / name) for name in ("models.py", "params.py", "objects.py", "events.py", "_sync")]
     configuration = f"--config={PROJECT / 'pyproject.toml'}"

@@ -1,16 +1,22 @@
 /**
- * Generates `src/generated` from the OpenAPI document of a running node.
+ * Generates `src/generated`, and the comments in `src/resources`, from the OpenAPI document of a running node.
  *
  *     JANUA_URL=http://localhost:3000 npm run generate [DIRECTORY]
+ *
+ * With a directory, it writes only the types, into that directory.
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
 import { createClient } from '@hey-api/openapi-ts';
 
+import { outdatedFiles } from './comments.mjs';
+
 const directory = process.argv[2] ?? fileURLToPath(new URL('../src/generated', import.meta.url));
 const response = await fetch(`${process.env.JANUA_URL ?? 'http://localhost:3000'}/openapi.json`);
 const document = await response.json();
+if (!process.argv[2]) for (const { url, text } of await outdatedFiles(document)) await writeFile(url, text);
+
 delete document.servers;
 const codes = Object.keys(document.components.examples).sort();
 

@@ -18,7 +18,18 @@ export interface ErrorFields {
   cause?: unknown;
 }
 
-/** An error response of the server, a failed connection, or a token or webhook that is not valid. */
+/**
+ * An error response of the server, a failed connection, or a token or webhook that is not valid.
+ *
+ * The common codes apply to most requests, so the comments of the methods omit them:
+ * - request: `validation_error`, `payload_too_large`, `headers_too_large`, `unsupported_media_type`, `request_timeout`,
+ *   `idempotency_conflict`
+ * - credentials: `authentication_required`, `invalid_token`, `session_expired`, `session_revoked`, `account_suspended`,
+ *   `impersonation_not_allowed`, `reauthentication_required`
+ * - tenant: `resource_not_found`, `tenant_mismatch`, `tenant_suspended`
+ * - limits: `rate_limit_exceeded`, `quota_exceeded`, `insufficient_storage`
+ * - server: `internal_error`, `service_unavailable`, `connection_failed`, `unexpected_response`
+ */
 export class JanuaError extends Error {
   override readonly name = 'JanuaError';
   /** Error code of the API, such as `email_already_exists`. */

@@ -18,7 +18,11 @@ export interface HookRequest {
   password?: string;
 }
 
-/** Verifies the request to a hook as `verifyWebhook` does, and returns it. */
+/**
+ * Verifies the request to a hook as `verifyWebhook` does, and returns it.
+ *
+ * @throws JanuaError with the code `webhook_verification_failed`.
+ */
 export function verifyHook(...received: Parameters<typeof verifyWebhook>): Promise<HookRequest> {
   return verifyWebhook(...received) as Promise<unknown> as Promise<HookRequest>;
 }

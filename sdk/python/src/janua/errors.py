@@ -38,7 +38,17 @@ class FieldError:
 
 
 class APIError(JanuaError):
-    """An error response of the server."""
+    """An error response of the server. Without a response, a request raises `APIConnectionError`.
+
+    The common codes apply to most requests, so the comments of the methods omit them:
+    - request: `validation_error`, `payload_too_large`, `headers_too_large`, `unsupported_media_type`,
+      `request_timeout`, `idempotency_conflict`
+    - credentials: `authentication_required`, `invalid_token`, `session_expired`, `session_revoked`,
+      `account_suspended`, `impersonation_not_allowed`, `reauthentication_required`
+    - tenant: `resource_not_found`, `tenant_mismatch`, `tenant_suspended`
+    - limits: `rate_limit_exceeded`, `quota_exceeded`, `insufficient_storage`
+    - server: `internal_error`, `service_unavailable`
+    """
 
     def __init__(self, response: httpx.Response) -> None:
         body = _body(response)

@@ -1730,6 +1730,12 @@ class SessionOrganization(Model):
     """Name of the organization in URLs."""
 
 
+class SelectedTenant(Model):
+    """The tenant of a request."""
+
+    id: str
+
+
 class SessionTokens(Refreshable):
     """The tokens of a session."""
 

@@ -20,7 +20,8 @@ PREFIX = "whsec_"
 class HasItems(Protocol):
     """Headers that are no mapping, such as those of Flask and `http.server`."""
 
-    def items(self) -> Iterable[tuple[Any, Any]]: ...
+    def items(self) -> Iterable[tuple[Any, Any]]:
+        """Returns the names with their values."""
 
 
 def verify_webhook(
@@ -35,6 +36,7 @@ def verify_webhook(
     `payload` is the body as received. `headers` are those of any framework, the pairs of ASGI, or the environment of
     WSGI. Requests older than `tolerance` seconds are rejected.
     Both schemes are accepted: `webhook-signature` (Standard Webhooks) and `X-Janua-Signature`.
+    Raises `InvalidSignatureError` for a wrong signature or an old request.
     """
     event = verify_hook(payload, headers, secret, tolerance=tolerance)
     # A test event is not in the log, so it has no position there.
@@ -48,7 +50,10 @@ def verify_hook(
     *,
     tolerance: int = 300,
 ) -> dict[str, Any]:
-    """Returns the JSON of a request to a hook whose signature is valid. The arguments are those of `verify_webhook`."""
+    """Returns the JSON of a request to a hook whose signature is valid.
+
+    Arguments and errors are those of `verify_webhook`.
+    """
     if not secret.removeprefix(PREFIX):
         raise ValueError("the secret is empty")
     if not isinstance(payload, bytes | bytearray | memoryview | str):

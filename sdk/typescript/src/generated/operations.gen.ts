@@ -83,6 +83,7 @@ export interface Operations {
   'GET /auth/oauth/{provider}/callback': { input: types.GetAuthOauthProviderCallbackData; output: void };
   'GET /auth/saml/{tenantId}/{connectionId}/metadata': { input: types.GetAuthSamlTenantIdConnectionIdMetadataData; output: types.GetAuthSamlTenantIdConnectionIdMetadataResponse };
   'GET /auth/sso/{connectionId}': { input: types.GetAuthSsoConnectionIdData; output: void };
+  'GET /auth/tenant': { input: types.GetAuthOauthProvidersData; output: { success: boolean; data: { id: string } } };
   'GET /clients': { input: types.GetClientsData; output: types.GetClientsResponse };
   'GET /clients/{clientId}': { input: types.GetClientsClientIdData; output: types.GetClientsClientIdResponse };
   'GET /clients/{clientId}/grants': { input: types.GetClientsClientIdGrantsData; output: types.GetClientsClientIdGrantsResponse };

@@ -8,6 +8,13 @@ import { Resource } from './resource.js';
 
 /** Events of the tenant or of an organization. */
 export class Events extends Resource {
+  /**
+   * Lists events after a sequence number, oldest first.
+   *
+   * `GET /events` needs the permission `audit:read`, in the tenant or in the selected organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found` or a common code.
+   */
   list(query: Query<'GET /events'> = {}, options?: CallOptions) {
     const events = this.items('GET /events', 'events', { query }, options);
     return events as List<Omit<EventPage, 'events'> & { events: JanuaEvent[] }, JanuaEvent>;
@@ -17,6 +24,10 @@ export class Events extends Resource {
    * Receives events as they happen. After a failure, the stream continues behind the last event: it misses none, and
    * returns none twice. To continue in a new process, store `sequence` of the last event and pass it as `after`.
    * After a restore of the tenant, it throws `epoch_changed`: load your copy again, and start a new stream.
+   *
+   * `GET /events/stream` needs the permission `audit:read`, in the tenant or in the selected organization.
+   * @throws JanuaError with `epoch_changed`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+   * `sso_required`, `organization_not_found` or a common code.
    */
   async *stream(query: Query<'GET /events/stream'> = {}, options: CallOptions = {}): AsyncGenerator<JanuaEvent> {
     let position = query.after?.toString();
@@ -34,34 +45,68 @@ export class Events extends Resource {
 
 /** Audit log of the tenant or of an organization. */
 export class Audit extends Resource {
-  /** Returns the events that match all filters, newest first. */
+  /**
+   * Returns the events that match all filters, newest first.
+   *
+   * `POST /audit/events` needs the permission `audit:read`, in the tenant or in the selected organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found` or a common code.
+   */
   list(filter: Body<'POST /audit/events'> = {}, options?: CallOptions) {
     const load = (position: Position) =>
       this.request('POST /audit/events', { body: { ...filter, ...position } }, options);
     return list(load, 'events', filter.offset ?? 0);
   }
 
-  /** Verifies the hash chain on the server. */
+  /**
+   * Verifies the hash chain on the server.
+   *
+   * `GET /audit/verify` needs the permission `audit:read`.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
   verify(options?: CallOptions) {
     return this.request('GET /audit/verify', {}, options);
   }
 
-  /** Returns the signed head of the log. */
+  /**
+   * Returns the signed head of the log.
+   *
+   * `GET /audit/head` needs the permission `audit:read`, in the tenant or in the selected organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found` or a common code.
+   */
   head(options?: CallOptions) {
     return this.request('GET /audit/head', {}, options);
   }
 
-  /** Proves that an event is in the log. */
+  /**
+   * Proves that an event is in the log.
+   *
+   * `GET /audit/proof` needs the permission `audit:read`, in the tenant or in the selected organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found` or a common code.
+   */
   proof(event: string, options?: CallOptions) {
     return this.request('GET /audit/proof', { query: { event } }, options);
   }
 
-  /** Proves that the log up to `to` contains the log up to `from`. */
+  /**
+   * Proves that the log up to `to` contains the log up to `from`.
+   *
+   * `GET /audit/consistency` needs the permission `audit:read`, in the tenant or in the selected organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found` or a common code.
+   */
   consistency(query: Query<'GET /audit/consistency'>, options?: CallOptions) {
     return this.request('GET /audit/consistency', { query }, options);
   }
 
-  /** Returns all events as lines of JSON. `janua audit verify` verifies them. */
+  /**
+   * Returns all events as lines of JSON. `janua audit verify` verifies them.
+   *
+   * `GET /audit/export` needs the permission `audit:read`.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
   async *export(options?: CallOptions): AsyncGenerator<string> {
     yield* readLines(await this.client.open('GET /audit/export', {}, options));
   }

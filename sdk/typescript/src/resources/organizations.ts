@@ -11,41 +11,100 @@ export class Organizations extends Resource {
   readonly setupLinks = new SetupLinks(this.client);
   readonly scimTokens = new ScimTokens(this.client);
 
+  /**
+   * Lists the organizations of the current user; for a server, all or those of `userId`.
+   *
+   * `GET /organizations` needs the access token of a session, or a secret key with the permission `organizations:read`.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
   list(query: Query<'GET /organizations'> = {}, options?: CallOptions) {
     return this.items('GET /organizations', 'organizations', { query }, options);
   }
 
-  /** The state of the organization's directory: its token, last request, users and groups. */
+  /**
+   * The state of the organization's directory: its token, last request, users and groups.
+   *
+   * `GET /organizations/{orgId}/scim` needs the permission `scim:read` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   scimState(orgId: string, options?: CallOptions) {
     return this.request('GET /organizations/{orgId}/scim', { path: { orgId } }, options);
   }
 
+  /**
+   * Creates an organization; the current user becomes its owner.
+   *
+   * `POST /organizations` needs the access token of a session, or a secret key with the permission
+   * `organizations:write`.
+   * @throws JanuaError with `insufficient_permissions`, `external_id_taken`, `slug_taken` or a common code.
+   */
   create(organization: Body<'POST /organizations'>, options?: CallOptions) {
     return this.request('POST /organizations', { body: organization }, options);
   }
 
+  /**
+   * Returns an organization.
+   *
+   * `GET /organizations/{orgId}` needs the permission `organizations:read` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   get(orgId: string, options?: CallOptions) {
     return this.request('GET /organizations/{orgId}', { path: { orgId } }, options);
   }
 
+  /**
+   * Changes an organization.
+   *
+   * `PATCH /organizations/{orgId}` needs the permission `organizations:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found`, `external_id_taken`, `slug_taken` or a common code.
+   */
   update(orgId: string, changes: Body<'PATCH /organizations/{orgId}'>, options?: CallOptions) {
     return this.request('PATCH /organizations/{orgId}', { path: { orgId }, body: changes }, options);
   }
 
+  /**
+   * Deletes an organization; its members keep their accounts.
+   *
+   * `DELETE /organizations/{orgId}` needs the permission `organizations:delete` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   delete(orgId: string, options?: CallOptions) {
     return this.request('DELETE /organizations/{orgId}', { path: { orgId } }, options);
   }
 
+  /**
+   * Ends the current user's membership.
+   *
+   * `POST /organizations/{orgId}/leave` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions`, `organization_not_found`, `resource_not_found`, `last_owner`,
+   * `member_provisioned` or a common code.
+   */
   leave(orgId: string, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/leave', { path: { orgId } }, options);
   }
 
-  /** Makes another member the owner. */
+  /**
+   * Makes another member the owner.
+   *
+   * `POST /organizations/{orgId}/transfer` needs the permission `organizations:delete` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   transfer(orgId: string, owner: Body<'POST /organizations/{orgId}/transfer'>, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/transfer', { path: { orgId }, body: owner }, options);
   }
 
-  /** Selects the organization in which the session acts. Its access tokens then contain the roles there. */
+  /**
+   * Selects the organization in which the session acts. Its access tokens then contain the roles there.
+   *
+   * `POST /organizations/{orgId}/switch` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   async switch(orgId: string, options?: CallOptions) {
     const tokens = await this.request('POST /organizations/{orgId}/switch', { path: { orgId } }, options);
     await this.client.session.update(tokens);
@@ -57,19 +116,46 @@ export class Organizations extends Resource {
 export class Members extends Resource {
   readonly resources = new ResourceGrants(this.client);
 
+  /**
+   * Lists the members of an organization.
+   *
+   * `GET /organizations/{orgId}/members` needs the permission `members:read` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   list(orgId: string, query: Query<'GET /organizations/{orgId}/members'> = {}, options?: CallOptions) {
     return this.items('GET /organizations/{orgId}/members', 'members', { path: { orgId }, query }, options);
   }
 
+  /**
+   * Adds a user to an organization without an invitation.
+   *
+   * `POST /organizations/{orgId}/members` needs the permission `members:write`.
+   * @throws JanuaError with `insufficient_permissions`, `organization_not_found`, `resource_not_found`,
+   * `member_already_exists`, `member_limit_reached`, `email_domain_not_allowed` or a common code.
+   */
   add(orgId: string, member: Body<'POST /organizations/{orgId}/members'>, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/members', { path: { orgId }, body: member }, options);
   }
 
+  /**
+   * Returns a member of an organization.
+   *
+   * `GET /organizations/{orgId}/members/{userId}` needs the permission `members:read` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   get(orgId: string, userId: string, options?: CallOptions) {
     return this.request('GET /organizations/{orgId}/members/{userId}', { path: { orgId, userId } }, options);
   }
 
-  /** Replaces role and permissions of a member. */
+  /**
+   * Replaces role and permissions of a member.
+   *
+   * `POST /organizations/{orgId}/members/{userId}/role` needs the permission `members:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
+   */
   updateRole(
     orgId: string,
     userId: string,
@@ -80,6 +166,13 @@ export class Members extends Resource {
     return this.request('POST /organizations/{orgId}/members/{userId}/role', { path, body: role }, options);
   }
 
+  /**
+   * Removes a member from an organization.
+   *
+   * `DELETE /organizations/{orgId}/members/{userId}` needs the permission `members:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found`, `last_owner`, `member_provisioned` or a common code.
+   */
   remove(orgId: string, userId: string, options?: CallOptions) {
     return this.request('DELETE /organizations/{orgId}/members/{userId}', { path: { orgId, userId } }, options);
   }
@@ -87,6 +180,13 @@ export class Members extends Resource {
 
 /** Permissions of a member for single resources. A check with `context.resourceId` reads them. */
 export class ResourceGrants extends Resource {
+  /**
+   * Lists the permissions of a member for single resources.
+   *
+   * `GET /organizations/{orgId}/members/{userId}/resources` needs the permission `members:read` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   list(
     orgId: string,
     userId: string,
@@ -97,7 +197,14 @@ export class ResourceGrants extends Resource {
     return this.items('GET /organizations/{orgId}/members/{userId}/resources', 'resources', { path, query }, options);
   }
 
-  /** Replaces the permissions for a resource. */
+  /**
+   * Replaces the permissions for a resource.
+   *
+   * `PUT /organizations/{orgId}/members/{userId}/resources/{resourceId}` needs the permission `members:write` in the
+   * organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   set(
     orgId: string,
     userId: string,
@@ -109,6 +216,14 @@ export class ResourceGrants extends Resource {
     return this.request('PUT /organizations/{orgId}/members/{userId}/resources/{resourceId}', input, options);
   }
 
+  /**
+   * Removes the permissions of a member for a resource.
+   *
+   * `DELETE /organizations/{orgId}/members/{userId}/resources/{resourceId}` needs the permission `members:write` in the
+   * organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   remove(orgId: string, userId: string, resourceId: string, options?: CallOptions) {
     const path = { orgId, userId, resourceId };
     return this.request('DELETE /organizations/{orgId}/members/{userId}/resources/{resourceId}', { path }, options);
@@ -117,14 +232,36 @@ export class ResourceGrants extends Resource {
 
 /** Invitations to an organization. */
 export class Invites extends Resource {
+  /**
+   * Lists the invitations that were not accepted yet.
+   *
+   * `GET /organizations/{orgId}/invites` needs the permission `invites:read` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   list(orgId: string, query: Query<'GET /organizations/{orgId}/invites'> = {}, options?: CallOptions) {
     return this.items('GET /organizations/{orgId}/invites', 'invites', { path: { orgId }, query }, options);
   }
 
+  /**
+   * Invites an email address to an organization; replaces its earlier invitation.
+   *
+   * `POST /organizations/{orgId}/invites` needs the permission `invites:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found`, `member_already_exists`, `email_domain_not_allowed` or a common
+   * code.
+   */
   create(orgId: string, invite: Body<'POST /organizations/{orgId}/invites'>, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/invites', { path: { orgId }, body: invite }, options);
   }
 
+  /**
+   * Sends an invitation again, with another link.
+   *
+   * `POST /organizations/{orgId}/invites/{inviteId}/resend` needs the permission `invites:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   resend(orgId: string, inviteId: string, options?: CallOptions) {
     return this.request(
       'POST /organizations/{orgId}/invites/{inviteId}/resend',
@@ -133,16 +270,36 @@ export class Invites extends Resource {
     );
   }
 
+  /**
+   * Revokes an invitation.
+   *
+   * `DELETE /organizations/{orgId}/invites/{inviteId}` needs the permission `invites:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   revoke(orgId: string, inviteId: string, options?: CallOptions) {
     return this.request('DELETE /organizations/{orgId}/invites/{inviteId}', { path: { orgId, inviteId } }, options);
   }
 
-  /** Returns the invitation that a mailed link contains. */
+  /**
+   * Returns the invitation that a mailed link contains.
+   *
+   * `GET /organizations/invites/{token}` needs no key where there is a default tenant.
+   * @throws JanuaError with `token_used`, `organization_not_found`, `resource_not_found` or a common code.
+   */
   get(token: string, options?: CallOptions) {
     return this.request('GET /organizations/invites/{token}', { path: { token } }, options);
   }
 
-  /** Accepts an invitation. With a password, it also creates the account and signs in. */
+  /**
+   * Accepts an invitation. With a password, it also creates the account and signs in.
+   *
+   * `POST /organizations/invites/accept` needs no key where there is a default tenant.
+   * @throws JanuaError with `token_used`, `denied_by_hook`, `email_domain_not_allowed`, `insufficient_permissions`,
+   * `login_method_disabled`, `sso_required`, `organization_not_found`, `email_already_exists`, `member_already_exists`,
+   * `member_limit_reached`, `username_taken`, `email_domain_not_allowed`, `password_breached`, `weak_password`,
+   * `hook_failed` or a common code.
+   */
   accept(invite: Body<'POST /organizations/invites/accept'>, options?: CallOptions) {
     return this.request('POST /organizations/invites/accept', { body: invite }, options);
   }
@@ -150,19 +307,48 @@ export class Invites extends Resource {
 
 /** Identity providers of an organization, for single sign-on with OpenID Connect or SAML. */
 export class Connections extends Resource {
+  /**
+   * Lists the connections of an organization to its identity providers.
+   *
+   * `GET /organizations/{orgId}/connections` needs the permission `settings:read` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   list(orgId: string, query: Query<'GET /organizations/{orgId}/connections'> = {}, options?: CallOptions) {
     return this.items('GET /organizations/{orgId}/connections', 'connections', { path: { orgId }, query }, options);
   }
 
+  /**
+   * Connects an identity provider; register redirectUri (OIDC) or spMetadataUrl (SAML) there.
+   *
+   * `POST /organizations/{orgId}/connections` needs the permission `settings:write` in the organization.
+   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   */
   create(orgId: string, connection: Body<'POST /organizations/{orgId}/connections'>, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/connections', { path: { orgId }, body: connection }, options);
   }
 
+  /**
+   * Returns a connection.
+   *
+   * `GET /organizations/{orgId}/connections/{connectionId}` needs the permission `settings:read` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   get(orgId: string, connectionId: string, options?: CallOptions) {
     const path = { orgId, connectionId };
     return this.request('GET /organizations/{orgId}/connections/{connectionId}', { path }, options);
   }
 
+  /**
+   * Changes a connection; absent fields stay unchanged.
+   *
+   * `PATCH /organizations/{orgId}/connections/{connectionId}` needs the permission `settings:write` in the
+   * organization.
+   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   */
   update(
     orgId: string,
     connectionId: string,
@@ -173,6 +359,14 @@ export class Connections extends Resource {
     return this.request('PATCH /organizations/{orgId}/connections/{connectionId}', { path, body: changes }, options);
   }
 
+  /**
+   * Deletes a connection; users can no longer sign in with it.
+   *
+   * `DELETE /organizations/{orgId}/connections/{connectionId}` needs the permission `settings:write` in the
+   * organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   delete(orgId: string, connectionId: string, options?: CallOptions) {
     const path = { orgId, connectionId };
     return this.request('DELETE /organizations/{orgId}/connections/{connectionId}', { path }, options);
@@ -181,19 +375,47 @@ export class Connections extends Resource {
 
 /** Email domains of an organization. */
 export class Domains extends Resource {
+  /**
+   * Lists the domains of an organization.
+   *
+   * `GET /organizations/{orgId}/domains` needs the permission `settings:read` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   list(orgId: string, query: Query<'GET /organizations/{orgId}/domains'> = {}, options?: CallOptions) {
     return this.items('GET /organizations/{orgId}/domains', 'domains', { path: { orgId }, query }, options);
   }
 
-  /** Adds a domain. The result has the DNS record that verifies it. */
+  /**
+   * Adds a domain. The result has the DNS record that verifies it.
+   *
+   * `POST /organizations/{orgId}/domains` needs the permission `settings:write` in the organization.
+   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found`, `domain_taken` or a common code.
+   */
   add(orgId: string, domain: Body<'POST /organizations/{orgId}/domains'>, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/domains', { path: { orgId }, body: domain }, options);
   }
 
+  /**
+   * Looks up the TXT record of a domain, which proves that the organization owns it.
+   *
+   * `POST /organizations/{orgId}/domains/{domain}/verify` needs the permission `settings:write` in the organization.
+   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found`, `domain_taken`, `domain_not_verified` or a common
+   * code.
+   */
   verify(orgId: string, domain: string, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/domains/{domain}/verify', { path: { orgId, domain } }, options);
   }
 
+  /**
+   * Removes a domain from an organization.
+   *
+   * `DELETE /organizations/{orgId}/domains/{domain}` needs the permission `settings:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   remove(orgId: string, domain: string, options?: CallOptions) {
     return this.request('DELETE /organizations/{orgId}/domains/{domain}', { path: { orgId, domain } }, options);
   }
@@ -201,10 +423,24 @@ export class Domains extends Resource {
 
 /** Links with which an administrator sets up single sign-on and provisioning. */
 export class SetupLinks extends Resource {
+  /**
+   * Creates a link by which a customer verifies a domain and connects an identity provider.
+   *
+   * `POST /organizations/{orgId}/setup-links` needs the permission `settings:write` in the organization.
+   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   */
   create(orgId: string, link: Body<'POST /organizations/{orgId}/setup-links'> = {}, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/setup-links', { path: { orgId }, body: link }, options);
   }
 
+  /**
+   * Revokes all setup links of an organization.
+   *
+   * `DELETE /organizations/{orgId}/setup-links` needs the permission `settings:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   revoke(orgId: string, options?: CallOptions) {
     return this.request('DELETE /organizations/{orgId}/setup-links', { path: { orgId } }, options);
   }
@@ -212,11 +448,24 @@ export class SetupLinks extends Resource {
 
 /** The token with which a directory provisions users and groups (SCIM). */
 export class ScimTokens extends Resource {
-  /** Creates a token. It replaces the previous one. */
+  /**
+   * Creates a token. It replaces the previous one.
+   *
+   * `POST /organizations/{orgId}/scim/token` needs the permission `scim:write` in the organization.
+   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   */
   create(orgId: string, token: Body<'POST /organizations/{orgId}/scim/token'> = {}, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/scim/token', { path: { orgId }, body: token }, options);
   }
 
+  /**
+   * Revokes the SCIM tokens of an organization.
+   *
+   * `DELETE /organizations/{orgId}/scim/token` needs the permission `scim:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   revoke(orgId: string, options?: CallOptions) {
     return this.request('DELETE /organizations/{orgId}/scim/token', { path: { orgId } }, options);
   }

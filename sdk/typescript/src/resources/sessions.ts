@@ -11,25 +11,53 @@ export interface SessionEnd {
 
 /** Sessions of the user who is signed in. */
 export class Sessions extends Resource {
+  /**
+   * Lists the sessions of the current user.
+   *
+   * `GET /sessions` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
   list(options?: CallOptions) {
     return this.items('GET /sessions', 'sessions', {}, options);
   }
 
-  /** Returns the user and organization of the session, and a new access token if its claims have changed. */
+  /**
+   * Returns the user and organization of the session, and a new access token if its claims have changed.
+   *
+   * `GET /sessions/current` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required` or a common
+   * code.
+   */
   current(options?: CallOptions) {
     return this.request('GET /sessions/current', {}, options);
   }
 
+  /**
+   * Revokes one session of the current user.
+   *
+   * `DELETE /sessions/{sessionId}` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
+   */
   revoke(sessionId: string, options?: CallOptions) {
     return this.request('DELETE /sessions/{sessionId}', { path: { sessionId } }, options);
   }
 
-  /** Revokes all sessions except the current one. */
+  /**
+   * Revokes all sessions except the current one.
+   *
+   * `DELETE /sessions` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
   revokeOthers(options?: CallOptions) {
     return this.request('DELETE /sessions', {}, options);
   }
 
-  /** Waits until the current session ends, and removes it from the client. It connects again after an interruption. */
+  /**
+   * Waits until the current session ends, and removes it from the client. It connects again after an interruption.
+   *
+   * `GET /sessions/current/stream` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
   async watch(options: CallOptions = {}): Promise<SessionEnd> {
     let session = await this.client.session.get();
     const open = async (signal: AbortSignal) => {

@@ -24,25 +24,45 @@ class AsyncOrganizations(AsyncResource):
     def list(
         self, **query: Unpack[params.OrganizationsQuery]
     ) -> AsyncList[models.Organizations, models.OrganizationSummary]:
-        """List the organizations of the current user, or of the tenant for a server."""
+        """List the organizations of the current user, or of the tenant for a server.
+
+        `GET /organizations` needs the access token of a session, or a secret key with the permission
+        `organizations:read`.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
         return self._list(
             models.Organizations, "organizations", "/organizations", encode(params.OrganizationsQuery, query)
         )
 
     async def create(self, **fields: Unpack[params.CreateOrganizationRequest]) -> models.CreatedOrganization:
-        """Create an organization; the current user becomes its owner."""
+        """Create an organization; the current user becomes its owner.
+
+        `POST /organizations` needs the access token of a session, or a secret key with the permission
+        `organizations:write`.
+        Raises `APIError` with `insufficient_permissions`, `external_id_taken`, `slug_taken` or a common code.
+        """
         return await self._call(
             models.CreatedOrganization, "POST", "/organizations", encode(params.CreateOrganizationRequest, fields)
         )
 
     async def get(self, organization_id: str) -> models.Organization:
-        """Get an organization."""
+        """Get an organization.
+
+        `GET /organizations/{orgId}` needs the permission `organizations:read` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         return await self._call(models.Organization, "GET", f"/organizations/{segment(organization_id)}")
 
     async def update(
         self, organization_id: str, **fields: Unpack[params.UpdateOrganizationRequest]
     ) -> models.Organization:
-        """Change an organization; absent fields stay unchanged."""
+        """Change an organization; absent fields stay unchanged.
+
+        `PATCH /organizations/{orgId}` needs the permission `organizations:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found`, `external_id_taken`, `slug_taken` or a common code.
+        """
         return await self._call(
             models.Organization,
             "PATCH",
@@ -51,19 +71,39 @@ class AsyncOrganizations(AsyncResource):
         )
 
     async def delete(self, organization_id: str) -> None:
-        """Delete an organization; its members keep their accounts."""
+        """Delete an organization; its members keep their accounts.
+
+        `DELETE /organizations/{orgId}` needs the permission `organizations:delete` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         await self._run("DELETE", f"/organizations/{segment(organization_id)}")
 
     async def scim_state(self, organization_id: str) -> models.ScimState:
-        """Get the state of an organization's directory."""
+        """Get the state of an organization's directory.
+
+        `GET /organizations/{orgId}/scim` needs the permission `scim:read` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         return await self._call(models.ScimState, "GET", f"/organizations/{segment(organization_id)}/scim")
 
     async def leave(self, organization_id: str) -> None:
-        """End the current user's membership."""
+        """End the current user's membership.
+
+        `POST /organizations/{orgId}/leave` needs the access token of a session.
+        Raises `APIError` with `insufficient_permissions`, `organization_not_found`, `resource_not_found`, `last_owner`,
+        `member_provisioned` or a common code.
+        """
         await self._run("POST", f"/organizations/{segment(organization_id)}/leave")
 
     async def switch(self, organization_id: str) -> models.SwitchedSession:
-        """Select the organization of the current session, and get an access token for it."""
+        """Select the organization of the current session, and get an access token for it.
+
+        `POST /organizations/{orgId}/switch` needs the access token of a session.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         path = f"/organizations/{segment(organization_id)}/switch"
         switched = await self._call(models.SwitchedSession, "POST", path)
         if session := self._transport.session:
@@ -71,7 +111,12 @@ class AsyncOrganizations(AsyncResource):
         return switched
 
     async def transfer(self, organization_id: str, **fields: Unpack[params.TransferRequest]) -> models.Organization:
-        """Make another member the owner."""
+        """Make another member the owner.
+
+        `POST /organizations/{orgId}/transfer` needs the permission `organizations:delete` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         return await self._call(
             models.Organization,
             "POST",
@@ -90,7 +135,12 @@ class AsyncMembers(AsyncResource):
     def list(
         self, organization_id: str, **query: Unpack[params.MembersQuery]
     ) -> AsyncList[models.Members, models.Member]:
-        """List the members of an organization."""
+        """List the members of an organization.
+
+        `GET /organizations/{orgId}/members` needs the permission `members:read` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         return self._list(
             models.Members,
             "members",
@@ -99,7 +149,12 @@ class AsyncMembers(AsyncResource):
         )
 
     async def add(self, organization_id: str, **fields: Unpack[params.AddMemberRequest]) -> models.Member:
-        """Add a user to an organization without an invitation."""
+        """Add a user to an organization without an invitation.
+
+        `POST /organizations/{orgId}/members` needs the permission `members:write`.
+        Raises `APIError` with `insufficient_permissions`, `organization_not_found`, `resource_not_found`,
+        `member_already_exists`, `member_limit_reached`, `email_domain_not_allowed` or a common code.
+        """
         return await self._call(
             models.Member,
             "POST",
@@ -108,7 +163,12 @@ class AsyncMembers(AsyncResource):
         )
 
     async def get(self, organization_id: str, user_id: str) -> models.Member:
-        """Get a member of an organization."""
+        """Get a member of an organization.
+
+        `GET /organizations/{orgId}/members/{userId}` needs the permission `members:read` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         return await self._call(
             models.Member, "GET", f"/organizations/{segment(organization_id)}/members/{segment(user_id)}"
         )
@@ -116,7 +176,12 @@ class AsyncMembers(AsyncResource):
     async def update_role(
         self, organization_id: str, user_id: str, **fields: Unpack[params.MemberRoleRequest]
     ) -> models.Member:
-        """Change the role and the permissions of a member."""
+        """Change the role and the permissions of a member.
+
+        `POST /organizations/{orgId}/members/{userId}/role` needs the permission `members:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
+        """
         return await self._call(
             models.Member,
             "POST",
@@ -125,7 +190,12 @@ class AsyncMembers(AsyncResource):
         )
 
     async def remove(self, organization_id: str, user_id: str) -> None:
-        """Remove a member from an organization."""
+        """Remove a member from an organization.
+
+        `DELETE /organizations/{orgId}/members/{userId}` needs the permission `members:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found`, `last_owner`, `member_provisioned` or a common code.
+        """
         await self._run("DELETE", f"/organizations/{segment(organization_id)}/members/{segment(user_id)}")
 
 
@@ -135,24 +205,38 @@ class AsyncResourceGrants(AsyncResource):
     def list(
         self, organization_id: str, user_id: str, **query: Unpack[params.ResourcesQuery]
     ) -> AsyncList[models.Resources, models.Resource]:
-        """List the permissions of a member for single resources."""
-        path = self._path(organization_id, user_id)
+        """List the permissions of a member for single resources.
+
+        `GET /organizations/{orgId}/members/{userId}/resources` needs the permission `members:read` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
+        path = f"/organizations/{segment(organization_id)}/members/{segment(user_id)}/resources"
         return self._list(models.Resources, "resources", path, encode(params.ResourcesQuery, query))
 
     async def set(
         self, organization_id: str, user_id: str, resource_id: str, **fields: Unpack[params.GrantResourceRequest]
     ) -> models.Resource:
-        """Replace the permissions of a member for a resource."""
-        path = f"{self._path(organization_id, user_id)}/{segment(resource_id)}"
+        """Replace the permissions of a member for a resource.
+
+        `PUT /organizations/{orgId}/members/{userId}/resources/{resourceId}` needs the permission `members:write` in the
+        organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
+        path = f"/organizations/{segment(organization_id)}/members/{segment(user_id)}/resources/{segment(resource_id)}"
         return await self._call(models.Resource, "PUT", path, encode(params.GrantResourceRequest, fields))
 
     async def remove(self, organization_id: str, user_id: str, resource_id: str) -> None:
-        """Remove the permissions of a member for a resource."""
-        await self._run("DELETE", f"{self._path(organization_id, user_id)}/{segment(resource_id)}")
+        """Remove the permissions of a member for a resource.
 
-    @staticmethod
-    def _path(organization_id: str, user_id: str) -> str:
-        return f"/organizations/{segment(organization_id)}/members/{segment(user_id)}/resources"
+        `DELETE /organizations/{orgId}/members/{userId}/resources/{resourceId}` needs the permission `members:write` in
+        the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
+        path = f"/organizations/{segment(organization_id)}/members/{segment(user_id)}/resources/{segment(resource_id)}"
+        await self._run("DELETE", path)
 
 
 class AsyncInvites(AsyncResource):
@@ -161,7 +245,12 @@ class AsyncInvites(AsyncResource):
     def list(
         self, organization_id: str, **query: Unpack[params.InvitesQuery]
     ) -> AsyncList[models.Invitations, models.Invitation]:
-        """List the invitations that were not accepted yet."""
+        """List the invitations that were not accepted yet.
+
+        `GET /organizations/{orgId}/invites` needs the permission `invites:read` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         return self._list(
             models.Invitations,
             "invites",
@@ -170,7 +259,13 @@ class AsyncInvites(AsyncResource):
         )
 
     async def create(self, organization_id: str, **fields: Unpack[params.InviteRequest]) -> models.SentInvitation:
-        """Invite an email address to an organization."""
+        """Invite an email address to an organization.
+
+        `POST /organizations/{orgId}/invites` needs the permission `invites:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found`, `member_already_exists`, `email_domain_not_allowed` or a common
+        code.
+        """
         return await self._call(
             models.SentInvitation,
             "POST",
@@ -179,11 +274,22 @@ class AsyncInvites(AsyncResource):
         )
 
     async def revoke(self, organization_id: str, invite_id: str) -> None:
-        """Revoke an invitation."""
+        """Revoke an invitation.
+
+        `DELETE /organizations/{orgId}/invites/{inviteId}` needs the permission `invites:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         await self._run("DELETE", f"/organizations/{segment(organization_id)}/invites/{segment(invite_id)}")
 
     async def resend(self, organization_id: str, invite_id: str) -> models.SentInvitation:
-        """Send an invitation again, with another link."""
+        """Send an invitation again, with another link.
+
+        `POST /organizations/{orgId}/invites/{inviteId}/resend` needs the permission `invites:write` in the
+        organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         return await self._call(
             models.SentInvitation,
             "POST",
@@ -191,11 +297,22 @@ class AsyncInvites(AsyncResource):
         )
 
     async def get(self, token: str) -> models.ShownInvitation:
-        """Get the invitation of a mailed token; the token stays valid."""
+        """Get the invitation of a mailed token; the token stays valid.
+
+        `GET /organizations/invites/{token}` needs no key where there is a default tenant.
+        Raises `APIError` with `token_used`, `organization_not_found`, `resource_not_found` or a common code.
+        """
         return await self._call(models.ShownInvitation, "GET", f"/organizations/invites/{segment(token)}")
 
     async def accept(self, **fields: Unpack[params.AcceptInvitationRequest]) -> models.JoinedOrganization:
-        """Accept an invitation as the current user, or register by it."""
+        """Accept an invitation as the current user, or register by it.
+
+        `POST /organizations/invites/accept` needs no key where there is a default tenant.
+        Raises `APIError` with `token_used`, `denied_by_hook`, `email_domain_not_allowed`, `insufficient_permissions`,
+        `login_method_disabled`, `sso_required`, `organization_not_found`, `email_already_exists`,
+        `member_already_exists`, `member_limit_reached`, `username_taken`, `email_domain_not_allowed`,
+        `password_breached`, `weak_password`, `hook_failed` or a common code.
+        """
         return await self._call(
             models.JoinedOrganization,
             "POST",

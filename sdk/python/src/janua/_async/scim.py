@@ -18,32 +18,60 @@ class AsyncScimResources(AsyncResource):
         self._path = path
 
     async def list(self, **query: Unpack[params.ScimUsersQuery]) -> Any:
-        """List resources, with a filter such as `userName eq "ada@example.com"`."""
+        """List resources, with a filter such as `userName eq "ada@example.com"`.
+
+        It needs the SCIM token of an organization, or the permission `scim:read`.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("GET", self._path, query=encode(params.ScimUsersQuery, query))
 
     async def search(self, query: dict[str, Any]) -> Any:
-        """List resources; the request is a `SearchRequest`."""
+        """List resources; the request is a `SearchRequest`.
+
+        It needs the SCIM token of an organization, or the permission `scim:read`.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("POST", f"{self._path}/.search", query)
 
     async def create(self, resource: dict[str, Any]) -> Any:
-        """Create a resource."""
+        """Create a resource.
+
+        It needs the SCIM token of an organization, or the permission `scim:write`.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("POST", self._path, resource)
 
     async def get(self, id: str, *, attributes: str | None = None, excluded_attributes: str | None = None) -> Any:
-        """Get a resource."""
+        """Get a resource.
+
+        It needs the SCIM token of an organization, or the permission `scim:read`.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         query = {"attributes": attributes, "excludedAttributes": excluded_attributes}
         return await self._json("GET", f"{self._path}/{segment(id)}", query=query)
 
     async def replace(self, id: str, resource: dict[str, Any]) -> Any:
-        """Replace a resource."""
+        """Replace a resource.
+
+        It needs the SCIM token of an organization, or the permission `scim:write`.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("PUT", f"{self._path}/{segment(id)}", resource)
 
     async def patch(self, id: str, operations: dict[str, Any]) -> Any:
-        """Change a resource; the request is a `PatchOp`."""
+        """Change a resource; the request is a `PatchOp`.
+
+        It needs the SCIM token of an organization, or the permission `scim:write`.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("PATCH", f"{self._path}/{segment(id)}", operations)
 
     async def delete(self, id: str) -> None:
-        """Delete a resource."""
+        """Delete a resource.
+
+        It needs the SCIM token of an organization, or the permission `scim:write`.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         await self._run("DELETE", f"{self._path}/{segment(id)}")
 
 
@@ -56,29 +84,57 @@ class AsyncScim(AsyncResource):
         self.groups = AsyncScimResources(transport, "/scim/v2/Groups")
 
     async def search(self, query: dict[str, Any]) -> Any:
-        """List users and groups; the request is a `SearchRequest`."""
+        """List users and groups; the request is a `SearchRequest`.
+
+        `POST /scim/v2/.search` needs the SCIM token of an organization, or the permission `scim:read`.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("POST", "/scim/v2/.search", query)
 
     async def bulk(self, operations: dict[str, Any]) -> Any:
-        """Change several users and groups, or none of them; the request is a `BulkRequest`."""
+        """Change several users and groups, or none of them; the request is a `BulkRequest`.
+
+        `POST /scim/v2/Bulk` needs the SCIM token of an organization, or the permission `scim:write`.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("POST", "/scim/v2/Bulk", operations)
 
     async def service_provider_config(self) -> Any:
-        """Get the features of the SCIM service."""
+        """Get the features of the SCIM service.
+
+        `GET /scim/v2/ServiceProviderConfig` needs no credential.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("GET", "/scim/v2/ServiceProviderConfig")
 
     async def resource_types(self) -> Any:
-        """List the types of resources."""
+        """List the types of resources.
+
+        `GET /scim/v2/ResourceTypes` needs no credential.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("GET", "/scim/v2/ResourceTypes")
 
     async def resource_type(self, name: str) -> Any:
-        """Get a type of resources."""
+        """Get a type of resources.
+
+        `GET /scim/v2/ResourceTypes/{name}` needs no credential.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("GET", f"/scim/v2/ResourceTypes/{segment(name)}")
 
     async def schemas(self) -> Any:
-        """List the schemas of resources."""
+        """List the schemas of resources.
+
+        `GET /scim/v2/Schemas` needs no credential.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("GET", "/scim/v2/Schemas")
 
     async def schema(self, urn: str) -> Any:
-        """Get a schema of resources."""
+        """Get a schema of resources.
+
+        `GET /scim/v2/Schemas/{urn}` needs no credential.
+        Raises `APIError` with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
+        """
         return await self._json("GET", f"/scim/v2/Schemas/{segment(urn)}")

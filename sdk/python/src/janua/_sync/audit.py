@@ -14,29 +14,57 @@ class Audit(Resource):
     """Audit log of the tenant or of an organization."""
 
     def list(self, **fields: Unpack[params.AuditQuery]) -> List[models.AuditEvents, models.AuditEvent]:
-        """Find events in the audit log, newest first."""
+        """Find events in the audit log, newest first.
+
+        `POST /audit/events` needs the permission `audit:read`, in the tenant or in the selected organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found` or a common code.
+        """
         return self._list(
             models.AuditEvents, "events", "/audit/events", encode(params.AuditQuery, fields), method="POST"
         )
 
     def export(self) -> Iterator[str]:
-        """Export the audit log, one JSON object per line; `janua audit verify` verifies it."""
+        """Export the audit log, one JSON object per line; `janua audit verify` verifies it.
+
+        `GET /audit/export` needs the permission `audit:read`.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
         return self._transport.lines(Request("GET", "/audit/export", is_stream=True))
 
     def verify(self) -> models.AuditVerification:
-        """Verify the hash chain of the audit log."""
+        """Verify the hash chain of the audit log.
+
+        `GET /audit/verify` needs the permission `audit:read`.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
         return self._call(models.AuditVerification, "GET", "/audit/verify")
 
     def head(self) -> models.AuditHead:
-        """Get the signed end of the audit log."""
+        """Get the signed end of the audit log.
+
+        `GET /audit/head` needs the permission `audit:read`, in the tenant or in the selected organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found` or a common code.
+        """
         return self._call(models.AuditHead, "GET", "/audit/head")
 
     def proof(self, **query: Unpack[params.ProofQuery]) -> models.EventProof:
-        """Prove that an event is in the audit log (RFC 9162)."""
+        """Prove that an event is in the audit log (RFC 9162).
+
+        `GET /audit/proof` needs the permission `audit:read`, in the tenant or in the selected organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found` or a common code.
+        """
         return self._call(models.EventProof, "GET", "/audit/proof", query=encode(params.ProofQuery, query))
 
     def consistency(self, **query: Unpack[params.ConsistencyQuery]) -> models.ConsistencyProof:
-        """Prove that the audit log was only appended to (RFC 9162)."""
+        """Prove that the audit log was only appended to (RFC 9162).
+
+        `GET /audit/consistency` needs the permission `audit:read`, in the tenant or in the selected organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found` or a common code.
+        """
         return self._call(
             models.ConsistencyProof, "GET", "/audit/consistency", query=encode(params.ConsistencyQuery, query)
         )

@@ -13,7 +13,12 @@ class Connections(Resource):
     def list(
         self, organization_id: str, **query: Unpack[params.ConnectionsQuery]
     ) -> List[models.Connections, models.Connection]:
-        """List the connections of an organization to its identity providers."""
+        """List the connections of an organization to its identity providers.
+
+        `GET /organizations/{orgId}/connections` needs the permission `settings:read` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         return self._list(
             models.Connections,
             "connections",
@@ -22,7 +27,12 @@ class Connections(Resource):
         )
 
     def create(self, organization_id: str, **fields: Unpack[params.ConnectionRequest]) -> models.Connection:
-        """Connect an identity provider. Register `redirect_uri` (OIDC) or `sp_metadata_url` (SAML) there."""
+        """Connect an identity provider. Register `redirect_uri` (OIDC) or `sp_metadata_url` (SAML) there.
+
+        `POST /organizations/{orgId}/connections` needs the permission `settings:write` in the organization.
+        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        """
         return self._call(
             models.Connection,
             "POST",
@@ -31,7 +41,13 @@ class Connections(Resource):
         )
 
     def get(self, organization_id: str, connection_id: str) -> models.Connection:
-        """Get a connection."""
+        """Get a connection.
+
+        `GET /organizations/{orgId}/connections/{connectionId}` needs the permission `settings:read` in the
+        organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         return self._call(
             models.Connection, "GET", f"/organizations/{segment(organization_id)}/connections/{segment(connection_id)}"
         )
@@ -39,7 +55,13 @@ class Connections(Resource):
     def update(
         self, organization_id: str, connection_id: str, **fields: Unpack[params.ConnectionRequest]
     ) -> models.Connection:
-        """Change a connection; absent fields stay unchanged."""
+        """Change a connection; absent fields stay unchanged.
+
+        `PATCH /organizations/{orgId}/connections/{connectionId}` needs the permission `settings:write` in the
+        organization.
+        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        """
         return self._call(
             models.Connection,
             "PATCH",
@@ -48,7 +70,13 @@ class Connections(Resource):
         )
 
     def delete(self, organization_id: str, connection_id: str) -> None:
-        """Delete a connection; users can no longer sign in with it."""
+        """Delete a connection; users can no longer sign in with it.
+
+        `DELETE /organizations/{orgId}/connections/{connectionId}` needs the permission `settings:write` in the
+        organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         self._run("DELETE", f"/organizations/{segment(organization_id)}/connections/{segment(connection_id)}")
 
 
@@ -56,7 +84,12 @@ class Domains(Resource):
     """Domains of an organization."""
 
     def list(self, organization_id: str, **query: Unpack[params.DomainsQuery]) -> List[models.Domains, models.Domain]:
-        """List the domains of an organization."""
+        """List the domains of an organization.
+
+        `GET /organizations/{orgId}/domains` needs the permission `settings:read` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         return self._list(
             models.Domains,
             "domains",
@@ -65,7 +98,12 @@ class Domains(Resource):
         )
 
     def add(self, organization_id: str, **fields: Unpack[params.DomainRequest]) -> models.Domain:
-        """Add a domain; create the TXT record of the response, then verify it."""
+        """Add a domain; create the TXT record of the response, then verify it.
+
+        `POST /organizations/{orgId}/domains` needs the permission `settings:write` in the organization.
+        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found`, `domain_taken` or a common code.
+        """
         return self._call(
             models.Domain,
             "POST",
@@ -74,13 +112,24 @@ class Domains(Resource):
         )
 
     def verify(self, organization_id: str, domain: str) -> models.Domain:
-        """Look up the TXT record of a domain, which proves that the organization owns it."""
+        """Look up the TXT record of a domain, which proves that the organization owns it.
+
+        `POST /organizations/{orgId}/domains/{domain}/verify` needs the permission `settings:write` in the organization.
+        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found`, `domain_taken`, `domain_not_verified` or a
+        common code.
+        """
         return self._call(
             models.Domain, "POST", f"/organizations/{segment(organization_id)}/domains/{segment(domain)}/verify"
         )
 
     def remove(self, organization_id: str, domain: str) -> None:
-        """Remove a domain from an organization."""
+        """Remove a domain from an organization.
+
+        `DELETE /organizations/{orgId}/domains/{domain}` needs the permission `settings:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         self._run("DELETE", f"/organizations/{segment(organization_id)}/domains/{segment(domain)}")
 
 
@@ -88,7 +137,12 @@ class SetupLinks(Resource):
     """Links by which a customer sets up single sign-on."""
 
     def create(self, organization_id: str, **fields: Unpack[params.SetupLinkRequest]) -> models.SetupLink:
-        """Create a link by which a customer verifies a domain and connects an identity provider."""
+        """Create a link by which a customer verifies a domain and connects an identity provider.
+
+        `POST /organizations/{orgId}/setup-links` needs the permission `settings:write` in the organization.
+        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        """
         return self._call(
             models.SetupLink,
             "POST",
@@ -97,7 +151,12 @@ class SetupLinks(Resource):
         )
 
     def revoke(self, organization_id: str) -> None:
-        """Revoke all setup links of an organization."""
+        """Revoke all setup links of an organization.
+
+        `DELETE /organizations/{orgId}/setup-links` needs the permission `settings:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         self._run("DELETE", f"/organizations/{segment(organization_id)}/setup-links")
 
 
@@ -105,7 +164,12 @@ class ScimTokens(Resource):
     """Tokens for the directory of an organization."""
 
     def create(self, organization_id: str, **fields: Unpack[params.IssueScimTokenRequest]) -> models.NewScimToken:
-        """Issue a SCIM token, which is returned only once; the present one remains valid for a day."""
+        """Issue a SCIM token, which is returned only once; the present one remains valid for a day.
+
+        `POST /organizations/{orgId}/scim/token` needs the permission `scim:write` in the organization.
+        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        """
         return self._call(
             models.NewScimToken,
             "POST",
@@ -114,5 +178,10 @@ class ScimTokens(Resource):
         )
 
     def revoke(self, organization_id: str) -> None:
-        """Revoke the SCIM tokens of an organization."""
+        """Revoke the SCIM tokens of an organization.
+
+        `DELETE /organizations/{orgId}/scim/token` needs the permission `scim:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         self._run("DELETE", f"/organizations/{segment(organization_id)}/scim/token")
