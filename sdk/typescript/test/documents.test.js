@@ -35,7 +35,8 @@ test('the example of the API reference works', async (context) => {
 test('the examples of the README work', async (context) => {
   const { id, secretKey } = await createTenant();
   const secret = 'whsec_c2VjcmV0IG9mIHRoZSBleGFtcGxl';
-  Object.assign(process.env, { JANUA_SECRET_KEY: secretKey, WEBHOOK_SECRET: secret, JANUA_COOKIE_SECRET: secret });
+  const keys = { JANUA_APP_KEY: secretKey, JANUA_SECRET_KEY: secretKey };
+  Object.assign(process.env, { ...keys, WEBHOOK_SECRET: secret, JANUA_COOKIE_SECRET: secret });
   const readme = await readFile('README.md', 'utf8');
   const blocks = [...readme.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code);
   // One program, so that later examples use the clients of earlier ones.

@@ -81,7 +81,7 @@ async function signIn(email) {
 test('connect Next.js', async () => {
   await visitor.button('Connect application').click();
   await submit('Next.js', { 'Application URL': application, Name: 'Shop' });
-  const variables = await dialog.locator('pre', { hasText: 'JANUA_SECRET_KEY' }).innerText();
+  const variables = await dialog.locator('pre', { hasText: 'JANUA_APP_KEY' }).innerText();
   assert.match(await visitor.decline(() => visitor.button('Done').click()), /not copied/);
   await visitor.button('Done').click();
   await page.getByRole('heading', { name: 'Shop' }).waitFor();

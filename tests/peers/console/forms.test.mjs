@@ -56,7 +56,7 @@ test('a retry connects one application, and shows its key', async () => {
   await page.route('**/clients', (route) => route.fetch().then(() => route.abort()), { times: 1 });
   await visitor.button('Connect').click();
   await visitor.button('Try again').click();
-  await visitor.see('JANUA_SECRET_KEY=jsk_');
+  await visitor.see('JANUA_APP_KEY=jsk_');
   assert.equal((await shop.api('GET /clients')).totalCount, 1);
   await visitor.check('connected', /ERR_FAILED/);
   await visitor.button('Done').click();

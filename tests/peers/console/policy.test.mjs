@@ -172,7 +172,7 @@ test('connect the Express example', async (context) => {
   await visitor.button('Express').click();
   await visitor.fill(dialog, { 'Application URL': `http://localhost:${port}` });
   await visitor.button('Connect').click();
-  const variables = await dialog.locator('pre', { hasText: 'JANUA_SECRET_KEY' }).innerText();
+  const variables = await dialog.locator('pre', { hasText: 'JANUA_APP_KEY' }).innerText();
   await visitor.check('instructions');
   await visitor.button('Done').click();
 

@@ -100,7 +100,7 @@ const INTRODUCTION = {
     await scene.open('applications', 'Connect application', 'Express');
     await scene.fill({ 'Application URL': 'http://localhost:4100' });
     await scene.click('Connect');
-    return scene.shootDialog(scene.dialog.locator('.copy-field', { hasText: 'JANUA_SECRET_KEY' }));
+    return scene.shootDialog(scene.dialog.locator('.copy-field', { hasText: 'JANUA_APP_KEY' }));
   }),
   'tutorial-outbox': inConsole(async (scene) => {
     await scene.node.send('POST /auth/register', { email: ADA.email, password: PASSWORD });

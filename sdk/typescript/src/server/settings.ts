@@ -6,7 +6,7 @@ import type { Visitor } from './visitor.js';
 export interface AuthOptions extends Pick<TransportOptions, 'fetch' | 'maxRetries' | 'timeout'> {
   /** Address of Janua, or of several nodes. Browsers must reach it too. `JANUA_URL` */
   baseUrl?: string | string[];
-  /** Secret key of the application. `JANUA_SECRET_KEY` */
+  /** Secret key of the application. `JANUA_APP_KEY`, else `JANUA_SECRET_KEY` */
   apiKey?: string;
   /** Id of the tenant; `default` by default. `JANUA_TENANT_ID` */
   tenantId?: string;
@@ -36,8 +36,8 @@ export type Settings = ReturnType<typeof settingsOf>;
 /** Completes and validates the options. */
 export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options }: AuthOptions) {
   const environment = (globalThis as { process?: { env: Record<string, string | undefined> } }).process?.env ?? {};
-  const required = <N extends keyof typeof options>(name: N, variable: string) => {
-    const value = options[name] ?? environment[variable];
+  const required = <N extends keyof typeof options>(name: N, variable: string, fallback?: string) => {
+    const value = options[name] ?? (environment[variable] || fallback);
     if (!value) throw new TypeError(`Set the option ${name} or the environment variable ${variable}`);
     return value;
   };
@@ -58,7 +58,7 @@ export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options 
   if (!/^(\/[\w.~-]+)+$/.test(basePath)) throw new TypeError('basePath must be a path such as /auth');
   if (!/^[\w-]+$/.test(cookieName)) throw new TypeError('cookieName may contain letters, digits, - and _');
 
-  const apiKey = required('apiKey', 'JANUA_SECRET_KEY');
+  const apiKey = required('apiKey', 'JANUA_APP_KEY', environment.JANUA_SECRET_KEY);
   // With a publishable key, Janua would accept the login codes of other applications.
   if (apiKey.startsWith('jpk_')) throw new TypeError('apiKey must be a secret key (jsk_…), not a publishable one');
 

@@ -184,8 +184,7 @@ const newCookieSecret = () => btoa(String.fromCharCode(...crypto.getRandomValues
  */
 export function frameworkInstructions(tenant, { callback, install, files }, sdk, { secretKey, cookieSecret }) {
   const variables = `export JANUA_URL=${tenant.publicUrl}
-export JANUA_TENANT_ID=${tenant.id}
-export JANUA_SECRET_KEY=${secretKey}
+export JANUA_APP_KEY=${secretKey}
 export JANUA_APP_URL=${sdk.origin}
 export JANUA_COOKIE_SECRET=${cookieSecret}`;
   return instructions({

@@ -15,7 +15,7 @@ class AuthOptions(TypedDict, total=False):
     base_url: str | Sequence[str]
     """Address of Janua, or of several nodes. Browsers must reach it too. `JANUA_URL`"""
     api_key: str
-    """Secret key of the application. `JANUA_SECRET_KEY`"""
+    """Secret key of the application. `JANUA_APP_KEY`, else `JANUA_SECRET_KEY`"""
     tenant_id: str
     """Id of the tenant; `default` by default. `JANUA_TENANT_ID`"""
     app_url: str
@@ -48,7 +48,7 @@ class Settings:
         if unknown := options.keys() - AuthOptions.__optional_keys__:
             raise TypeError(f"unknown options: {', '.join(sorted(unknown))}")
         self.base_urls = _list(_required(options, "base_url", "JANUA_URL"))
-        self.api_key: str = _required(options, "api_key", "JANUA_SECRET_KEY")
+        self.api_key: str = _required(options, "api_key", "JANUA_APP_KEY", os.environ.get("JANUA_SECRET_KEY"))
         # With a publishable key, Janua would accept the login codes of other applications.
         if self.api_key.startswith("jpk_"):
             raise ValueError("api_key must be a secret key (jsk_...), not a publishable one")
@@ -77,8 +77,8 @@ class Settings:
         self.max_retries = options.get("max_retries", 2)
 
 
-def _required(options: AuthOptions, name: str, variable: str) -> Any:
-    value = options.get(name) or os.environ.get(variable)
+def _required(options: AuthOptions, name: str, variable: str, fallback: str | None = None) -> Any:
+    value = options.get(name) or os.environ.get(variable) or fallback
     if not value:
         raise ValueError(f"set the option {name} or the environment variable {variable}")
     return value
