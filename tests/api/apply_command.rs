@@ -7,6 +7,8 @@ use serde_json::json;
 
 const SECRET: &str = "hush-0123456789abcdef0123456789abcdef";
 
+const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
+
 const ACME: &str = "\
 tenant: acme
 groups: {staff: {}}
@@ -63,7 +65,7 @@ async fn janua_apply_prints_the_plan_or_the_line_of_a_fault_with_its_exit_code()
 #[tokio::test]
 async fn a_plan_shows_the_variables_that_are_no_secret_and_no_content_of_an_image() {
     let node = Node::start().await;
-    std::fs::write(node.directory().join("logo.png"), b"\x89PNG\r\n\x1a\n").unwrap();
+    std::fs::write(node.directory().join("logo.png"), PNG).unwrap();
     let with_logo = format!("{ACME}settings: {{branding: {{logoUrl: {{file: logo.png}}}}}}");
     apply(&node, &with_logo, "").run().await.expect_success();
     for (name, value, is_shown) in [
@@ -77,6 +79,28 @@ async fn a_plan_shows_the_variables_that_are_no_secret_and_no_content_of_an_imag
         let plan = apply(&node, &text, "--dry-run").with(name, value).run().await.stdout;
         assert_eq!(plan.contains(value), is_shown, "{plan}");
         assert!(plan.contains("branding.logoUrl: (image/png, 8 bytes) -> (default)"), "{plan}");
+    }
+}
+
+#[tokio::test]
+async fn the_file_of_the_guide_to_environments_applies_to_the_tenant_of_the_key() {
+    let node = Node::start().await;
+    let guide = include_str!("../../docs/guides/environments.md");
+    let file = guide.split("```").find_map(|block| block.strip_prefix("yaml\n")).unwrap();
+    std::fs::write(node.directory().join("logo.png"), PNG).unwrap();
+    for name in ["staging", "production"] {
+        let create = Janua::command(["tenant", "create", name, "--json"]).against(&node);
+        let tenant = create.run().await.expect_success().json();
+        let origin = format!("https://{name}.example.com");
+        let command = apply(&node, file, "")
+            .with("JANUA_OPERATOR_TOKEN", "")
+            .with("JANUA_SECRET_KEY", tenant["secretKey"].as_str().unwrap())
+            .with("JANUA_APP_KEY", format!("jsk_{SECRET}-{name}"))
+            .with("JANUA_APP_URL", &origin);
+        let plan = command.run().await.expect_success().stdout;
+        for line in ["- permissions.campaigns:read", &format!("sdk.origin: {origin}")] {
+            assert!(plan.contains(line) && !plan.contains(SECRET), "{plan}");
+        }
     }
 }
 
