@@ -129,6 +129,11 @@ pub struct LocalNode {
 const FINISH: Duration = Duration::from_secs(3);
 
 impl LocalNode {
+    /// The data version on which the cluster has agreed. A command may fill tagged fields up to this version.
+    pub fn agreed_version(&self) -> u16 {
+        self.shards.shards().data_versions().agreed()
+    }
+
     /// The setting `tenancy.organization_self_service`.
     pub fn default_self_service(&self) -> Features {
         self.defaults.organizations.self_service.iter().copied().collect()

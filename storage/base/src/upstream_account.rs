@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use crate::codec::Since;
 use crate::email::EmailAddress;
 use crate::ids::ConnectionId;
 use crate::secret::SecretHash;
@@ -33,6 +34,9 @@ pub struct Account {
     pub has_more_groups: bool,
     /// Time of the login at the provider, if it reports one.
     pub auth_time: Option<Timestamp>,
+    /// The OAuth client that has received the subject.
+    #[serde(with = "Since::<2>")]
+    pub client_id: Option<String>,
 }
 
 impl Account {

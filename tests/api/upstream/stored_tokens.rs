@@ -12,7 +12,7 @@ use janua_tests::{Browser, Node, Response, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{PAGE, alice, session_of, sign_in};
+use super::{PAGE, alice, post_form, session_of, sign_in};
 
 /// A text that each token contains.
 const MARK: &str = "q7Zk3xW9";
@@ -120,7 +120,11 @@ async fn a_request_adds_the_scopes_and_asks_for_a_refresh_token() {
 async fn new_tokens_replace_the_stored_ones_unless_they_have_fewer_scopes() {
     let scene = Scene::start().await;
     let only = |name: &str, scope: &str| json!({ "access_token": format!("{name}-{MARK}"), "scope": scope });
-    scene.log_in(only("wide", "openid,drive")).await;
+    scene.issuer.set_tokens(only("wide", "openid,drive"));
+    let start = format!("/auth/oauth/acme?scope=drive&redirect_uri={PAGE}");
+    let url = location(&Browser::new(&scene.node.api).visit(&start).await);
+    post_form(&scene.node, &scene.issuer.approve(&url, &alice())).await.expect_ok(200);
+    scene.log_in(only("plain", "openid calendar")).await;
     scene.issuer.set_tokens(only("narrow", "openid"));
     let session = session_of(&scene.node, &scene.issuer, &alice()).await;
     let read = scene.expect("wide").await;
@@ -130,7 +134,7 @@ async fn new_tokens_replace_the_stored_ones_unless_they_have_fewer_scopes() {
     scene.issuer.set_tokens(json!({ "access_token": "linked", "expires_in": "30" }));
     scene.issuer.link(&session, "acme", &alice()).await;
     scene.issuer.set_tokens(tokens("second", 3600));
-    let requested = json!(["openid", "email", "profile", "calendar", "offline_access"]);
+    let requested = json!(["openid", "email", "profile", "calendar", "drive", "offline_access"]);
     assert_eq!(scene.expect("second").await["scopes"], requested);
     scene.expect_refreshes(&["first"]);
 }

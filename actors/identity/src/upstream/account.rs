@@ -117,8 +117,13 @@ impl UpstreamLogins<'_> {
         let redirect_uri = &flow.redirect_uri;
         let callback = CodeExchange { redirect_uri, code: code.expose(), nonce, verifier, demand };
         let key = self.tenant.encryption_key().await?;
-        let (account, tokens) = upstream.account(payer, provider, callback).await?;
-        Ok((account, self.encrypt_tokens(&key, provider, tokens, &flow.scope)?))
+        let (mut account, tokens) = upstream.account(payer, provider, callback).await?;
+        if self.tenant.node().agreed_version() >= 2 {
+            account.client_id = Some(provider.client_id.clone());
+        }
+        let tokens = self.encrypt_tokens(&key, provider, tokens, &flow.scope)?;
+        let is_plain_login = flow.is_plain_login;
+        Ok((account, tokens.map(|tokens| ProviderTokens { is_plain_login, ..tokens })))
     }
 
     /// Decrypts the secrets of a flow.

@@ -97,8 +97,15 @@ impl UpstreamLogins<'_> {
         start: FlowParams,
         password: Option<Plaintext>,
     ) -> Result<StartedFlow, RequestError> {
-        let provider = self.enabled_provider(provider).await?;
+        let mut provider = self.enabled_provider(provider).await?;
         caller.active.user.require_local()?;
+        // The new tokens replace the stored ones, so they need the scopes granted so far.
+        if let FlowProvider::OAuth(provider) = &mut provider {
+            let records = self.tenant.read().await?;
+            let stored =
+                self.tenant.view(&records).provider_tokens(caller.user(), &provider.name)?;
+            provider.scopes.extend(stored.into_iter().flat_map(|stored| stored.tokens.scopes));
+        }
         let context = &context.by(caller);
         let departing = async {
             Connections::of(self.tenant).require_linkable(&provider.name(), caller.user()).await?;
@@ -137,6 +144,8 @@ impl UpstreamLogins<'_> {
         let page_state = short(start.page_state, "state", MAX_PAGE_STATE_LENGTH)?;
         let scopes = short(start.scope, "scope", MAX_SCOPE_LENGTH)?.map(scopes).transpose()?;
         let node = self.tenant.node();
+        let is_plain_login =
+            purpose == Purpose::LogIn && scopes.is_none() && node.agreed_version() >= 2;
         let state = self.tenant.new_secret(secret::Purpose::State);
         let browser = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
         let nonce = URL_SAFE_NO_PAD.encode(node.clock.random::<32>());
@@ -206,6 +215,7 @@ impl UpstreamLogins<'_> {
             claim: None,
             response: None,
             exchanged: None,
+            is_plain_login,
         };
         let started = StartedFlow { location, form: None, flow: flow_name(&state), browser };
         let begin = PreparedCommand::new(&Begin { state: state.hash(), flow })?;

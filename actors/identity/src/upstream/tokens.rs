@@ -123,6 +123,7 @@ impl UpstreamLogins<'_> {
             expires: tokens.lifetime.map(|lifetime| clock.now().after(lifetime)),
             scopes: distinct_scopes(scope),
             revision,
+            is_plain_login: false,
         }))
     }
 }

@@ -51,7 +51,7 @@ impl Users<'_> {
             let password_hash =
                 password.map(|password| password.phc.clone()).filter(|hash| !hash.is_empty());
             let mut identities = self.tenant.view(&records).list::<Identity>(id)?;
-            identities.retain(|identity| identity.client_id.is_none());
+            identities.retain(|identity| identity.account.connection().is_none());
             let view = self.tenant.view(&records);
             let loses_factor = totp_secret.is_none()
                 && !view.list::<Passkey>(id)?.is_empty()

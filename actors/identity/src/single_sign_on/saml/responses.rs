@@ -305,6 +305,7 @@ fn verified(connection: &Connection, assertion: Assertion) -> VerifiedLogin {
         groups: mapped.filter(|group| profile.groups.contains(group)).cloned().collect(),
         has_more_groups: profile.has_more_groups,
         auth_time: assertion.authenticated_at,
+        client_id: None,
     };
     VerifiedLogin {
         assertion: AssertionId { id, expires },

@@ -341,6 +341,7 @@ fn person(
         groups: provider.mapped_groups_in([claims, user]),
         has_more_groups: provider.omits_groups([claims, user]),
         auth_time: claims.time("auth_time"),
+        client_id: None,
     })
 }
 

@@ -1,5 +1,6 @@
 //! Redirects to providers, from the start until the browser returns.
 
+use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
@@ -42,6 +43,9 @@ pub struct Flow {
     pub response: Option<ReceivedResponse>,
     /// The hash of a code that the provider has accepted, with its account and tokens. A provider accepts no code twice.
     pub exchanged: Option<(SecretHash, Account, Option<ProviderTokens>)>,
+    /// True for a login that names no `scope`.
+    #[serde(with = "Since::<2>")]
+    pub is_plain_login: bool,
 }
 
 /// The purpose of a redirect. Append-only.

@@ -2,10 +2,12 @@
 //! subjects do not (OpenID Connect Core §5.7). `address_subjects` has the exception.
 
 mod address_subjects;
+mod clients;
 pub(super) mod records;
 mod tokens;
 
 pub(crate) use address_subjects::{adopt_permanent_id, unlink_address};
+pub(crate) use clients::record_client_changes;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::upstream_account::Account;
@@ -22,7 +24,7 @@ use crate::frame::view::View;
 use crate::identity::hooks::Hooks;
 use crate::identity::organizations::Member;
 use crate::identity::sessions::ProviderEnd;
-use crate::identity::single_sign_on::{Connection, ConnectionOwner};
+use crate::identity::single_sign_on::ConnectionOwner;
 use crate::identity::users::{Profile, User};
 use crate::identity::{groups, proofs};
 
@@ -39,6 +41,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<IdentityOwner>(),
         RecordType::of::<StoredTokens>(),
         RecordType::of::<records::TokenCutoff>(),
+        RecordType::of::<records::ClientChange>(),
     ],
     events: &[LINKED, UNLINKED, TOKEN_READ],
     hooks: Hooks {
@@ -163,9 +166,10 @@ impl Identity {
             }
             None => (false, None),
         };
+        let client_id = account.client_id.take().or(client_id);
         let before = match view.get::<Self>((user, &account.provider))? {
             Some(before)
-                if before.is_obsolete(&account, client_id.as_deref())
+                if before.is_obsolete(&view, &account, client_id.as_deref())?
                     || before.is_replaced_by(&account, profile)
                     || before.has_ended(&view, profile)? =>
             {
@@ -192,30 +196,6 @@ impl Identity {
             Self { user, account, client_id, depends_on_domain, linked, last_used: context.now };
         context.put::<Self>((user, &identity.account.provider), &identity)?;
         Ok(identity)
-    }
-
-    /// True if the connection has another issuer or client than at the last login, and the subject is another one.
-    /// Subjects may differ from client to client (OpenID Connect Core §8).
-    fn is_obsolete(&self, account: &Account, client_id: Option<&str>) -> bool {
-        let has_other_subject =
-            self.client_id.as_deref() != client_id && self.account.subject != account.subject;
-        client_id.is_some() && (self.account.issuer != account.issuer || has_other_subject)
-    }
-
-    /// True if the connection has another client than at the last login, and the subject has another address. The
-    /// provider may have given it to somebody else.
-    fn may_be_another_person(
-        &self,
-        view: &View<'_>,
-        account: &Account,
-    ) -> Result<bool, StorageError> {
-        let Some(id) = account.connection() else { return Ok(false) };
-        let has_same_address = account.email.is_some()
-            && account.email == self.account.email
-            && (account.email_verified || !self.account.email_verified);
-        let connection = view.connection(id)?;
-        let client_id = connection.as_ref().map(Connection::client_id);
-        Ok(!has_same_address && client_id != self.client_id.as_deref())
     }
 
     /// True if the link to a connection has ended.

@@ -1,5 +1,6 @@
 //! Records of linked accounts, their index by subject, and their tokens.
 
+use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
@@ -15,7 +16,7 @@ pub struct Identity {
     pub user: UserId,
     /// The account, as the provider has described it at the last login.
     pub account: Account,
-    /// The client id of the connection at the last login or link, if the provider is one.
+    /// The client id at the last login or link. An import stores none, and data version 1 only that of a connection.
     pub client_id: Option<String>,
     /// True if the provider is a connection whose organization managed the user at the last login or link.
     pub depends_on_domain: bool,
@@ -42,6 +43,16 @@ impl Record for IdentityOwner {
     type Key<'a> = SecretHash;
 }
 
+/// The time at which the tenant has last replaced the `clientId` of a provider. It serves the links without a client id.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ClientChange(pub(super) Timestamp);
+
+impl Record for ClientChange {
+    const KIND: u16 = 283;
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = &'a str;
+}
+
 /// The tokens that a provider has issued for a user, encrypted with the tenant's key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderTokens {
@@ -53,6 +64,9 @@ pub struct ProviderTokens {
     pub scopes: Vec<String>,
     /// Revision of the settings with which the tokens were requested.
     pub revision: u64,
+    /// True if they come from a login that has named no `scope`.
+    #[serde(with = "Since::<2>")]
+    pub is_plain_login: bool,
 }
 
 impl ProviderTokens {

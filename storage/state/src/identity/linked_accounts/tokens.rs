@@ -55,6 +55,7 @@ impl StoredTokens {
 
 impl Identity {
     /// Stores the tokens of a login or link, unless their scopes are a proper subset of usable ones.
+    /// Those of a login that has named no `scope` must have all of these scopes.
     pub(crate) fn store_tokens(
         &self,
         context: &mut ApplyContext<'_, '_>,
@@ -71,7 +72,8 @@ impl Identity {
                 .save(context);
         };
         let [new, old] = [&tokens.scopes, &stored.tokens.scopes].map(BTreeSet::from_iter);
-        if new != old && new.is_subset(&old) && stored.tokens.is_usable(context.now) {
+        let is_narrower = !old.is_subset(&new) && (tokens.is_plain_login || new.is_subset(&old));
+        if is_narrower && stored.tokens.is_usable(context.now) {
             return Ok(());
         }
         match tokens.refresh {

@@ -14,7 +14,7 @@ use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::Definition;
 use crate::identity::authorship::Ending;
-use crate::identity::linked_accounts::end_former_tokens;
+use crate::identity::linked_accounts::{end_former_tokens, record_client_changes};
 use crate::identity::sessions::{Impersonation, ProviderEnd};
 use crate::space;
 
@@ -93,6 +93,9 @@ impl Command for Configure {
         let before = tenant.own_settings();
         let tenant = Tenant { name, settings, revision, ..tenant };
         end_former_tokens(context, &before, &tenant)?;
+        if context.version()? >= 2 {
+            record_client_changes(context, &before, &tenant.own_settings())?;
+        }
         tenant.updated(context, &self.paths.join(","))?;
         Ok(Impersonation::review(context)?)
     }

@@ -83,6 +83,7 @@ fn all(number: u8) -> Vec<Request> {
         claim: None,
         response: None,
         exchanged: None,
+        is_plain_login: false,
         scope: String::new(),
     };
     let transfer = Transfer {

@@ -11,7 +11,14 @@ use crate::testing::fixtures::accounts::account;
 
 fn tokens(access: &[u8], refresh: Option<&[u8]>) -> ProviderTokens {
     let (access, refresh) = (encrypted(access), refresh.map(encrypted));
-    ProviderTokens { access, refresh, expires: None, scopes: Vec::new(), revision: 1 }
+    ProviderTokens {
+        access,
+        refresh,
+        expires: None,
+        scopes: Vec::new(),
+        revision: 1,
+        is_plain_login: false,
+    }
 }
 
 fn link(world: &mut World, tokens: ProviderTokens) -> Option<StoredTokens> {

@@ -50,6 +50,7 @@ impl World {
             claim: None,
             response: None,
             exchanged: None,
+            is_plain_login: false,
             scope: String::new(),
         };
         self.propose(Begin { state: secret(number, 1), flow }).expect("a flow");
