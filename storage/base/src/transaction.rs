@@ -27,6 +27,12 @@ pub struct Changes {
     pub effects: Vec<AnyEffect>,
 }
 
+/// The changes of the current command up to some point.
+pub struct PendingChanges {
+    writes: Overlay,
+    effects: usize,
+}
+
 /// An overlay that collects writes. Reads include the records below it.
 pub struct Transaction<'a> {
     records: &'a dyn Records,
@@ -136,6 +142,17 @@ impl<'a> Transaction<'a> {
     /// Discards the changes of the current command.
     pub fn discard(&mut self) {
         self.pending = Changes::default();
+    }
+
+    /// Copies the changes of the current command, for [`Self::roll_back`].
+    pub fn pending(&self) -> PendingChanges {
+        PendingChanges { writes: self.pending.writes.clone(), effects: self.pending.effects.len() }
+    }
+
+    /// Discards the changes that the current command has made after these.
+    pub fn roll_back(&mut self, kept: PendingChanges) {
+        self.pending.writes = kept.writes;
+        self.pending.effects.truncate(kept.effects);
     }
 
     /// The accepted writes, to be committed as one batch.

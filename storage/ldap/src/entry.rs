@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::timestamp::Timestamp;
@@ -11,6 +12,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::json;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
+use janua_state::identity::groups::GroupId;
 use janua_state::identity::users::{
     self, AccountSource, Changes, EmailOwner, LdapIdentity, MAX_METADATA_BYTES, NewUser,
     SuspendedBy, User,
@@ -52,6 +54,9 @@ pub struct EntryAccount {
     pub(crate) synchronized: Timestamp,
     /// Time at which a login has last read the entry, or else of the link.
     pub(crate) confirmed: Timestamp,
+    /// The groups that this login has read, if the account has others. They apply when a session starts.
+    #[serde(with = "Since::<2>")]
+    pub(crate) pending_groups: Option<Vec<GroupId>>,
 }
 
 impl Record for EntryAccount {
@@ -65,7 +70,14 @@ impl EntryAccount {
     /// Creates the link to an account.
     pub(crate) fn new(user: UserId, password_changed: u64, confirmed: Timestamp) -> Self {
         let synchronized = Timestamp::default();
-        Self { user, password_changed, login_during: None, synchronized, confirmed }
+        Self {
+            user,
+            password_changed,
+            login_during: None,
+            synchronized,
+            confirmed,
+            pending_groups: None,
+        }
     }
 }
 

@@ -209,25 +209,33 @@ pub(crate) fn replace(
     Ok(None)
 }
 
-/// Applies the groups that a login has read. The next run reports their problems.
-pub(crate) fn assign(
+/// Saves the groups that a login has read, and returns their ids. The next run reports their problems.
+pub(crate) fn save_all(
     context: &mut ApplyContext<'_, '_>,
     connection: LdapConnectionId,
-    user: UserId,
     entries: &[GroupEntry],
-) -> Result<(), ApplyError> {
+) -> Result<Vec<GroupId>, ApplyError> {
     for entry in entries.iter().take(groups::MAX_GROUPS_OF_USER as usize) {
         entry.save(context, connection)?;
     }
     let view = context.view();
-    let wanted = entries.iter().map(|entry| entry.stored_id(&view, connection));
-    let wanted = wanted.collect::<Result<Vec<_>, _>>()?;
+    let ids = entries.iter().map(|entry| entry.stored_id(&view, connection));
+    Ok(ids.collect::<Result<Vec<_>, _>>()?)
+}
+
+/// Gives a user the groups of a login.
+pub(crate) fn assign(
+    context: &mut ApplyContext<'_, '_>,
+    connection: LdapConnectionId,
+    user: UserId,
+    wanted: &[GroupId],
+) -> Result<(), ApplyError> {
     let with_mfa = context.view().groups_with_mfa()?;
     let present = of_user(&context.view(), connection, user)?;
     if present.iter().any(|group| with_mfa.contains(group) && !wanted.contains(group)) {
         set_left_mfa_group(context, user, true)?;
     }
-    replace(context, connection, user, &wanted)?;
+    replace(context, connection, user, wanted)?;
     Ok(())
 }
 

@@ -50,6 +50,7 @@ pub static CAPABILITY: Capability = Capability {
         reset_account: Some(|_, _, _| Ok(())),
         is_ldap_enabled: Some(|view, id| Ok(LdapConnection::enabled(view, id)?.is_some())),
         await_ldap_entry: Some(imported::await_entry),
+        apply_login: Some(login::apply_pending_groups),
         is_ldap_stale: Some(runs::is_stale),
         object_name: Some(|view, id| {
             let Ok(id) = id.parse() else { return Ok(None) };

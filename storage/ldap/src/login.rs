@@ -1,16 +1,22 @@
 //! Logins: the update of the account.
 
+use std::collections::BTreeSet;
+use std::time::Duration;
+
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
-use janua_state::identity::sessions;
+use janua_state::identity::sessions::{self, Login};
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
 use crate::groups::{self, GroupEntry};
 use crate::runs::Schedule;
 use crate::{Entry, EntryAccount, LdapConnection};
+
+/// Time for which the groups of an unfinished login are valid. No temporary token lasts longer.
+const PENDING_TTL: Duration = Duration::from_secs(20 * 60);
 
 /// Applies the entry of a user who has presented a valid password or passkey.
 ///
@@ -73,12 +79,43 @@ impl Command for AcceptEntry {
             context.record(sessions::wrong_proof(None, "password", reason).with_login_name(&name));
             return Err(ApplyError::FailedAttempt(Rejection::InvalidCredentials));
         };
-        groups::assign(context, connection.id, user, &self.groups)?;
+        let wanted = groups::save_all(context, connection.id, &self.groups)?;
+        let is_pending = context.version()? >= 2
+            && !outcome.is_created
+            && BTreeSet::from_iter(&groups::of_user(&context.view(), connection.id, user)?)
+                != BTreeSet::from_iter(&wanted);
+        if !is_pending {
+            groups::assign(context, connection.id, user, &wanted)?;
+        }
         if let Some(mut link) = context.get::<EntryAccount>(key)? {
-            link.login_during = Schedule::of(&context.view(), connection.id)?.running();
+            // A run must not skip an account whose groups are pending. Its user could keep them by abandoning logins.
+            link.login_during =
+                Schedule::of(&context.view(), connection.id)?.running().filter(|_| !is_pending);
+            link.pending_groups = is_pending.then_some(wanted);
             link.confirmed = self.read;
             context.put::<EntryAccount>(key, &link)?;
         }
         AcceptedEntry::of(context, user)
     }
+}
+
+/// Applies the groups that [`AcceptEntry`] has read, unless a run has changed the account since.
+pub(crate) fn apply_pending_groups(
+    context: &mut ApplyContext<'_, '_>,
+    _: &Login,
+    user: &User,
+) -> Result<(), ApplyError> {
+    let Some(identity) = &user.ldap else { return Ok(()) };
+    let key = (identity.connection, identity.entry.as_slice());
+    let Some(mut link) = context.get::<EntryAccount>(key)? else { return Ok(()) };
+    let Some(wanted) = link.pending_groups.take() else { return Ok(()) };
+    let connection = context.get::<LdapConnection>(identity.connection)?;
+    if connection.is_some_and(|connection| connection.settings.groups.is_some())
+        && link.synchronized <= link.confirmed
+        && context.now < link.confirmed.after(PENDING_TTL)
+    {
+        groups::assign(context, identity.connection, link.user, &wanted)?;
+        link.login_during = Schedule::of(&context.view(), identity.connection)?.running();
+    }
+    Ok(context.put::<EntryAccount>(key, &link)?)
 }

@@ -56,7 +56,7 @@ async fn a_link_by_address_does_not_end_the_demand_for_a_passkey() {
     node.configure(json!({ "login": { "mfaGroupIds": [id] }, "oauth": { "acme": acme } })).await;
 
     let mut claims = json!({ "sub": "ann-1", "email": user.email, "email_verified": true });
-    sign_in(&node, &issuer, &claims).await.expect_error(409, "account_link_required");
+    assert_eq!(sign_in(&node, &issuer, &claims).await.expect_ok(200).data()["requiresMfa"], true);
     claims["teams"] = json!(["it"]);
     assert_eq!(sign_in(&node, &issuer, &claims).await.expect_ok(200).data()["requiresMfa"], true);
 }

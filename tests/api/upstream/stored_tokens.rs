@@ -148,7 +148,7 @@ async fn a_login_stores_its_tokens_only_after_the_second_factor() {
     scene.issuer.set_tokens(tokens("second", 3600));
     let claims = json!({ "sub": "ann-1", "email": user.email, "email_verified": true });
     let challenge = sign_in(&scene.node, &scene.issuer, &claims).await.expect_ok(200);
-    scene.expect_none().await;
+    scene.read().await.expect_http(404);
     let token = challenge.text_of("tempToken");
     scene.node.api.send_code(&token, &app.code().await).await.expect_ok(200);
     scene.expect("second").await;

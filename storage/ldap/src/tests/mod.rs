@@ -11,7 +11,7 @@ use janua_state::testing::{HOUR, World, email, encrypted, golden, new_session, r
 
 use crate::{
     AcceptEntry, CAPABILITY, Create, Delete, Entry, LdapConnection, LdapConnectionId, Preset,
-    Settings, Update,
+    Search, Settings, Update,
 };
 
 fn new_world() -> World {
@@ -19,7 +19,8 @@ fn new_world() -> World {
 }
 
 fn connect(world: &mut World, number: u64, trust_email: bool) -> LdapConnection {
-    let settings = Settings { trust_email, ..Settings::of(Preset::OpenLdap) };
+    let groups = Some(Search { base_dn: "ou=groups".into(), filter: "(cn=*)".into() });
+    let settings = Settings { trust_email, groups, ..Settings::of(Preset::OpenLdap) };
     let id = LdapConnectionId::new(number, 1);
     world
         .propose(Create { id, settings, bind_password: encrypted(b"secret") })

@@ -82,7 +82,8 @@ fn neither_a_run_nor_a_login_undoes_the_newer_result_of_the_other() {
     world.propose(StartRun { connection, is_dry: false, confirm: None }).expect("a run");
     let planned = plan(world, 1);
     for number in [1, 2] {
-        accept(world, &to, numbered(number)).expect("a login without groups");
+        let account = accept(world, &to, numbered(number)).expect("a login without groups");
+        log_in(world, &account, number).expect("a session");
     }
     complete(world, planned);
     let slow = AcceptEntry {
@@ -95,6 +96,24 @@ fn neither_a_run_nor_a_login_undoes_the_newer_result_of_the_other() {
     };
     world.propose_as(Principal::System, slow).expect("the account");
     assert_eq!([world.user(2).status, world.user(3).status], [Status::Active, Status::Suspended]);
+    assert_eq!(world.count::<GroupMember>(), 0);
+}
+
+#[test]
+fn a_login_without_a_session_neither_changes_groups_nor_delays_a_run() {
+    let world = &mut new_world();
+    let to = connect(world, 1, false);
+    scheduled_run(world, 2);
+    world.propose(StartRun { connection: to.id, is_dry: false, confirm: None }).expect("a run");
+    let accounts = [1, 2].map(|number| accept(world, &to, numbered(number)).expect("an account"));
+    let mut policy = world.view().login_policy().expect("no fault");
+    for (terms, session, members) in [(Some("1"), 1, 2), (None, 2, 1)] {
+        policy.terms.version = terms.map(Into::into);
+        world.change(|context| Ok(context.put((), &policy)?));
+        log_in(world, &accounts[0], session).expect("a step or a session");
+        assert_eq!(world.count::<GroupMember>(), members);
+    }
+    complete(world, plan(world, 1));
     assert_eq!(world.count::<GroupMember>(), 0);
 }
 

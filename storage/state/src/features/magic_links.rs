@@ -177,6 +177,7 @@ impl Redeem {
             provider: None,
             auth_time: None,
             provider_tokens: None,
+            account: None,
         };
         let outcome = self.next.run(context, &mut user, login)?;
         user.save(context)?;

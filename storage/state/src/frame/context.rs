@@ -9,7 +9,7 @@ use janua_base::key_part::KeyPart;
 use janua_base::records::Records;
 use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
-use janua_base::transaction::Transaction;
+use janua_base::transaction::{PendingChanges, Transaction};
 
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::Rejection;
@@ -243,6 +243,35 @@ impl<'c, 't> ApplyContext<'c, 't> {
         self.transaction.discard();
         self.events.clear();
     }
+
+    /// Marks the present state of the command, for [`Self::roll_back`].
+    pub(crate) fn savepoint(&self) -> Savepoint {
+        Savepoint {
+            changes: self.transaction.pending(),
+            events: self.events.len(),
+            deleted_users: self.deleted_users.len(),
+            former_members: self.former_members.len(),
+            has_sent_message: self.has_sent_message,
+        }
+    }
+
+    /// Drops the changes and events since a savepoint. Their reads still count.
+    pub(crate) fn roll_back(&mut self, savepoint: Savepoint) {
+        self.transaction.roll_back(savepoint.changes);
+        self.events.truncate(savepoint.events);
+        self.deleted_users.truncate(savepoint.deleted_users);
+        self.former_members.truncate(savepoint.former_members);
+        self.has_sent_message = savepoint.has_sent_message;
+    }
+}
+
+/// A state within a command, to which the command can return.
+pub(crate) struct Savepoint {
+    changes: PendingChanges,
+    events: usize,
+    deleted_users: usize,
+    former_members: usize,
+    has_sent_message: bool,
 }
 
 /// The organizations that learn of changes of an account.

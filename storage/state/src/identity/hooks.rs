@@ -20,7 +20,7 @@ use crate::identity::applications::{ApplicationRules, PersonalKey};
 use crate::identity::groups::Group;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::reset::ResetCause;
-use crate::identity::sessions::{EndReason, Method, ProviderEnd, Session};
+use crate::identity::sessions::{EndReason, Login, Method, ProviderEnd, Session};
 use crate::identity::users;
 use crate::identity::users::{LdapIdentity, User};
 
@@ -43,6 +43,8 @@ pub struct Hooks {
     pub relies_on_factor: Option<ReliesOnFactor>,
     /// Returns the source whose decision a registration or login needs, if the tenant has one.
     pub decider: Option<FindDecider>,
+    /// Writes the link and the groups that a login brings. They are rolled back unless its session starts.
+    pub apply_login: Option<ApplyLogin>,
     /// Runs after a session has ended, for any reason.
     pub end_session: Option<EndSession>,
     /// Runs after a cause that spares no session of a user, also if the user has none.
@@ -88,6 +90,7 @@ type ResetAccount = fn(&mut ApplyContext<'_, '_>, &mut User, ResetCause) -> Resu
 type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
 type FindDecider = fn(&View<'_>, Occasion) -> Result<Option<Decider>, StorageError>;
 type ReliesOnFactor = fn(&View<'_>, &User, &[Method]) -> Result<bool, StorageError>;
+type ApplyLogin = fn(&mut ApplyContext<'_, '_>, &Login, &User) -> Result<(), ApplyError>;
 type EndSession = fn(&mut ApplyContext<'_, '_>, &Session, EndReason) -> Result<(), StorageError>;
 type EndAllSessions = fn(&mut ApplyContext<'_, '_>, UserId, EndReason) -> Result<(), StorageError>;
 type EndProvider = fn(&mut ApplyContext<'_, '_>, &ProviderEnd) -> Result<bool, StorageError>;
@@ -123,6 +126,7 @@ impl Hooks {
         review_access: None,
         relies_on_factor: None,
         decider: None,
+        apply_login: None,
         end_session: None,
         end_all_sessions: None,
         end_provider: None,
@@ -195,6 +199,10 @@ impl ApplyContext<'_, '_> {
         });
         self.tenant = own;
         reviewed
+    }
+
+    pub(crate) fn apply_login(&mut self, login: &Login, user: &User) -> Result<(), ApplyError> {
+        declared(|hooks| hooks.apply_login).try_for_each(|hook| hook(self, login, user))
     }
 
     pub(crate) fn end_session(

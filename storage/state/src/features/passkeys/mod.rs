@@ -156,14 +156,16 @@ fn reset(
     Ok(())
 }
 
-/// Removes the passkeys that the tenant's rule demands, or that a reset has kept. Returns true if there were any.
+/// Removes the passkeys that the tenant's rule or `enroll_mfa` demands, or that a reset has kept. Returns true if there were any.
 pub(crate) fn remove_factors(
     context: &mut ApplyContext<'_, '_>,
     user: &User,
 ) -> Result<bool, StorageError> {
     let is_demanded = context.view().login_policy()?.requires_mfa(&context.view(), user)?;
     let mut factors = context.list::<Passkey>(user.profile.id)?;
-    factors.retain(|passkey| is_demanded || passkey.needs_first_factor);
+    let must_enroll =
+        context.version()? >= 2 && user.required_actions.contains(&RequiredAction::EnrollMfa);
+    factors.retain(|passkey| is_demanded || must_enroll || passkey.needs_first_factor);
     factors.iter().for_each(|passkey| passkey.remove_from_account(context));
     Ok(!factors.is_empty())
 }

@@ -1,6 +1,7 @@
 //! Continuation of a login that a redirect has completed: with a session, or with a one-time code for the page to
 //! which the browser returns. Tokens never travel in a URL.
 
+use janua_base::codec::Since;
 use janua_base::ids::UserId;
 use janua_base::pkce::{Challenge, Proof};
 use janua_base::secret::SecretHash;
@@ -15,7 +16,7 @@ use crate::frame::subject_index::Subject;
 use crate::identity::linked_accounts::{Identity, PendingTokens};
 use crate::identity::sessions;
 use crate::identity::sessions::{
-    Login, LoginOutcome, Method, NewSession, SessionTransfer, wrong_proof,
+    Login, LoginOutcome, Method, NewSession, PendingAccount, SessionTransfer, wrong_proof,
 };
 use crate::identity::users::User;
 
@@ -46,6 +47,9 @@ pub struct CompletedLogin {
     pub auth_time: Option<Timestamp>,
     /// Tokens of the provider, which are stored when the session starts.
     pub provider_tokens: Option<Box<PendingTokens>>,
+    /// The account at the provider, which is linked and mapped when the session starts.
+    #[serde(with = "Since::<2>")]
+    pub account: Option<Box<PendingAccount>>,
 }
 
 /// Result of a redirect. All commands that complete one reply with it, because the same request may lead to each.
@@ -129,8 +133,10 @@ fn log_in(
     login: CompletedLogin,
     new: NewSession,
 ) -> Result<FlowOutcome, ApplyError> {
-    let CompletedLogin { method, is_new_user, provider, auth_time, provider_tokens } = login;
-    let login = Login { provider, auth_time, provider_tokens, ..Login::new(user, method, &new) };
+    let CompletedLogin { method, is_new_user, provider, auth_time, provider_tokens, account } =
+        login;
+    let login =
+        Login { provider, auth_time, provider_tokens, account, ..Login::new(user, method, &new) };
     let login = sessions::start(context, user, login, new)?;
     Ok(FlowOutcome::LoggedIn { login, is_new_user })
 }
@@ -197,12 +203,13 @@ impl LoginCode {
     fn user(&self, context: &ApplyContext<'_, '_>) -> Result<User, ApplyError> {
         let user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidToken)?;
         let is_linked = match &self.login.provider {
-            Some(provider) => {
+            // `sessions::start` checks a pending account.
+            Some(provider) if self.login.account.is_none() => {
                 let identity = context.get::<Identity>((self.user, provider))?;
                 let usable = identity.map(|identity| identity.is_usable(&context.view()));
                 usable.transpose()?.unwrap_or_default()
             }
-            None => true,
+            _ => true,
         };
         let is_valid = is_linked && user.password_generation() == self.password;
         if is_valid { Ok(user) } else { Err(Rejection::InvalidToken.into()) }

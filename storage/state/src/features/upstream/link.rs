@@ -117,12 +117,10 @@ fn link(
         let organization = organizations::find(context, connection.organization)?;
         trusts_mfa = connection.trusts_mfa || organization.settings.mfa_required;
     }
-    // Such an account meets rules like a new factor.
-    if trusts_mfa {
-        context.require_protecting_passkey()?;
-        if context.session()?.methods.contains(&Method::RememberedDevice) {
-            return Err(Rejection::MfaRequired.into());
-        }
+    // Data version 1 also checks an account that is linked already.
+    let is_v1 = context.version()? < 2;
+    if trusts_mfa && is_v1 {
+        require_own_factor(context)?;
     }
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());
@@ -133,15 +131,27 @@ fn link(
         Some(_) => context.get::<Identity>((id, &account.provider))?,
         None => None,
     };
+    if trusts_mfa && present.is_none() && !is_v1 {
+        require_own_factor(context)?;
+    }
     adopt_verification(context, &mut user, &account);
     let identity = match present {
         Some(unchanged) => unchanged,
-        None => Identity::save(context, &user.profile, account)?,
+        None => Identity::save(context, &user.profile, account, context.now)?,
     };
     identity.store_tokens(context, tokens)?;
     user.save(context)?;
     let linked = LinkedIdentity { profile: user.profile, identity };
     Ok(FlowOutcome::Linked(Box::new(linked)))
+}
+
+/// Protects a link that meets rules like a new factor.
+fn require_own_factor(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    context.require_protecting_passkey()?;
+    if context.session()?.methods.contains(&Method::RememberedDevice) {
+        return Err(Rejection::MfaRequired.into());
+    }
+    Ok(())
 }
 
 /// Unlinks an account at a provider from the current user.
@@ -157,6 +167,10 @@ impl Command for Unlink {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.user()?;
+        // The user leaves the mapped groups, which may be the ones that demand a factor.
+        if context.version()? >= 2 {
+            context.session()?.require_mfa_rule(&context.view())?;
+        }
         unlink(context, &user, &self.provider)?;
         user.require_other_login_method(context, LoginMethod::of_provider(&self.provider))
     }

@@ -8,12 +8,15 @@
 //!
 //! An organization that has verified a domain decides about its addresses. Its connection therefore also logs in to an
 //! account whose address was not verified yet, and makes each user a member.
+//!
+//! A new user is linked at once. For an existing one, the login carries a [`PendingAccount`] until its session starts.
 
 use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use super::{CompletedLogin, FlowOutcome, NextStep};
+use super::{CompletedLogin, FlowOutcome, NextStep, login_v1};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -23,7 +26,8 @@ use crate::identity::linked_accounts::{
     Identity, IdentityOwner, PendingTokens, ProviderTokens, adopt_permanent_id,
 };
 use crate::identity::reset::Claimant;
-use crate::identity::sessions::Method;
+use crate::identity::sessions::{Login, Method, PendingAccount, ProviderEnd};
+use crate::identity::single_sign_on::Connection;
 use crate::identity::users::{AccountSource, Changes, NewUser, Status, User};
 use crate::identity::{email_verification, reset, single_sign_on, users};
 
@@ -55,75 +59,168 @@ impl Command for CompleteProviderLogin {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
         context.attempt_login(Method::Federated, None);
         context.view().require_provider(&self.account.provider)?;
-        let Self {
-            mut account,
-            mut tokens,
-            group_mapping,
-            new_user,
-            may_register,
-            needs_verified_email,
-            notice,
-            next,
-        } = self;
-        // First, because the next step marks the address of a guest as unverified.
-        adopt_permanent_id(context, &account)?;
-        let connection = single_sign_on::enabled_connection(context, &mut account)?;
-        let is_accepted = account.email_verified || !needs_verified_email || connection.is_some();
-        let email = account.email.as_deref().filter(|_| is_accepted);
-        let (mut user, is_new_user) = match find(context, &account, email, notice)? {
-            Some(user) => (user, false),
-            None if may_register => (register(context, &account, new_user)?, true),
+        if context.version()? < 2 {
+            return login_v1::apply(self, context);
+        }
+        let (savepoint, mut account) = (context.savepoint(), self.account.clone());
+        let (connection, found) = identify(context, &mut account, self.needs_verified_email)?;
+        let mut login = CompletedLogin {
+            method: Method::Federated,
+            is_new_user: found.is_none(),
+            provider: Some(account.provider.clone()),
+            auth_time: account.auth_time,
+            provider_tokens: None,
+            account: None,
+        };
+        let pending = PendingAccount {
+            account: self.account,
+            group_mapping: self.group_mapping,
+            is_new_link: found.as_ref().is_none_or(|found| found.is_new_link),
+            received: context.now,
+        };
+        let mut user = match found {
+            Some(found) => {
+                context.roll_back(savepoint);
+                let mut user =
+                    context.get::<User>(found.user.profile.id)?.ok_or(Rejection::NotFound)?;
+                require_active(context, &user)?;
+                if found.is_new_link {
+                    claim(context, &mut user, &account, self.notice)?;
+                    user.save(context)?;
+                }
+                // A dry run, so that the callback reports a rejection instead of issuing a code.
+                if matches!(self.next, NextStep::IssueCode { .. }) {
+                    let savepoint = context.savepoint();
+                    pending.apply(context, user.profile.id)?;
+                    context.roll_back(savepoint);
+                }
+                let account = account.digest();
+                login.provider_tokens =
+                    self.tokens.map(|tokens| Box::new(PendingTokens { account, tokens }));
+                login.account = Some(Box::new(pending));
+                user
+            }
+            None if self.may_register => {
+                let user = register(context, &account, self.new_user)?;
+                let (user, identity) = pending.write(context, connection, user, account)?;
+                // A new account may wait for approval, and some providers send a refresh token only once.
+                identity.store_tokens(context, self.tokens)?;
+                user
+            }
             None => return Err(Rejection::InsufficientPermissions.into()),
         };
-        context.attempt_login(Method::Federated, Some(user.profile.id));
-        user.require_local()?;
-        if user.status == Status::Suspended {
-            return Err(Rejection::AccountSuspended.into());
-        }
-        if let Some(connection) = connection {
-            // Otherwise a stranger could block an employee, by registering the address first.
-            if account.email_verified
-                && account.email.as_ref().is_some_and(|email| user.profile.has_email(email))
-            {
-                users::approve(context, &mut user)?;
-                user.save(context)?;
-            }
-            user = connection.update_profile(context, user, &account)?;
-            connection.admit(context, &user, &account)?;
-        } else {
-            // The mailbox is enough for a new link, so its mapping must not end the demand for a passkey.
-            let is_protected = !context.contains::<IdentityOwner>(account.digest())?
-                && demands_passkey(context, &user)?;
-            groups::apply_mapping(context, &user, &account, &group_mapping)?;
-            if is_protected && !demands_passkey(context, &user)? {
-                return Err(Rejection::AccountLinkRequired.into());
-            }
-        }
-        let (provider, auth_time) = (Some(account.provider.clone()), account.auth_time);
-        let identity = Identity::save(context, &user.profile, account)?;
-        // A new account may wait for approval, and some providers send a refresh token only once.
-        identity.store_tokens(context, tokens.take_if(|_| is_new_user))?;
-        let account = identity.account.digest();
-        let provider_tokens = tokens.map(|tokens| Box::new(PendingTokens { account, tokens }));
-        let login = CompletedLogin {
-            method: Method::Federated,
-            is_new_user,
-            provider,
-            auth_time,
-            provider_tokens,
-        };
-        let outcome = next.run(context, &mut user, login)?;
+        let outcome = self.next.run(context, &mut user, login)?;
         user.save(context)?;
         Ok(outcome)
     }
 }
 
-/// True if the user's only factors are passkeys, and a rule demands one.
-fn demands_passkey(context: &ApplyContext<'_, '_>, user: &User) -> Result<bool, ApplyError> {
-    let view = context.view();
-    Ok(!user.profile.mfa_enabled
-        && user.count_factors(&view)? > 0
-        && view.login_policy()?.requires_mfa(&view, user)?)
+/// Writes the changes of a login that has begun at a provider.
+pub(super) fn apply_pending(
+    context: &mut ApplyContext<'_, '_>,
+    login: &Login,
+    _: &User,
+) -> Result<(), ApplyError> {
+    login.account.as_ref().map_or(Ok(()), |pending| pending.apply(context, login.user))
+}
+
+impl PendingAccount {
+    /// Writes the changes to an existing user, if the account still leads to that user.
+    fn apply(&self, context: &mut ApplyContext<'_, '_>, id: UserId) -> Result<(), ApplyError> {
+        let mut account = self.account.clone();
+        let (connection, found) = match identify(context, &mut account, false) {
+            Ok((connection, Some(found))) => (connection, found),
+            Ok(_) | Err(ApplyError::Rejected(_)) => return Err(Rejection::InvalidToken.into()),
+            Err(error) => return Err(error),
+        };
+        let may_link = self.is_new_link && found.user.is_verified();
+        if found.user.profile.id != id
+            || (found.is_new_link && !may_link)
+            || ProviderEnd::follows(&context.view(), &account.provider, self.received)?
+        {
+            return Err(Rejection::InvalidToken.into());
+        }
+        // A slow login must not restore the groups that a later one has removed.
+        let linked = context.get::<Identity>((id, &account.provider))?;
+        if !found.is_new_link
+            && linked.is_some_and(|linked| self.is_superseded(&linked, context.now))
+        {
+            return Ok(found.user.save(context)?);
+        }
+        let (user, _) = self.write(context, connection, found.user, account)?;
+        Ok(user.save(context)?)
+    }
+
+    /// True if a later login has used the link. A use in the future means that the clock was set back.
+    fn is_superseded(&self, linked: &Identity, now: Timestamp) -> bool {
+        self.received < linked.last_used && linked.last_used <= now
+    }
+
+    /// Writes the groups or the membership, and the link. The caller saves the user.
+    fn write(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        connection: Option<Connection>,
+        mut user: User,
+        account: Account,
+    ) -> Result<(User, Identity), ApplyError> {
+        match connection {
+            Some(connection) => user = join(context, &connection, user, &account)?,
+            None => groups::apply_mapping(context, &user, &account, &self.group_mapping)?,
+        }
+        let identity = Identity::save(context, &user.profile, account, self.received)?;
+        Ok((user, identity))
+    }
+}
+
+/// Rejects the login of a suspended user, and of the user of a directory.
+pub(super) fn require_active(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+) -> Result<(), Rejection> {
+    context.attempt_login(Method::Federated, Some(user.profile.id));
+    user.require_local()?;
+    if user.status == Status::Suspended { Err(Rejection::AccountSuspended) } else { Ok(()) }
+}
+
+/// Updates the profile and the membership from a single sign-on.
+pub(super) fn join(
+    context: &mut ApplyContext<'_, '_>,
+    connection: &Connection,
+    mut user: User,
+    account: &Account,
+) -> Result<User, ApplyError> {
+    // Otherwise a stranger could block an employee, by registering the address first.
+    if account.email_verified
+        && account.email.as_ref().is_some_and(|email| user.profile.has_email(email))
+    {
+        users::approve(context, &mut user)?;
+        user.save(context)?;
+    }
+    let user = connection.update_profile(context, user, account)?;
+    connection.admit(context, &user, account)?;
+    Ok(user)
+}
+
+/// The existing user of an account at a provider.
+pub(super) struct Match {
+    pub user: User,
+    /// True if only the email address matches.
+    pub is_new_link: bool,
+}
+
+/// Finds the connection and the user of an account. Outdated links are updated or removed.
+pub(super) fn identify(
+    context: &mut ApplyContext<'_, '_>,
+    account: &mut Account,
+    needs_verified_email: bool,
+) -> Result<(Option<Connection>, Option<Match>), ApplyError> {
+    // First, because the next step marks the address of a guest as unverified.
+    adopt_permanent_id(context, account)?;
+    let connection = single_sign_on::enabled_connection(context, account)?;
+    let is_accepted = account.email_verified || !needs_verified_email || connection.is_some();
+    let email = account.email.as_deref().filter(|_| is_accepted);
+    Ok((connection, find(context, account, email)?))
 }
 
 /// Finds the user of an account, by the subject or else by the address.
@@ -131,31 +228,39 @@ fn find(
     context: &mut ApplyContext<'_, '_>,
     account: &Account,
     email: Option<&str>,
-    notice: OutgoingMessage,
-) -> Result<Option<User>, ApplyError> {
+) -> Result<Option<Match>, ApplyError> {
     if let Some(owner) = IdentityOwner::find(context, account)?
         && let Some(mut user) = context.get::<User>(owner)?
     {
         adopt_verification(context, &mut user, account);
-        return Ok(Some(user));
+        return Ok(Some(Match { user, is_new_link: false }));
     }
     let email = email.ok_or(Rejection::EmailRequired)?;
     let is_managed = account.connection().is_some();
     if is_managed && !account.email_verified {
         return Err(Rejection::AddressNotManaged.into());
     }
-    let Some(mut user) = context.view().user_by_email(email)? else { return Ok(None) };
+    let Some(user) = context.view().user_by_email(email)? else { return Ok(None) };
     user.require_local()?;
     // The organization owns the domain, and so decides who has the address.
     if !account.email_verified || !(user.profile.email_verified || is_managed) {
         return Err(Rejection::AccountLinkRequired.into());
     }
-    let claimant = account.connection().map_or(Claimant::Person, Claimant::Connection);
-    reset::claim_at_login(context, &mut user, claimant, notice)?;
-    Ok(Some(user))
+    Ok(Some(Match { user, is_new_link: true }))
 }
 
-fn register(
+/// Resets an unverified account. As with a mailed link, this proof of the address needs no second factor.
+pub(super) fn claim(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    account: &Account,
+    notice: OutgoingMessage,
+) -> Result<(), ApplyError> {
+    let claimant = account.connection().map_or(Claimant::Person, Claimant::Connection);
+    reset::claim_at_login(context, user, claimant, notice)
+}
+
+pub(super) fn register(
     context: &mut ApplyContext<'_, '_>,
     account: &Account,
     id: UserId,

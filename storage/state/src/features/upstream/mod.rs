@@ -5,6 +5,7 @@ mod continuation;
 mod flow;
 mod link;
 mod login;
+mod login_v1;
 mod profile;
 mod saml_responses;
 mod test_login;
@@ -21,6 +22,7 @@ pub use saml_responses::{
 pub use test_login::RecordTestLogin;
 
 use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
+use crate::identity::hooks::Hooks;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -45,5 +47,6 @@ pub const CAPABILITY: Capability = Capability {
         TokenType::of::<LoginCode>(),
         TokenType::of::<PendingLink>(),
     ],
+    hooks: Hooks { apply_login: Some(login::apply_pending), ..Hooks::NONE },
     ..Capability::EMPTY
 };

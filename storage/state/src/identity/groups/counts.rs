@@ -94,10 +94,12 @@ impl TenantGroupIds {
             context.delete::<Self>(user);
             return Ok(());
         }
-        context.put::<Self>(
-            user,
-            &Self(Vec::from_iter(ids.iter().map(|id| *id.as_bytes())).into_flattened()),
-        )
+        context.put::<Self>(user, &Self::of(&ids))
+    }
+
+    /// The record of these ids, which are in ascending order.
+    pub(super) fn of(ids: &[GroupId]) -> Self {
+        Self(Vec::from_iter(ids.iter().map(|id| *id.as_bytes())).into_flattened())
     }
 }
 

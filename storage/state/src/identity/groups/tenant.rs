@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_base::transaction::Transaction;
 use janua_base::upstream_account::Account;
 use serde_json::Value;
 
@@ -15,6 +16,7 @@ use super::{
 };
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::record::{self, Record};
 use crate::frame::view::View;
 use crate::identity::tenants::Tenant;
 use crate::identity::users::User;
@@ -141,13 +143,16 @@ pub(crate) fn leave_mapped(
     }
     let Some(tenant) = context.get::<Tenant>(())? else { return Ok(()) };
     let settings: Value = serde_json::from_str(&tenant.settings).unwrap_or_default();
-    let mapping = &settings["oauth"][account.provider.as_str()]["groupMapping"];
-    for entry in mapping.as_array().into_iter().flatten() {
-        if let Some(group) = entry["groupId"].as_str().and_then(|id| id.parse::<GroupId>().ok()) {
-            set_mapped(context, group, user, false)?;
-        }
+    for group in mapped_by(&settings["oauth"][account.provider.as_str()]) {
+        set_mapped(context, group, user, false)?;
     }
     Ok(())
+}
+
+/// The groups in the `groupMapping` of a provider's settings.
+fn mapped_by(provider: &Value) -> impl Iterator<Item = GroupId> {
+    let entries = provider["groupMapping"].as_array().into_iter().flatten();
+    entries.filter_map(|entry| entry["groupId"].as_str()?.parse().ok())
 }
 
 impl User {
@@ -158,6 +163,20 @@ impl User {
 }
 
 impl View<'_> {
+    /// The records as the rules would read them if a user had every group of every `groupMapping`.
+    pub(crate) fn with_mapped_groups(&self, user: UserId) -> Result<Transaction<'_>, StorageError> {
+        let settings =
+            self.get::<Tenant>(())?.map(|tenant| tenant.own_settings()).unwrap_or_default();
+        let mut ids = BTreeSet::from_iter(TenantGroupIds::read(self, user)?);
+        for (_, provider) in settings["oauth"].as_object().into_iter().flatten() {
+            ids.extend(mapped_by(provider));
+        }
+        let mut records = Transaction::new(self.records);
+        let key = record::key::<TenantGroupIds>(self.tenant, user);
+        records.put(key, TenantGroupIds::of(&Vec::from_iter(ids)).encode()?);
+        Ok(records)
+    }
+
     /// The ids of a user's direct groups and of the inherited ones, even if they give no access yet.
     pub fn group_ids_of(&self, user: UserId) -> Result<[Vec<GroupId>; 2], StorageError> {
         let direct = TenantGroupIds::read(self, user)?;

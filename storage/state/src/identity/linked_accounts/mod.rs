@@ -10,6 +10,7 @@ pub(crate) use address_subjects::{adopt_permanent_id, unlink_address};
 pub(crate) use clients::record_client_changes;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 pub use records::{Identity, IdentityOwner, ProviderTokens, StoredTokens};
 pub(crate) use tokens::end_former_tokens;
@@ -150,11 +151,12 @@ impl Identity {
         context.put::<Self>((user, &account.provider), &identity)
     }
 
-    /// Records a login with an account, and links the account if it is not linked yet.
+    /// Records a login with an account at the time `used`, and links the account if it is not linked yet.
     pub(crate) fn save(
         context: &mut ApplyContext<'_, '_>,
         profile: &Profile,
         mut account: Account,
+        used: Timestamp,
     ) -> Result<Self, ApplyError> {
         let (view, user) = (context.view(), profile.id);
         account.groups.clear();
@@ -193,7 +195,7 @@ impl Identity {
         }
         let linked = before.map_or(context.now, |before| before.linked);
         let identity =
-            Self { user, account, client_id, depends_on_domain, linked, last_used: context.now };
+            Self { user, account, client_id, depends_on_domain, linked, last_used: used };
         context.put::<Self>((user, &identity.account.provider), &identity)?;
         Ok(identity)
     }

@@ -1,15 +1,63 @@
 //! The current session, when its user changes a factor.
 
+use janua_base::error::StorageError;
+
 use super::{Holder, Method, NewCookie};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::identity::organizations::access::has_second_factor;
-use crate::identity::users::Passkey;
+use crate::frame::view::View;
+use crate::identity::organizations::access::{Authentication, has_second_factor};
+use crate::identity::users::{Passkey, RequiredAction, User};
+
+impl View<'_> {
+    /// True if a login must not change the user's factors, because it lacks the passkey by which the user meets a rule.
+    /// The thief of a first factor could otherwise meet that rule with a new factor.
+    ///
+    /// Invariant: every group of a `groupMapping` counts. A first factor is enough to leave one, until the next login.
+    pub(super) fn lacks_protecting_passkey(
+        &self,
+        user: &User,
+        login: Authentication<'_>,
+    ) -> Result<bool, StorageError> {
+        if login.methods.contains(&Method::Passkey)
+            || self.first::<Passkey>(login.user, 1)?.is_empty()
+        {
+            return Ok(false);
+        }
+        let records = self.with_mapped_groups(login.user)?;
+        let view = View::new(&records, self.tenant);
+        // A phished code must not replace the passkey that an application requires.
+        let app = user.profile.mfa_enabled.then_some(Method::Totp);
+        let factor = login.methods.iter().copied().find(|method| method.is_second_factor()).or(app);
+        if view.relies_on_factor(user, factor.as_slice())? {
+            return Ok(true);
+        }
+        if factor.is_some() {
+            return Ok(false);
+        }
+        Ok(user.required_actions.contains(&RequiredAction::EnrollMfa)
+            || view.login_policy()?.requires_mfa(&view, user)?
+            || view.rules_of(login.user)?.iter().any(|(organization, _)| {
+                organization.settings.mfa_required && !has_second_factor(organization.id, login)
+            }))
+    }
+}
 
 impl ApplyContext<'_, '_> {
-    /// Rejects a login without a passkey, if the user meets a rule of the tenant, an organization or an application only
-    /// by a passkey. The thief of a password could otherwise meet it with a new factor.
+    /// Rejects a session that must present a passkey before it changes a factor.
     pub(crate) fn require_protecting_passkey(&self) -> Result<(), ApplyError> {
+        if self.version()? < 2 {
+            return self.require_protecting_passkey_v1();
+        }
+        let (session, user) = (self.session()?, self.user()?);
+        if self.view().lacks_protecting_passkey(&user, (&session).into())? {
+            return Err(Rejection::MfaRequired.into());
+        }
+        Ok(())
+    }
+
+    /// Data version 1 reads only the present groups, and accepts a remembered device or the MFA of a provider.
+    fn require_protecting_passkey_v1(&self) -> Result<(), ApplyError> {
         let (session, user, view) = (self.session()?, self.user()?, self.view());
         if session.methods.contains(&Method::Passkey)
             || view.first::<Passkey>(session.user, 1)?.is_empty()

@@ -14,6 +14,7 @@ mod selection;
 mod start;
 mod steps;
 mod temporary_password;
+mod tentative;
 mod terms;
 mod transfer;
 
@@ -38,6 +39,7 @@ use serde::{Deserialize, Serialize};
 pub use start::{LoginOutcome, NewSession, StartedSession, start};
 pub use steps::{Login, LoginKind, Progress, Step};
 pub use temporary_password::ReplaceTemporaryPassword;
+pub use tentative::{FactorDemand, PendingAccount};
 pub use terms::{AcceptTerms, TERMS_ACCEPTED};
 pub use transfer::{OrganizationChoice, SessionTransfer, Transfer};
 

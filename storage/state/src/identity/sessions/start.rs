@@ -7,6 +7,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::tentative::TentativeChanges;
 use super::{
     AccessGrant, BrowserLogin, CREATED, Claims, Holder, LOGGED_IN, Login, LoginKind, Method,
     Progress, Session, Step, end, refusals,
@@ -139,13 +140,16 @@ pub fn start(
     context.attempt_login(login.first_factor, Some(login.user));
     // The rules read the address of the account, which may be new.
     user.save(context)?;
-    let (view, policy) = (context.view(), context.view().login_policy()?);
+    let policy = context.view().login_policy()?;
+    let mut changes = TentativeChanges::apply(context, &policy, user, &mut login)?;
+    let view = context.view();
     if let Some(provider) = &login.provider {
         super::ProviderEnd::require_none(&view, login.user, provider)?;
     }
     let connection = view.connection_key(login.connection())?;
     let first = Authentication { user: login.user, methods: &[login.first_factor], connection };
     if let Some(rejection) = refusals(&view, &policy, user, first, login.kind)?.into_iter().next() {
+        changes.roll_back(context, user);
         return refuse(context, user, rejection);
     }
     if let Some(name) = user.ldap_provider()
@@ -161,10 +165,13 @@ pub fn start(
         login.allows_remembered_device &= former.is_none_or(|former| former.user != login.user);
     }
     let Progress { methods, steps } = login.progress(&view, &policy, user, context.now)?;
+    if !steps.is_empty() {
+        changes.roll_back(context, user);
+    }
     // A factor that the login has yet to present may be lost, or a stranger's.
     if user.required_actions.contains(&RequiredAction::EnrollMfa)
         && !steps.contains(&Step::SecondFactor)
-        && user.count_factors(&view)? > 0
+        && user.count_factors(&context.view())? > 0
     {
         user.required_actions.remove(&RequiredAction::EnrollMfa);
         user.save(context)?;
@@ -183,7 +190,10 @@ pub fn start(
         _ => AccountSource::Own(login.first_factor),
     };
     match decisions::admit_login(context, user, source, &new.origin) {
-        Err(ApplyError::Rejected(rejection)) => return refuse(context, user, rejection),
+        Err(ApplyError::Rejected(rejection)) => {
+            changes.roll_back(context, user);
+            return refuse(context, user, rejection);
+        }
         admitted => admitted?,
     }
     if let Some(tokens) = login.provider_tokens.take() {

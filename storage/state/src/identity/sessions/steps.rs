@@ -1,7 +1,8 @@
 //! A login between its first factor and its session, and the steps that are open.
 //!
-//! Invariant: the temporary token stores only what the login has proven. The steps follow from the current records.
+//! Invariant: the temporary token stores no steps. They follow from its proofs and the current records.
 
+use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
@@ -9,7 +10,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Method, NewSession, Session};
+use super::{FactorDemand, Method, NewSession, PendingAccount, Session};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
@@ -81,6 +82,12 @@ pub struct Login {
     pub guesses: u32,
     /// Hash of the temporary token, once it is issued.
     pub token: Option<SecretHash>,
+    /// The account at the provider, which is linked and mapped when the session starts.
+    #[serde(with = "Since::<2>")]
+    pub account: Option<Box<PendingAccount>>,
+    /// Each step computes it again, before a session can start.
+    #[serde(with = "Since::<2>")]
+    pub demand: FactorDemand,
 }
 
 impl TokenPayload for Login {
@@ -125,6 +132,8 @@ impl Login {
             seed: None,
             guesses: 0,
             token: None,
+            account: None,
+            demand: FactorDemand::None,
         }
     }
 
@@ -197,12 +206,13 @@ impl Login {
         if self.has_trusted_provider(view, policy)? {
             methods.push(Method::ProviderMfa);
         }
-        let lacks_factor = if user.profile.mfa_enabled {
+        let lacks_factor = if user.profile.mfa_enabled || self.demand == FactorDemand::OwnFactor {
             !methods.iter().any(|method| method.is_second_factor())
         } else {
             let must_enroll = user.required_actions.contains(&RequiredAction::EnrollMfa)
                 && user.count_factors(view)? == 0;
-            !meets_mfa_rule(&methods) && (must_enroll || policy.requires_mfa(view, user)?)
+            let is_demanded = must_enroll || self.demand == FactorDemand::Rule;
+            !meets_mfa_rule(&methods) && (is_demanded || policy.requires_mfa(view, user)?)
         };
         if lacks_factor {
             let device = view.device_of_token(self.user, self.device_token)?;
@@ -234,7 +244,7 @@ impl Login {
         Ok(Progress { methods, steps })
     }
 
-    fn has_trusted_provider(
+    pub(super) fn has_trusted_provider(
         &self,
         view: &View<'_>,
         policy: &LoginPolicy,

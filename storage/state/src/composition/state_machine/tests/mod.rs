@@ -26,6 +26,7 @@ mod moves;
 mod organizations;
 mod phones;
 mod proof_validity;
+mod provider_links;
 mod provider_tokens;
 mod read_bytes;
 mod refresh;
