@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::frame::capability::{Capability, CommandType};
 use crate::frame::command::{ApplyError, Command, Reply};
 use crate::frame::context::ApplyContext;
+use crate::identity::groups::GroupId;
 use crate::identity::hooks::Hooks;
 use crate::identity::users::{EmailOwner, RegisteredUser, Registration};
 
@@ -21,10 +22,18 @@ pub static CAPABILITY: Capability = Capability {
         reset_account: Some(|_, _, _| called("reset_account")),
         end_session: Some(|_, _, reason| called(reason.name())),
         end_membership: Some(|_, _| called("end_membership")),
+        relies_on_factor: Some(|view, user, methods| {
+            Ok(methods.is_empty() && view.is_in_group(user.profile.id, &[application_group()])?)
+        }),
         ..Hooks::NONE
     },
     ..Capability::EMPTY
 };
+
+/// The group that an application with `access.mfa` admits, in tests without the OpenID provider.
+pub fn application_group() -> GroupId {
+    GroupId::new(7, 7)
+}
 
 thread_local! {
     static HOOK_CALLS: RefCell<Vec<&'static str>> = RefCell::default();

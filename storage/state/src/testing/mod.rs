@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::time::Duration;
 
-pub use commands::{Annotate, CAPABILITY, Register, take_hook_calls};
+pub use commands::{Annotate, CAPABILITY, Register, application_group, take_hook_calls};
 use janua_base::ids::TenantNumber;
 use janua_base::key_part::KeyPart;
 use janua_base::refresh_token::{PresentedToken, TokenHashes};
@@ -73,6 +73,8 @@ pub fn decode_reply<R: Reply>(outcome: Outcome) -> Result<R, Rejection> {
 pub struct World {
     pub records: BTreeMap<Vec<u8>, Vec<u8>>,
     pub now: Timestamp,
+    /// The data version of the next entries.
+    pub version: u16,
     pub origin: Origin,
     pub default_self_service: Features,
     pub disk: SpaceState,
@@ -97,6 +99,7 @@ impl World {
         Self {
             records: BTreeMap::new(),
             now: START,
+            version: NEWEST,
             origin: Origin::default(),
             default_self_service: Features::all(),
             disk: SpaceState::Normal,
@@ -158,9 +161,11 @@ impl World {
         let proposal = self.proposal(tenant, authorization, command);
         let command = proposal.command.name.clone();
         let principal = proposal.authorization.principal;
-        replay::recording::observe(&self.records, &proposal);
+        if self.version == NEWEST {
+            replay::recording::observe(&self.records, &proposal);
+        }
         let mut transaction = Transaction::new(&self.records);
-        version::raise(&mut transaction, NEWEST).expect("no fault");
+        version::raise(&mut transaction, self.version).expect("no fault");
         let outcome = apply(&mut transaction, proposal).expect("no fault");
         let changes = transaction.finish();
         event_checks::check_events(&command, self, &changes);

@@ -3,19 +3,19 @@
 use janua_state::features::accounts::{self, Manage};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::groups::GroupId;
-use janua_state::identity::login_policy::{LoginSettings, MfaPolicy};
+use janua_state::identity::login_policy::{LoginPolicy, MfaPolicy};
 
 use super::directory::group;
 use super::*;
 use crate::scim::{AddGroupMember, RemoveGroupMember, SaveGroup};
 
-fn mfa_group() -> GroupId {
+pub(super) fn mfa_group() -> GroupId {
     GroupId::new(1, 1)
 }
 
 impl State {
     /// The authorization of a request to an endpoint with this scope.
-    fn with_scope(&mut self, party: Party, scope: &'static str) -> Option<Authorization> {
+    pub fn with_scope(&mut self, party: Party, scope: &'static str) -> Option<Authorization> {
         Some(Authorization {
             permission: Some(Permission::new(scope)),
             ..self.principal(party)?.into()
@@ -69,9 +69,9 @@ impl State {
         Some(())
     }
 
-    fn change_settings(&mut self, change: impl FnOnce(&mut LoginSettings)) {
+    pub fn change_policy(&mut self, change: impl FnOnce(&mut LoginPolicy)) {
         let mut policy = self.world.view().login_policy().expect("no fault");
-        change(&mut policy.login);
+        change(&mut policy);
         self.world.change(|context| Ok(context.put((), &policy)?));
         self.has_changed = true;
     }
@@ -79,7 +79,7 @@ impl State {
     pub fn require_mfa(&mut self, is_required: bool) -> Option<()> {
         (self.model.requires_mfa != is_required).then_some(())?;
         let mfa = if is_required { MfaPolicy::Required } else { MfaPolicy::Optional };
-        self.change_settings(|login| login.mfa = mfa);
+        self.change_policy(|policy| policy.login.mfa = mfa);
         self.model.requires_mfa = is_required;
         Some(())
     }
@@ -90,7 +90,7 @@ impl State {
             by,
             SaveGroup { id, expected: None, data: group(), description: None, member_of: None },
         )?;
-        self.change_settings(|login| login.mfa_group_ids.push(id.to_string()));
+        self.change_policy(|policy| policy.login.mfa_group_ids.push(id.to_string()));
         Some(())
     }
 

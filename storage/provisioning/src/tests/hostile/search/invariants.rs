@@ -2,6 +2,8 @@
 
 use janua_state::features::mfa::Factors;
 use janua_state::frame::command::ApplyError;
+use janua_state::identity::groups::TenantGroupIds;
+use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::organizations::{Invitation, Member};
 use janua_state::identity::sessions::Session;
 use janua_state::identity::users::Passkey;
@@ -10,7 +12,7 @@ use super::model::Credential;
 use super::state::OTHER_TENANT;
 use super::*;
 
-type Violation = &'static str;
+pub(super) type Violation = &'static str;
 
 fn require(condition: bool, violation: Violation) -> Result<(), Violation> {
     if condition { Ok(()) } else { Err(violation) }
@@ -25,6 +27,8 @@ pub(super) fn check(
     access(after)?;
     reach(before, step, after)?;
     factor(before, step, after)?;
+    new_factor(before, step, after)?;
+    unfinished_login(before, step, after)?;
     delegates(before, step, after)?;
     ends(is_accepted, after)?;
     continuity(after)
@@ -84,15 +88,52 @@ fn factor(before: &State, (party, action): Step, after: &State) -> Result<(), Vi
         !(is_first_factor && model.account.has_kept_passkey),
         "Factor: a passkey from before a reset is a first factor",
     )?;
+    let is_trusted = model.provider.is_trusted
+        && matches!(action, Action::LogInByProvider(holder, _) if model.provider.linked == Some(holder));
     let has_factor =
         after.presented.iter().any(|one| matches!(one.kind, Kind::App | Kind::Passkey));
-    for factor in model.credentials.iter().filter(|one| model.is_protected(one)) {
+    let joins_group = is_login && after.model.account.is_in_mfa_group;
+    let is_protected =
+        |one: &&Credential| model.is_protected(one) || (one.kind == Kind::Passkey && joins_group);
+    for factor in model.credentials.iter().filter(is_protected) {
         let may_remove = [factor.holder, Party::Backend, Party::LimitedKey].contains(&party);
         let remains = after.stored(factor).is_some();
         require(remains || may_remove, "Factor: another party removes a second factor")?;
-        require(has_factor || !is_login, "Factor: a login passes without the second factor")?;
+        let is_met = has_factor || (is_trusted && factor.kind == Kind::Passkey);
+        require(is_met || !is_login, "Factor: a login passes without the second factor")?;
     }
     Ok(())
+}
+
+/// Rule 7: if a rule demands the passkey, or would with a mapped group, only the holder of a factor adds another one.
+fn new_factor(before: &State, (party, _): Step, after: &State) -> Result<(), Violation> {
+    let (old, new) = (&before.model, &after.model);
+    let is_new_link = new.provider.linked.is_some() && new.provider.linked != old.provider.linked;
+    let is_added =
+        (new.has(Kind::App) && !old.has(Kind::App)) || (is_new_link && new.provider.is_trusted);
+    let is_bypassed = |one: &Credential| {
+        let is_demanded = old.is_protected(one) || old.provider.mapped_group.is_some();
+        one.kind == Kind::Passkey && is_demanded && one.holder != party
+    };
+    // With an app, the use cases demand a recent code before they propose the command.
+    let is_allowed = !is_added || old.has(Kind::App) || !old.credentials.iter().any(is_bypassed);
+    require(is_allowed, "Factor: a party adds a factor without the passkey")
+}
+
+/// Rule 7: a login without a session changes no link, group or membership, unless it resets an unverified account.
+fn unfinished_login(before: &State, (_, action): Step, after: &State) -> Result<(), Violation> {
+    use Action::{AbandonLogin, LogInByConnection, LogInByProvider};
+    let is_unfinished =
+        matches!(action, LogInByProvider(..) | AbandonLogin(..) | LogInByConnection(_))
+            && !sessions(after).any(|one| one.number == after.number);
+    let Some(id) = before.id().filter(|_| is_unfinished && before.model.account.is_verified) else {
+        return Ok(());
+    };
+    let [old, new] = [&before.world, &after.world].map(|world| {
+        let groups = TenantGroupIds::read(&world.view(), id).expect("no fault");
+        (world.list::<Identity>(id), groups, world.get::<Member>((org(1), id)))
+    });
+    require(old == new, "Factor: an unfinished login changes a link or a group")
 }
 
 /// Invariant 4: no delegate obtains the authority of an owner, or adds a login method or an address to the account.

@@ -5,7 +5,7 @@
 //!
 //! - `worlds` lists the steps of each world.
 //! - `model` records who holds which credential and who controls what. It reads no record.
-//! - `account`, `backend`, `directory` and `organization` turn an action into commands, and update the model.
+//! - `account`, `backend`, `directory`, `organization` and `provider` turn an action into commands, and update the model.
 //! - `state` joins records and model, and decides which states are equal.
 //! - `invariants` compares the records with the model after each step.
 //!
@@ -17,13 +17,16 @@ mod directory;
 mod invariants;
 mod model;
 mod organization;
+mod provider;
 mod state;
 mod worlds;
 
 use std::collections::{BTreeSet, VecDeque};
 
+use invariants::Violation;
+use janua_base::version::NEWEST;
 use janua_state::identity::roles::SystemRole;
-use model::{Address, Kind, Party};
+use model::{Address, Kind, MappedGroup, Party};
 use state::{ADMIN_USER, State};
 
 use super::*;
@@ -35,6 +38,13 @@ enum Evidence {
     Browser,
     Session,
     Password,
+}
+
+/// The claim `groups` of a provider. Whoever signs in can omit it, by editing `scope`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Claim {
+    Sent,
+    Omitted,
 }
 
 /// An action of a party. It may take several commands.
@@ -49,6 +59,10 @@ enum Action {
     Disown,
     /// The provider of the organization reports this address.
     LogInByConnection(Address),
+    /// Uses the account of this party at the provider of the tenant. That of another party is stolen.
+    LogInByProvider(Party, Claim),
+    /// Does the same, but never redeems the code of the callback.
+    AbandonLogin(Party, Claim),
     /// Copies a credential of the person.
     Steal(Kind),
 
@@ -72,6 +86,8 @@ enum Action {
     AddApp,
     AddPasskey,
     LinkConnection,
+    LinkProvider,
+    UnlinkProvider,
     AcceptInvitation,
     /// Founds a further organization, so that a directory cannot delete the account.
     FoundSecondOrganization,
@@ -88,6 +104,10 @@ enum Action {
     /// Creates a group of the tenant, and names it in `login.mfaGroupIds`.
     CreateMfaGroup,
     SetGroupMember(bool),
+    /// Creates a group, and names it in the `groupMapping` of the provider.
+    MapProviderGroup(MappedGroup),
+    /// Sets `trustMfa` for the provider.
+    TrustProvider,
 
     // Requests of a directory.
     ScimCreate(Address),
@@ -137,12 +157,25 @@ struct Coverage {
 
 /// Visits every state that these actions of these parties reach after the steps of `setup`. Panics at a violation.
 fn search(setup: &[&[Step]], parties: &[(Party, &[Action])]) -> Coverage {
+    explore(NEWEST, setup, parties, |violation, path| {
+        let lines = path.iter().map(|(party, action)| format!("\n  {party:?}: {action:?}"));
+        panic!("Violation of {violation}{}", lines.collect::<String>());
+    })
+}
+
+/// Searches under the rules of a data version. A sequence ends with its first violation, which `report` receives.
+fn explore(
+    version: u16,
+    setup: &[&[Step]],
+    parties: &[(Party, &[Action])],
+    mut report: impl FnMut(Violation, Vec<Step>),
+) -> Coverage {
     let steps: Vec<Step> = parties
         .iter()
         .flat_map(|(party, actions)| actions.iter().map(|action| (*party, *action)))
         .collect();
     let mut refused: BTreeSet<_> = steps.iter().map(|(_, action)| *action).collect();
-    let mut start = State::new();
+    let mut start = State::new(version);
     for step in setup.concat() {
         start = start.next();
         assert!(start.run(step).is_some(), "the setup is refused: {step:?}");
@@ -163,8 +196,8 @@ fn search(setup: &[&[Step]], parties: &[(Party, &[Action])]) -> Coverage {
             let mut after = std::mem::replace(&mut next, before.next());
             let path = [&path[..], &[step]].concat();
             if let Err(violation) = invariants::check(&before, step, is_accepted, &after) {
-                let lines = path.iter().map(|(party, action)| format!("\n  {party:?}: {action:?}"));
-                panic!("Violation of {violation}{}", lines.collect::<String>());
+                report(violation, path);
+                continue;
             }
             after.forget_removed();
             if seen.insert(after.key()) {
@@ -186,6 +219,8 @@ impl State {
             Action::LogInByMail(evidence) => self.log_in_by_mail(party, evidence),
             Action::Disown => self.disown(party),
             Action::LogInByConnection(address) => self.log_in_by_connection(address),
+            Action::LogInByProvider(holder, claim) => self.log_in_by_provider(party, holder, claim),
+            Action::AbandonLogin(holder, claim) => self.abandon_login(party, holder, claim),
             Action::Steal(kind) => self.steal(party, kind),
             Action::VerifyAddress(evidence) => self.verify_address(party, evidence),
             Action::ResetPassword(evidence) => self.reset_password(party, evidence),
@@ -201,6 +236,8 @@ impl State {
             Action::AddApp => self.add_app(party),
             Action::AddPasskey => self.add_passkey(party),
             Action::LinkConnection => self.link_connection(party),
+            Action::LinkProvider => self.link_provider(party),
+            Action::UnlinkProvider => self.unlink_provider(party),
             Action::AcceptInvitation => self.accept_invitation(party),
             Action::FoundSecondOrganization => self.create_organization(party, 2),
             Action::ResetAccount => self.reset_account(party),
@@ -210,6 +247,8 @@ impl State {
             Action::RequireMfa(is_required) => self.require_mfa(is_required),
             Action::CreateMfaGroup => self.create_mfa_group(party),
             Action::SetGroupMember(is_member) => self.set_group_member(party, is_member),
+            Action::MapProviderGroup(group) => self.map_provider_group(party, group),
+            Action::TrustProvider => self.trust_provider(),
             Action::ScimCreate(address) => self.scim_create(party, address),
             Action::ScimEcho => self.scim_echo(party),
             Action::ScimRename => self.scim_rename(party),

@@ -107,7 +107,27 @@ pub(super) struct Model {
     pub domains: BTreeSet<Address>,
     pub is_admin_owner: bool,
     pub requires_mfa: bool,
+    pub provider: Provider,
     pub account: AccountHistory,
+}
+
+/// The provider of the tenant.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Provider {
+    pub mapped_group: Option<MappedGroup>,
+    /// True if it has `trustMfa`.
+    pub is_trusted: bool,
+    /// The party whose account there is linked.
+    pub linked: Option<Party>,
+}
+
+/// The group that a `groupMapping` gives.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum MappedGroup {
+    /// `login.mfaGroupIds` names it.
+    OfTenantRule,
+    /// An application with `access.mfa` admits it.
+    OfApplication,
 }
 
 /// The facts about the account that the rules depend on.
@@ -170,6 +190,13 @@ impl Model {
         let is_demanded =
             self.requires_mfa || self.account.is_in_mfa_group || self.account.needs_passkey;
         credential.kind == Kind::App || (credential.kind == Kind::Passkey && is_demanded)
+    }
+
+    /// The account joins or leaves the group of the `groupMapping`.
+    pub fn map_group(&mut self, is_member: bool) {
+        if self.provider.mapped_group == Some(MappedGroup::OfTenantRule) {
+            self.account.is_in_mfa_group = is_member;
+        }
     }
 
     /// True if a party may act as the account (invariant 1).

@@ -65,15 +65,16 @@ impl State {
             return None;
         };
         self.read_account();
-        if self.address() == Some(address) && self.model.manages(Some(address)) {
-            if self.model.account.is_linked {
-                self.model.verify();
-            } else {
-                self.model.claim(Some(Kind::Connection));
-            }
+        let is_managed = self.model.manages(Some(address));
+        if is_managed && self.address() == Some(address) && !self.model.account.is_linked {
+            self.model.claim(Some(Kind::Connection));
+        }
+        self.finish_login(Party::Owner, login)?;
+        if is_managed && self.address() == Some(address) {
+            self.model.verify();
         }
         self.model.account.is_linked = true;
-        self.finish_login(Party::Owner, login)
+        Some(())
     }
 
     fn change_connection(&mut self, party: Party, changes: ConnectionChanges) -> Option<()> {

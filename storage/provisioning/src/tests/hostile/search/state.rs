@@ -9,7 +9,7 @@ use janua_state::frame::permission::{self, Permission};
 use janua_state::identity::groups::{Group, Scope, UserGroup};
 use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::organizations::{Member, SetRole};
-use janua_state::identity::sessions::Session;
+use janua_state::identity::sessions::{Method, Session};
 use janua_state::identity::single_sign_on::{Connection, Domain};
 use janua_state::identity::users::Passkey;
 use janua_state::testing::fixtures::key_management;
@@ -27,10 +27,7 @@ pub(super) const ADMIN_USER: u8 = 2;
 
 /// Commands that need no event.
 const SILENT: &[(&str, &str)] = &[
-    (
-        CompleteProviderLogin::NAME,
-        "last use of a link, while the login waits for its second factor",
-    ),
+    (CompleteProviderLogin::NAME, "last use of a link, by an unfinished login of data version 1"),
     (SetRole::NAME, "the member has had the same role from another source"),
 ];
 
@@ -69,8 +66,8 @@ pub(super) fn passkey_of(number: u8) -> CredentialId {
 
 impl State {
     /// A tenant with the users of the owner and the `admin`. The organization and the searched account do not exist yet.
-    pub fn new() -> Self {
-        let mut world = new_world();
+    pub fn new(version: u16) -> Self {
+        let mut world = World { version, ..new_world() };
         for number in [1, ADMIN_USER] {
             world.register(number).expect("a session");
         }
@@ -95,7 +92,13 @@ impl State {
     pub fn next(&self) -> Self {
         let (records, now) = (self.world.records.clone(), self.world.now.after_ms(1000));
         Self {
-            world: World { records, now, silent: SILENT, ..World::new() },
+            world: World {
+                records,
+                now,
+                version: self.world.version,
+                silent: SILENT,
+                ..World::new()
+            },
             model: self.model.clone(),
             number: self.number + 1,
             account: self.account.clone(),
@@ -163,13 +166,14 @@ impl State {
             Kind::Session => {
                 let stored = world.get::<Session>((self.id()?, session(number)))?;
                 let has_asked = self.model.account.asking_session == Some(number);
+                let is_trusted = stored.methods.contains(&Method::ProviderMfa);
                 let factor = stored.methods.into_iter().find(|one| one.is_second_factor());
                 let holders = self
                     .model
                     .credentials
                     .iter()
                     .filter(|one| (one.kind, one.number) == (kind, number));
-                Some(format!("{factor:?} {has_asked} {}", holders.count()))
+                Some(format!("{factor:?} {is_trusted} {has_asked} {}", holders.count()))
             }
             Kind::Password => {
                 let password = self.account.as_ref()?.password.as_ref()?;

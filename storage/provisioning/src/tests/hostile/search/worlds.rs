@@ -4,10 +4,15 @@
 
 use Action::*;
 use Address::{OfPerson, OfStranger};
+use Claim::{Omitted, Sent};
 use Evidence::{Browser, Password, Session};
+use MappedGroup::{OfApplication, OfTenantRule};
 use Party::{Admin, Backend, LimitedKey, Owner, Person, Stranger, TenantDirectory};
 
-use super::{Action, Address, Coverage, Evidence, Kind, Party, Step, SystemRole, search};
+use super::{
+    Action, Address, Claim, Coverage, Evidence, Kind, MappedGroup, Party, Step, SystemRole,
+    explore, search,
+};
 
 /// An organization with an owner, an `admin`, a connection and a SCIM token. It has no domain.
 const ORGANIZATION: &[Step] = &[(Owner, Found), (Backend, AddAdmin), (Owner, IssueScimToken)];
@@ -120,7 +125,7 @@ fn no_sequence_of_a_connection_reaches_beyond_its_domains() {
             (Backend, &[ResetAccount]),
         ],
     );
-    assert_eq!(coverage, Coverage { states: 1048, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 748, refused: vec![] });
 }
 
 #[test]
@@ -229,7 +234,7 @@ fn no_login_method_of_a_deleted_employee_passes_to_the_successor() {
         [ScimCreate(OfPerson), ScimDelete, LogInByConnection(OfPerson), RemoveDomain(OfPerson)];
     let coverage =
         search(&[ORGANIZATION, ACCOUNT, &setup], &[(Person, &employee), (Owner, &owner)]);
-    assert_eq!(coverage, Coverage { states: 100, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 76, refused: vec![] });
 }
 
 #[test]
@@ -264,4 +269,72 @@ fn no_sequence_of_mapped_roles_makes_an_owner() {
         ],
     );
     assert_eq!(coverage, Coverage { states: 100, refused });
+}
+
+/// The person's only factor is a passkey. The stranger has stolen the password, and has signed in before any rule.
+const PASSKEY: &[Step] =
+    &[(Person, AddPasskey), (Stranger, Steal(Kind::Password)), (Stranger, LogInWithPassword)];
+
+const MAPPED_MFA_GROUP: &[Step] =
+    &[(Backend, MapProviderGroup(OfTenantRule)), (Person, LogInByProvider(Person, Sent))];
+
+const MAPPED_APPLICATION: &[Step] =
+    &[(Backend, MapProviderGroup(OfApplication)), (Person, LogInByProvider(Person, Sent))];
+
+const TRUSTED_PROVIDER: &[Step] = &[(Backend, RequireMfa(true)), (Backend, TrustProvider)];
+
+const AT_PROVIDER: &[(Party, &[Action])] = &[
+    (
+        Stranger,
+        &[
+            LogInByProvider(Person, Sent),
+            LogInByProvider(Person, Omitted),
+            LogInByProvider(Stranger, Omitted),
+            AbandonLogin(Person, Omitted),
+            AbandonLogin(Stranger, Sent),
+            LogInWithPassword,
+            LinkProvider,
+            UnlinkProvider,
+            AddApp,
+        ],
+    ),
+    (Person, &[LogInByProvider(Person, Sent), LogInByProvider(Person, Omitted), UnlinkProvider]),
+    (Backend, &[TrustProvider]),
+];
+
+#[test]
+fn no_sequence_at_a_provider_passes_the_passkey() {
+    let coverage = [MAPPED_MFA_GROUP, MAPPED_APPLICATION, TRUSTED_PROVIDER]
+        .map(|rules| search(&[ACCOUNT, PASSKEY, rules], AT_PROVIDER));
+    let refused = vec![
+        LogInWithPassword,
+        LogInByProvider(Stranger, Omitted),
+        AddApp,
+        LinkProvider,
+        TrustProvider,
+    ];
+    let expected = [
+        Coverage { states: 34, refused: vec![AddApp] },
+        Coverage { states: 24, refused: vec![AddApp] },
+        Coverage { states: 9, refused },
+    ];
+    assert_eq!(coverage, expected);
+}
+
+#[test]
+fn the_search_finds_the_ways_past_a_passkey_in_data_version_1() {
+    let passes = "Factor: a login passes without the second factor";
+    let adds = "Factor: a party adds a factor without the passkey";
+    for (rules, violation, actions) in [
+        (MAPPED_MFA_GROUP, passes, vec![LogInByProvider(Person, Omitted)]),
+        (MAPPED_APPLICATION, adds, vec![UnlinkProvider, AddApp]),
+        (TRUSTED_PROVIDER, passes, vec![LogInByProvider(Stranger, Omitted)]),
+    ] {
+        let mut found = Vec::new();
+        explore(1, &[ACCOUNT, PASSKEY, rules], AT_PROVIDER, |broken, path| {
+            found.push((broken, path))
+        });
+        let path = Vec::from_iter(actions.into_iter().map(|action| (Stranger, action)));
+        assert!(found.contains(&(violation, path)), "{rules:?}: {found:?}");
+    }
 }

@@ -1,0 +1,130 @@
+//! Actions at a provider of the tenant. The person and the stranger each have an account there, with the person's address.
+
+use janua_base::ids::TenantId;
+use janua_base::upstream_account::Account;
+use janua_state::features::upstream::{
+    CompleteProviderLogin, FlowOutcome, LinkIdentity, NextStep, Unlink,
+};
+use janua_state::identity::groups::GroupId;
+use janua_state::identity::tenants::Tenant;
+use janua_state::testing::application_group;
+use janua_state::testing::fixtures::accounts::{account, provider_login};
+use serde_json::json;
+
+use super::backend::mfa_group;
+use super::directory::group;
+use super::state::GROUP_NAME;
+use super::*;
+use crate::scim::SaveGroup;
+
+const PROVIDER: &str = "acme";
+
+impl MappedGroup {
+    fn id(self) -> GroupId {
+        match self {
+            Self::OfTenantRule => mfa_group(),
+            Self::OfApplication => application_group(),
+        }
+    }
+}
+
+fn account_of(holder: Party, claim: Claim) -> Account {
+    Account {
+        provider: PROVIDER.into(),
+        subject: format!("{holder:?}"),
+        email: Some(Address::OfPerson.email().into()),
+        email_verified: true,
+        groups: Vec::from_iter((claim == Claim::Sent).then(|| GROUP_NAME.to_owned())),
+        ..account()
+    }
+}
+
+impl State {
+    pub fn map_provider_group(&mut self, party: Party, mapped: MappedGroup) -> Option<()> {
+        let (by, id) = (self.with_scope(party, "groups:write")?, mapped.id());
+        if mapped == MappedGroup::OfTenantRule {
+            self.create_mfa_group(party)?;
+        } else {
+            self.send(
+                by,
+                SaveGroup { id, expected: None, data: group(), description: None, member_of: None },
+            )?;
+        }
+        let mapping = json!([{ "group": GROUP_NAME, "groupId": id.to_string() }]);
+        let tenant = Tenant {
+            id: TenantId::default_tenant(),
+            number: TENANT,
+            name: "Acme".into(),
+            slug: "acme".into(),
+            created: START,
+            settings: json!({ "oauth": { PROVIDER: { "groupMapping": mapping } } }).to_string(),
+            revision: 1,
+            key: encrypted(b"key"),
+            signing_key: 1,
+        };
+        self.world.change(|context| Ok(context.put((), &tenant)?));
+        self.model.provider.mapped_group = Some(mapped);
+        Some(())
+    }
+
+    pub fn trust_provider(&mut self) -> Option<()> {
+        (!self.model.provider.is_trusted).then_some(())?;
+        self.change_policy(|policy| policy.mfa_providers.push(PROVIDER.into()));
+        self.model.provider.is_trusted = true;
+        Some(())
+    }
+
+    /// The first factor of a login. A provider that confirms the address counts as its mailbox.
+    fn return_from_provider(
+        &mut self,
+        party: Party,
+        account: Account,
+        next: NextStep,
+    ) -> Option<FlowOutcome> {
+        let mapped = self.model.provider.mapped_group;
+        let group_mapping = Vec::from_iter(mapped.map(|group| (GROUP_NAME.to_owned(), group.id())));
+        let login = CompleteProviderLogin {
+            account,
+            group_mapping,
+            may_register: false,
+            ..provider_login(next)
+        };
+        let outcome = self.send(Principal::Anonymous, login)?;
+        self.model.account.controllers.insert(party);
+        Some(outcome)
+    }
+
+    pub fn log_in_by_provider(&mut self, party: Party, holder: Party, claim: Claim) -> Option<()> {
+        let (account, next) =
+            (account_of(holder, claim), NextStep::LogIn(new_session(self.number)));
+        let FlowOutcome::LoggedIn { login, .. } =
+            self.return_from_provider(party, account, next)?
+        else {
+            return None;
+        };
+        self.finish_login(party, login)?;
+        self.model.provider.linked = Some(holder);
+        self.model.map_group(claim == Claim::Sent);
+        Some(())
+    }
+
+    pub fn abandon_login(&mut self, party: Party, holder: Party, claim: Claim) -> Option<()> {
+        let next = NextStep::IssueCode { code: temporary(self.number), challenge: None };
+        self.return_from_provider(party, account_of(holder, claim), next).map(drop)
+    }
+
+    pub fn link_provider(&mut self, party: Party) -> Option<()> {
+        let by = self.principal(party)?;
+        self.send(by, LinkIdentity { account: account_of(party, Claim::Omitted), tokens: None })?;
+        self.model.provider.linked = Some(party);
+        Some(())
+    }
+
+    pub fn unlink_provider(&mut self, party: Party) -> Option<()> {
+        let by = self.principal(party)?;
+        self.send(by, Unlink { provider: PROVIDER.into() })?;
+        self.model.provider.linked = None;
+        self.model.map_group(false);
+        Some(())
+    }
+}
