@@ -154,7 +154,8 @@ impl RunningImport {
         let import = Import { users: users.to_vec() };
         let (records, now) = (self.tenant.read().await?, node.clock.now());
         let authorization = context.authorization.clone();
-        let dry_run = move || Ok(import.dry_run(&records, tenant, now, &authorization));
+        let version = node.agreed_version();
+        let dry_run = move || Ok(import.dry_run(&records, tenant, now, &authorization, version));
         let mut outcomes = self.tenant.scan(self.tenant.payer(None), dry_run).await??;
         let new =
             outcomes.iter_mut().zip(users).filter(|(one, _)| one.result == ImportResult::Created);

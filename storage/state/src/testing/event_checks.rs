@@ -31,6 +31,7 @@ const BOOKKEEPING: &[(u16, &str)] = &[
     (219, "end of a provider"),
     (226, "spent proof of work"),
     (227, "counter of wrong codes by email"),
+    (285, "digests of an import"),
 ];
 
 /// Commands that need no event.

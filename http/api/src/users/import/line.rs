@@ -31,11 +31,21 @@ const MAX_NAME_BYTES: usize = 64;
 
 const MAX_HASH_LENGTH: usize = 1024;
 const MAX_IDENTITIES: usize = 20;
+const MAX_CAUSES: usize = 20;
+const MAX_CAUSE_BYTES: usize = 255;
 const MAX_ORGANIZATIONS: usize = 100;
 
 /// Fields whose loss would let the wrong person sign in. A line fails if one of them is invalid.
-const ESSENTIAL_FIELDS: [&str; 7] =
-    ["email", "formerId", "ldapId", "passkeys", "requiredActions", "suspended", "totpSecret"];
+const ESSENTIAL_FIELDS: [&str; 8] = [
+    "email",
+    "formerId",
+    "ldapId",
+    "passkeys",
+    "requiredActions",
+    "suspendFor",
+    "suspended",
+    "totpSecret",
+];
 
 /// Parses the user on a line. Invalid fields are left out and returned, unless they are essential.
 pub fn read(line: &Line) -> Result<(ForeignUser, Vec<Detail>), Error> {
@@ -144,6 +154,8 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ForeignUser, Error> {
         suspended: body.suspended,
         suspends_once: body.suspend_once.unwrap_or_default(),
         required_actions: body.required_actions,
+        causes: body.suspend_for.map(|names| names.into_iter().map(Into::into).collect()),
+        allows_lost_factor: false,
         former_id: former_id.filter(|id| !id.is_empty()),
         external_id: external_id.filter(|id| !id.is_empty()),
         kept_id,
@@ -240,13 +252,18 @@ pub struct ImportLine {
     #[garde(dive, custom(distinct_providers))]
     #[schema(max_items = 20)]
     identities: Option<Vec<ImportedIdentity>>,
-    /// True if the user cannot sign in.
+    /// True if the former system has banned the user. False lifts the suspension of an earlier import.
     #[garde(skip)]
     suspended: Option<bool>,
     /// True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
     /// suspend a user whom you have reactivated.
     #[garde(skip)]
     suspend_once: Option<bool>,
+    /// All protections that the user has in the former system, and may lack in Janua. Each suspends the user until you
+    /// reactivate them. `second_factor` does so only while the account has none. You can choose any other name.
+    #[garde(custom(cause_names))]
+    #[schema(max_items = 20, example = json!(["second_factor"]))]
+    suspend_for: Option<Vec<String>>,
     /// Steps of the user's next login: `enroll_mfa` and `set_password`.
     #[garde(skip)]
     #[schema(value_type = Option<Vec<String>>, example = json!(["enroll_mfa"]))]
@@ -317,6 +334,14 @@ fn provider_name(name: &str, (): &()) -> garde::Result {
     } else {
         Err(garde::Error::new("is not the name of a provider"))
     }
+}
+
+fn cause_names(names: &Option<Vec<String>>, (): &()) -> garde::Result {
+    let names = names.as_deref().unwrap_or_default();
+    if names.len() > MAX_CAUSES || names.iter().any(|name| name.len() > MAX_CAUSE_BYTES) {
+        return Err(garde::Error::new("must have at most 20 names of at most 255 bytes"));
+    }
+    Ok(())
 }
 
 fn distinct_providers(identities: &Option<Vec<ImportedIdentity>>, (): &()) -> garde::Result {

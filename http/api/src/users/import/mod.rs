@@ -33,6 +33,8 @@ pub struct ImportQuery {
     dry_run: bool,
     /// Adds `results`, with one entry for each line. The body then has at most 10,000 lines.
     report: bool,
+    /// Suspends no user for the loss of a second factor. The password alone then sets up a new one.
+    allow_lost_factors: bool,
 }
 
 /// Options and lines of an import.
@@ -112,7 +114,10 @@ async fn import_lines(
             continue;
         }
         match line::read(&line) {
-            Ok(user) => batch.push(user),
+            Ok((mut user, losses)) => {
+                user.account.allows_lost_factor = query.allow_lost_factors;
+                batch.push((user, losses));
+            }
             Err(error) => summary.add_failure(line.number(), &error),
         }
         if batch.len() >= BATCH {

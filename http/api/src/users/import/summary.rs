@@ -34,7 +34,7 @@ pub struct ImportError {
     /// Line number, starting at 1.
     #[schema(example = 17)]
     line: u64,
-    /// Error code, as in the error responses of the API.
+    /// Error code, as in the error responses of the API, or `kept` for values that stay as they are in Janua.
     #[schema(example = "email_already_exists")]
     code: String,
     /// The reason. It begins with the name of the field if the user was imported without it.
@@ -44,6 +44,7 @@ pub struct ImportError {
 
 /// Result of one line.
 #[derive(Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct ImportedLine {
     /// Line number, starting at 1.
     #[schema(example = 17)]
@@ -53,6 +54,14 @@ pub struct ImportedLine {
     id: Option<String>,
     #[schema(inline)]
     result: LineResult,
+    /// True if the account is suspended after the line; otherwise absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    suspended: Option<bool>,
+    /// True if the account has an authenticator app after the line; otherwise absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    mfa_enabled: Option<bool>,
     /// All errors of the line.
     errors: Vec<ImportError>,
 }
@@ -107,7 +116,10 @@ impl Imported {
             }
         };
         let reason = "is not applied, because the account has changed since its import";
-        losses.extend(outcome.has_lost_totp.then(|| Detail::new("totpSecret", reason)));
+        if outcome.has_lost_totp {
+            let effect = if outcome.is_suspended { "; the account is suspended" } else { "" };
+            losses.push(Detail::new("totpSecret", format!("{reason}{effect}")));
+        }
         losses.extend(outcome.has_lost_passkey.then(|| Detail::new("passkeys", reason)));
         losses.extend(outcome.lost_identities.iter().map(|provider| {
             let reason = "is not a provider of the tenant, or another user has the identity";
@@ -121,16 +133,32 @@ impl Imported {
             Detail::new("groupIds", format!("the membership in {id} is not updated: {causes}"))
         }));
         let errors = losses.into_iter().map(|loss| self.list(line, &Error::invalid(vec![loss])));
-        let errors = errors.collect();
+        let mut errors: Vec<_> = errors.collect();
+        if !outcome.kept.is_empty() {
+            let fields = Vec::from_iter(outcome.kept).join(", ");
+            let message = format!(
+                "{fields}: not applied, because the user has signed in, or this part of the account has changed in Janua"
+            );
+            errors.push(self.push(ImportError { line, code: "kept".into(), message }));
+        }
         self.imported += 1;
         let id = outcome.user.map(|id| id.to_string());
-        self.report(ImportedLine { line, id, result, errors });
+        let [suspended, mfa_enabled] =
+            [outcome.is_suspended, outcome.has_app].map(|is_set| is_set.then_some(true));
+        self.report(ImportedLine { line, id, result, suspended, mfa_enabled, errors });
     }
 
     /// Adds a line that was not imported.
     pub fn add_failure(&mut self, line: u64, error: &Error) {
         let errors = vec![self.count_failure(line, error)];
-        self.report(ImportedLine { line, id: None, result: LineResult::Failed, errors });
+        self.report(ImportedLine {
+            line,
+            id: None,
+            result: LineResult::Failed,
+            suspended: None,
+            mfa_enabled: None,
+            errors,
+        });
     }
 
     /// Adds a line that was not imported, without an entry in `results`.
@@ -148,8 +176,14 @@ impl Imported {
     }
 
     fn list(&mut self, line: u64, error: &Error) -> ImportError {
-        let error =
-            ImportError { line, code: error.code().as_str().into(), message: error.in_one_line() };
+        self.push(ImportError {
+            line,
+            code: error.code().as_str().into(),
+            message: error.in_one_line(),
+        })
+    }
+
+    fn push(&mut self, error: ImportError) -> ImportError {
         if self.errors.len() < MAX_ERRORS {
             self.errors.push(error.clone());
         }

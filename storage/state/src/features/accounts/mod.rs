@@ -7,11 +7,11 @@ pub use administration::{
     Action, Create, Credential, Delete, EndSessions, Manage, Reactivate, RemoveCredential, Unlock,
     UpdateAccount,
 };
-pub use import::{Import, ImportOutcome, ImportResult, ImportedUser};
+pub use import::{Import, ImportOutcome, ImportResult, ImportedUser, SuspensionCause};
 use serde::{Deserialize, Serialize};
 
 use crate::features::phones;
-use crate::frame::capability::{Capability, CommandType};
+use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -31,6 +31,8 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Delete>(),
         CommandType::of::<RemoveCredential>(),
     ],
+    records: &[RecordType::of::<import::ImportedAccount>()],
+    hooks: import::HOOKS,
     ..Capability::EMPTY
 };
 

@@ -139,7 +139,7 @@ pub struct User {
     pub directory_id: Option<(Scope, String)>,
     /// A JSON object in text form that only servers change.
     pub app_metadata: String,
-    /// Digest of the account as the last import has left it.
+    /// Present if an import has created the account. In data version 1, the digest of the account as it has left it.
     pub import_digest: Option<SecretHash>,
 }
 
@@ -267,6 +267,8 @@ pub enum SuspendedBy {
     Directory(Scope),
     /// The LDAP directory of the account, in which its entry is disabled, expired or missing.
     Ldap,
+    /// An import, since data version 2.
+    Import,
 }
 
 /// The entry of a directory to which an account belongs.

@@ -258,6 +258,8 @@ impl ImportedUser {
             groups: Vec::new(),
             suspended: None,
             suspends_once: false,
+            causes: None,
+            allows_lost_factor: false,
             required_actions: None,
         }
     }

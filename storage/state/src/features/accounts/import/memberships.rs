@@ -1,6 +1,10 @@
 //! Organizations and groups of an imported account.
 
-use janua_base::ids::OrganizationId;
+use std::collections::BTreeSet;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{ImportOutcome, ImportedUser};
@@ -11,6 +15,62 @@ use crate::identity::groups::{Group, GroupId, Scope, TenantGroupIds, set_member}
 use crate::identity::organizations::{Member, Organization};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::{Profile, User};
+
+/// The organizations and groups that imports have given to an account.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportedMemberships {
+    organizations: BTreeSet<OrganizationId>,
+    groups: BTreeSet<GroupId>,
+}
+
+impl ImportedMemberships {
+    /// All memberships that a user has now.
+    pub fn all_of(view: &View<'_>, user: UserId) -> Result<Self, StorageError> {
+        let groups = BTreeSet::from_iter(TenantGroupIds::read(view, user)?);
+        Ok(Self { organizations: view.organization_ids(user)?, groups })
+    }
+
+    /// Adds the memberships that are new in the source, and ends the imported groups that a complete list lacks.
+    /// Returns true if this is a change.
+    pub fn follow(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        line: &ImportedUser,
+        user: &User,
+        outcome: &mut ImportOutcome,
+    ) -> Result<bool, ApplyError> {
+        let id = user.profile.id;
+        let before = Self::all_of(&context.view(), id)?;
+        if lists_all_groups(line) {
+            for group in self.groups.intersection(&before.groups) {
+                if !line.groups.contains(group) {
+                    set_member(context, *group, id, false)?;
+                }
+            }
+            self.groups.retain(|group| line.groups.contains(group));
+        }
+        if self
+            .organizations
+            .difference(&before.organizations)
+            .any(|it| line.organizations.contains(it))
+        {
+            outcome.kept.insert("organizationIds".into());
+        }
+        if self.groups.difference(&before.groups).any(|it| line.groups.contains(it)) {
+            outcome.kept.insert("groupIds".into());
+        }
+        let (mut organizations, mut groups) = (line.organizations.clone(), line.groups.clone());
+        organizations.retain(|it| !self.organizations.contains(it));
+        groups.retain(|it| !self.groups.contains(it));
+        add(context, &user.profile, organizations, groups, outcome)?;
+        self.organizations
+            .extend(line.organizations.iter().filter(|it| !outcome.lost_memberships.contains(it)));
+        self.groups.extend(line.groups.iter().filter(|it| !outcome.lost_groups.contains(it)));
+        let differing = differing_groups(&context.view(), user, line)?;
+        outcome.lost_groups.extend(differing.iter().filter(|it| !line.groups.contains(it)));
+        Ok(Self::all_of(&context.view(), id)? != before)
+    }
+}
 
 /// Adds the user to each organization and group. The outcome lists those that reject the user.
 pub fn add(
@@ -40,24 +100,6 @@ pub fn add(
     Ok(())
 }
 
-/// Keeps only the groups of this import, if its `appMetadata` has the list `groups` of the other system.
-///
-/// Invariant: the account has not changed since its last import, so all its groups come from imports.
-pub fn remove_former_groups(
-    context: &mut ApplyContext<'_, '_>,
-    user: &User,
-    imported: &ImportedUser,
-) -> Result<(), ApplyError> {
-    if !lists_all_groups(imported) {
-        return Ok(());
-    }
-    let ids = TenantGroupIds::read(&context.view(), user.profile.id)?;
-    for id in ids.into_iter().filter(|id| !imported.groups.contains(id)) {
-        set_member(context, id, user.profile.id, false)?;
-    }
-    Ok(())
-}
-
 /// The groups that only the account or only a complete list has, except those of a directory.
 pub fn differing_groups(
     view: &View<'_>,
@@ -78,7 +120,8 @@ pub fn differing_groups(
     Ok(differing)
 }
 
-fn lists_all_groups(imported: &ImportedUser) -> bool {
+/// True if the `appMetadata` of a line has the list `groups` of the other system.
+pub fn lists_all_groups(imported: &ImportedUser) -> bool {
     let metadata = imported.app_metadata.as_deref().unwrap_or_default();
     serde_json::from_str::<Value>(metadata).is_ok_and(|all| all["groups"].is_array())
 }

@@ -1,13 +1,19 @@
 //! Import of accounts from another system.
 //!
-//! Invariant: an import changes an account only while the account is as an import has left it. After the first login
-//! or any other change, it can only suspend the account. It never merges two accounts.
+//! Invariant: an import never merges two accounts, and undoes no change that was made in Janua. Only a ban of the source
+//! acts again after a release.
 
+mod causes;
 mod memberships;
+mod parts;
+mod record;
+mod update;
+mod v1;
 
 use std::collections::BTreeSet;
 
-use janua_base::codec;
+pub use causes::SuspensionCause;
+use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
@@ -16,21 +22,22 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_base::upstream_account::Account;
+pub(super) use record::{HOOKS, ImportedAccount};
 use serde::{Deserialize, Serialize};
 
 use super::UpdateAccount;
-use crate::features::mfa::Factors;
 use crate::features::{mfa, passkeys};
 use crate::frame::authorization::Authorization;
 use crate::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
+use crate::frame::version;
 use crate::frame::view::View;
-use crate::identity::groups::{GroupId, TenantGroupIds};
+use crate::identity::groups::GroupId;
 use crate::identity::linked_accounts::Identity;
 use crate::identity::users::{
-    AccountSource, Changes, DeletedImport, FormerIdHolder, LdapIdentity, NewUser, Passkey, Profile,
-    RequiredAction, Status, SuspendedBy, UPDATED, User, reactivate, suspend,
+    AccountSource, Changes, DeletedImport, FormerIdHolder, LdapIdentity, NewUser, Passkey,
+    RequiredAction, UPDATED, User,
 };
 
 /// Imports accounts of another system.
@@ -77,9 +84,15 @@ pub struct ImportedUser {
     /// Groups of the tenant that the user joins.
     pub groups: Vec<GroupId>,
     pub suspended: Option<bool>,
-    /// True if the suspension is not repeated for an account that has changed since its import, as by a release.
+    /// True if `suspended` is no ban, so that a release stays.
     pub suspends_once: bool,
     pub required_actions: Option<BTreeSet<RequiredAction>>,
+    /// All causes of a suspension that the source has, except a ban.
+    #[serde(with = "Since::<2>")]
+    pub causes: Option<BTreeSet<SuspensionCause>>,
+    /// True if the loss of a second factor does not suspend the account.
+    #[serde(with = "Since::<2>")]
+    pub allows_lost_factor: bool,
 }
 
 impl std::fmt::Debug for ImportedUser {
@@ -94,11 +107,11 @@ pub enum ImportResult {
     Created,
     Updated,
     Unchanged,
-    /// Another account has the address. Nothing has changed.
+    /// Another account has the address. At most a suspension has begun.
     EmailTaken,
     /// The account was imported, used and deleted. Nothing has changed.
     Deleted,
-    /// Another account has the username. Nothing has changed.
+    /// Another account has the username. At most a suspension has begun.
     UsernameTaken,
     /// The tenant allows no account without an address. Nothing has changed.
     EmailRequired,
@@ -106,7 +119,7 @@ pub enum ImportResult {
     EntryTaken,
     /// Another account has the external id. Nothing has changed.
     ExternalIdTaken,
-    /// Another account has one of the passkeys. Nothing has changed.
+    /// Another account has one of the passkeys. At most a suspension has begun.
     PasskeyTaken,
 }
 
@@ -126,6 +139,15 @@ pub struct ImportOutcome {
     pub has_lost_totp: bool,
     /// True if the account lacks one of the passkeys, and has changed since the import before.
     pub has_lost_passkey: bool,
+    /// Fields of the line that are not applied, because their part of the account has changed in Janua.
+    #[serde(with = "Since::<2>")]
+    pub kept: BTreeSet<String>,
+    /// True if the account is suspended after the line.
+    #[serde(with = "Since::<2>")]
+    pub is_suspended: bool,
+    /// True if the account has an authenticator app after the line.
+    #[serde(with = "Since::<2>")]
+    pub has_app: bool,
 }
 
 impl ImportOutcome {
@@ -140,6 +162,9 @@ impl ImportOutcome {
             lost_groups,
             has_lost_totp: false,
             has_lost_passkey: false,
+            kept: BTreeSet::new(),
+            is_suspended: false,
+            has_app: false,
         }
     }
 }
@@ -165,41 +190,66 @@ impl Command for Import {
 }
 
 impl Import {
-    /// Returns the reply that the command would have. Nothing is stored.
+    /// Returns the reply that the command would have in an entry of this data version. Nothing is stored.
     pub fn dry_run(
         self,
         records: &dyn Records,
         tenant: TenantNumber,
         now: Timestamp,
         authorization: &Authorization,
+        data_version: u16,
     ) -> Result<Vec<ImportOutcome>, ApplyError> {
         let mut transaction = Transaction::new(records);
+        version::raise(&mut transaction, data_version)?;
         self.apply(&mut ApplyContext::new(&mut transaction, tenant, now, authorization))
+    }
+}
+
+/// The accounts that have the unique values of a line.
+struct Holders {
+    email: Option<User>,
+    username: Option<User>,
+    passkeys: Vec<Option<UserId>>,
+}
+
+impl Holders {
+    fn find(view: &View<'_>, line: &ImportedUser) -> Result<Self, ApplyError> {
+        let email = line.email.as_ref().map_or(Ok(None), |email| view.user_by_email(email))?;
+        let username =
+            line.username.as_ref().map_or(Ok(None), |name| view.user_by_username(name))?;
+        let mut passkeys = Vec::new();
+        for passkey in line.passkeys.iter().flatten() {
+            passkeys.push(view.passkey_by_credential(&passkey.credential)?.map(|it| it.user));
+        }
+        Ok(Self { email, username, passkeys })
+    }
+
+    /// The failure of the line, if one of its values belongs to another account than `user`.
+    fn conflict(&self, user: Option<UserId>) -> Option<ImportOutcome> {
+        let is_other = |holder: Option<UserId>| holder.is_some() && holder != user;
+        let result = if self.passkeys.iter().copied().any(is_other) {
+            ImportResult::PasskeyTaken
+        } else if is_other(self.email.as_ref().map(id_of)) {
+            ImportResult::EmailTaken
+        } else if is_other(self.username.as_ref().map(id_of)) {
+            ImportResult::UsernameTaken
+        } else {
+            return None;
+        };
+        Some(ImportOutcome::new(result, None))
+    }
+
+    fn has_all_passkeys(&self, user: UserId) -> bool {
+        self.passkeys.iter().all(|owner| *owner == Some(user))
     }
 }
 
 impl ImportedUser {
     fn import(self, context: &mut ApplyContext<'_, '_>) -> Result<ImportOutcome, ApplyError> {
         let view = context.view();
-        let by_email = self.email.as_ref().map_or(Ok(None), |email| view.user_by_email(email))?;
-        let by_name =
-            self.username.as_ref().map_or(Ok(None), |name| view.user_by_username(name))?;
-        let mut passkey_owners = Vec::new();
-        for passkey in self.passkeys.iter().flatten() {
-            passkey_owners.push(view.passkey_by_credential(&passkey.credential)?.map(|it| it.user));
-        }
-        let conflict = |user: Option<UserId>| {
-            if passkey_owners.iter().any(|owner| owner.is_some() && *owner != user) {
-                return Some(ImportOutcome::new(ImportResult::PasskeyTaken, None));
-            }
-            let holders =
-                [(&by_email, ImportResult::EmailTaken), (&by_name, ImportResult::UsernameTaken)];
-            let other = holders
-                .iter()
-                .find(|(one, _)| one.as_ref().is_some_and(|one| Some(id_of(one)) != user));
-            other.map(|(_, result)| ImportOutcome::new(*result, None))
-        };
-        let Some(mut user) = self.find(&view, by_email.as_ref().or(by_name.as_ref()))? else {
+        let holders = Holders::find(&view, &self)?;
+        let Some(user) = self.find(&view, holders.email.as_ref().or(holders.username.as_ref()))?
+        else {
             let marker =
                 self.former_id.as_deref().or(self.external_id.as_deref()).map(SecretHash::of);
             if marker.map_or(Ok(false), |key| context.contains::<DeletedImport>(key))? {
@@ -208,33 +258,16 @@ impl ImportedUser {
             if self.email.is_none() && !view.login_policy()?.usernames.email_optional {
                 return Ok(ImportOutcome::new(ImportResult::EmailRequired, None));
             }
-            return conflict(None).map_or_else(|| self.create(context), Ok);
+            return holders.conflict(None).map_or_else(|| self.create(context), Ok);
         };
-        let id = id_of(&user);
-        if user.import_digest != Some(digest(&context.view(), &user)?) {
-            let mut outcome = ImportOutcome::new(ImportResult::Unchanged, Some(id));
-            outcome.has_lost_totp = self.totp_seed.is_some() && !user.profile.mfa_enabled;
-            outcome.has_lost_passkey = passkey_owners.iter().any(|owner| *owner != Some(id));
-            outcome.lost_groups = memberships::differing_groups(&view, &user, &self)?;
-            if self.suspended == Some(true)
-                && !self.suspends_once
-                && !user.suspended_by.contains(&SuspendedBy::Server)
-            {
-                suspend(context, &mut user, SuspendedBy::Server)?;
-                // The suspension may restore the imported values, but the account has changed since.
-                user.import_digest = user.import_digest.map(|_| SecretHash::of(""));
-                user.save(context)?;
-                outcome.result = ImportResult::Updated;
-            }
-            return Ok(outcome);
+        if context.version()? < 2 {
+            return v1::update(context, self, user, &holders);
         }
-        if let Some(taken) = conflict(Some(id)) {
-            return Ok(taken);
-        }
-        let is_of_earlier_attempt = id.random() == self.id.random();
-        let outcome = self.update(context, user)?;
-        let result = if is_of_earlier_attempt { ImportResult::Created } else { outcome.result };
-        Ok(ImportOutcome { result, ..outcome })
+        update::existing_account(context, &self, user, &holders)
+    }
+
+    fn is_banned(&self) -> bool {
+        self.suspended == Some(true) && !self.suspends_once
     }
 
     /// Finds the account of an earlier import. `holder` is the account with the address, else with the username.
@@ -308,18 +341,21 @@ impl ImportedUser {
         if let Some(entry) = entry {
             user.link_entry(context, entry);
         }
-        self.complete(context, user, ImportResult::Created)
+        if context.version()? < 2 {
+            return v1::complete(context, self, user, ImportResult::Created);
+        }
+        update::new_account(context, &self, user)
     }
 
-    fn update(
-        self,
+    /// Applies the profile, the login names and the password. Returns the saved user.
+    fn update_account(
+        &self,
         context: &mut ApplyContext<'_, '_>,
-        user: User,
-    ) -> Result<ImportOutcome, ApplyError> {
-        memberships::remove_former_groups(context, &user, &self)?;
+        user: &User,
+    ) -> Result<User, ApplyError> {
         let present = user.password.as_ref().map(|password| &password.phc);
         let update = UpdateAccount {
-            user: id_of(&user),
+            user: id_of(user),
             changes: self.profile.clone(),
             email: self.email.clone().map(Some),
             username: self.username.clone().map(Some),
@@ -337,89 +373,51 @@ impl ImportedUser {
             required_actions: None,
         };
         update.apply(context)?;
-        let user = context.get::<User>(id_of(&user))?.ok_or(Rejection::NotFound)?;
-        self.complete(context, user, ImportResult::Updated)
+        Ok(context.get::<User>(id_of(user))?.ok_or(Rejection::NotFound)?)
     }
 
-    /// Imports the values beside the profile, and saves the user.
-    fn complete(
-        self,
+    /// Applies the app, the passkeys and the identities. Returns the changed fields. The caller saves the user.
+    fn add_login_methods(
+        &self,
         context: &mut ApplyContext<'_, '_>,
-        mut user: User,
-        result: ImportResult,
-    ) -> Result<ImportOutcome, ApplyError> {
-        let id = id_of(&user);
-        let mut outcome = ImportOutcome::new(result, Some(id));
+        user: &mut User,
+        outcome: &mut ImportOutcome,
+    ) -> Result<Vec<&'static str>, ApplyError> {
+        let id = id_of(user);
         let mut fields = Vec::new();
-        if let Some(seed) = self.totp_seed
-            && mfa::import_app(context, &mut user, seed)?
+        if let Some(seed) = self.totp_seed.clone()
+            && mfa::import_app(context, user, seed)?
         {
             fields.push("totpSecret");
         }
-        if let Some(imported) = self.passkeys {
+        if let Some(imported) = self.passkeys.clone() {
             fields.extend(passkeys::import(context, id, imported)?.then_some("passkeys"));
         }
-        for account in self.identities {
+        for account in &self.identities {
             let provider = account.provider.clone();
-            match Identity::import(context, id, account) {
+            match Identity::import(context, id, account.clone()) {
                 Ok(is_new) => fields.extend(is_new.then_some("identities")),
                 Err(ApplyError::Rejected(_)) => outcome.lost_identities.push(provider),
                 Err(error) => return Err(error),
             }
         }
-        if let Some(mut actions) = self.required_actions {
-            // Like the password itself, its action does not apply to an account of a directory.
-            actions.retain(|action| user.ldap.is_none() || *action != RequiredAction::SetPassword);
-            let before = user.required_actions.clone();
-            user.set_required_actions(actions)?;
-            fields.extend((user.required_actions != before).then_some("requiredActions"));
-        }
-        fields.dedup();
-        if result == ImportResult::Updated && !fields.is_empty() {
-            context
-                .record(PendingEvent::new(UPDATED, id).with("fields", fields.join(",").as_str()));
-        }
-        user.save(context)?;
-        memberships::add(context, &user.profile, self.organizations, self.groups, &mut outcome)?;
-        match (self.suspended, user.status) {
-            (Some(true), Status::Active | Status::Pending) => {
-                suspend(context, &mut user, SuspendedBy::Server)?
-            }
-            (Some(false), Status::Suspended) => {
-                reactivate(context, &mut user, SuspendedBy::Server)?
-            }
-            _ => {}
-        }
-        let digest = Some(digest(&context.view(), &user)?);
-        if std::mem::replace(&mut user.import_digest, digest) == digest {
-            outcome.result = ImportResult::Unchanged;
-        }
-        user.save(context)?;
-        Ok(outcome)
+        Ok(fields)
+    }
+}
+
+/// Writes the event for the changed fields of an existing account.
+fn record_update(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+    result: ImportResult,
+    mut fields: Vec<&str>,
+) {
+    fields.dedup();
+    if result != ImportResult::Created && !fields.is_empty() {
+        context.record(PendingEvent::new(UPDATED, user).with("fields", fields.join(",").as_str()));
     }
 }
 
 fn id_of(user: &User) -> UserId {
     user.profile.id
-}
-
-/// Digest of all values that an import, a login or a change of the account writes.
-fn digest(view: &View<'_>, user: &User) -> Result<SecretHash, StorageError> {
-    let id = &user.profile.id;
-    let profile = Profile {
-        pending_email: None,
-        mfa_enabled: false,
-        last_active: Timestamp::default(),
-        ..user.profile.clone()
-    };
-    let identities = view.list::<Identity>(*id)?;
-    let login_methods = (
-        user.password.as_ref().map(|password| &password.phc),
-        view.get::<Factors>(*id)?.and_then(|factors| factors.totp).map(|app| app.generation),
-        identities.iter().map(|identity| identity.account.digest()).collect::<Vec<_>>(),
-        view.list::<Passkey>(*id)?,
-    );
-    let memberships = (view.organization_ids(*id)?, TenantGroupIds::read(view, *id)?);
-    let usage = (user.devices.is_empty(), &user.suspended_by, &user.required_actions, memberships);
-    Ok(SecretHash::of_bytes(&codec::encode(&(profile, &user.app_metadata, login_methods, usage))?))
 }

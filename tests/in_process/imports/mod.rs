@@ -1,5 +1,7 @@
 //! Imports of users from other systems.
 
+mod repeated;
+
 use http::Request;
 use serde_json::{Value, json};
 
@@ -136,6 +138,7 @@ async fn a_line_fails_if_a_protection_of_the_account_would_be_lost() {
     for (field, value) in [
         ("blocked", json!(true)),
         ("suspended", json!("yes")),
+        ("suspendFor", json!("approval")),
         ("totpSecret", json!("JBSWY3DP")),
         ("totpSecret", json!("otpauth://totp/?secret=JBSWY3DPEHPK3PXP&period=121")),
         ("totpSecret", json!("otpauth://totp/?secret=JBSWY3DPEHPK3PXP&algorithm=MD5")),
@@ -166,7 +169,7 @@ async fn a_dry_run_has_the_results_of_the_import_and_writes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_import_updates_a_user_until_the_first_login_and_then_only_suspends() {
+async fn after_the_first_login_an_import_updates_the_profile_and_the_ban_but_no_address() {
     let server = TestServer::new().await;
     let run = async |line: Value| results(&server, "", &[line]).await.remove(0);
     let first = json!({
@@ -185,14 +188,14 @@ async fn an_import_updates_a_user_until_the_first_login_and_then_only_suspends()
     assert_eq!(log_in(&server, "b@example.com").await.status, 200);
 
     let mut later = json!({ "id": 1, "email": "c@example.com", "firstName": "Eve" });
-    assert_eq!(run(later.clone()).await, "unchanged");
+    assert_eq!(run(later.clone()).await, "updated");
     later["suspended"] = true.into();
     assert_eq!([run(later.clone()).await, run(later.clone()).await], ["updated", "unchanged"]);
     later["suspended"] = false.into();
-    assert_eq!(run(later).await, "unchanged");
+    assert_eq!(run(later).await, "updated");
     let last = user(&server, "1").await;
     let values = ["firstName", "email", "status"].map(|name| last[name].as_str().unwrap());
-    assert_eq!((values, &last["sessionCount"]), (["Ada", "b@example.com", "suspended"], &json!(0)));
+    assert_eq!((values, &last["sessionCount"]), (["Eve", "b@example.com", "active"], &json!(0)));
 }
 
 #[tokio::test(flavor = "multi_thread")]
