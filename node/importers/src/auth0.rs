@@ -1,6 +1,6 @@
 //! Auth0: the bulk export of users, and the export of password hashes that its support provides.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
 use serde_json::Value;
@@ -19,6 +19,10 @@ pub struct Auth0 {
     hashes: HashMap<String, String>,
     has_users: bool,
     has_hashes_as_users: bool,
+    /// True if a user has the field `multifactor`. An export has only the requested fields.
+    shows_factors: bool,
+    /// True if a user has the field `blocked`.
+    shows_bans: bool,
 }
 
 impl Auth0 {
@@ -49,6 +53,7 @@ impl Auth0 {
             avatar: text(&record["picture"]),
             created_at: text(&record["created_at"]),
             suspended: flag(&record["blocked"]),
+            suspend_for: record.get("multifactor").map(|_| BTreeSet::new()),
             metadata: embedded_json(&record["user_metadata"]),
             app_metadata: embedded_json(&record["app_metadata"]),
             external_id: id,
@@ -102,7 +107,10 @@ impl Source for Auth0 {
                 FileError::new("is not an export of Auth0: a user has neither `user_id` nor `Id`")
             })?;
             self.has_users = true;
-            sink(self.user(id, &with_api_names(record)));
+            let user = self.user(id, &with_api_names(record));
+            self.shows_factors |= user.line.suspend_for.is_some();
+            self.shows_bans |= !user.line.suspended.is_null();
+            sink(user);
             Ok(())
         })
     }
@@ -111,7 +119,17 @@ impl Source for Auth0 {
         if self.has_users && self.has_hashes_as_users {
             return Err("beside the bulk export, name the export of hashes with --passwords");
         }
-        Ok(TenantData::default())
+        let better_export = self.has_hashes_as_users.then_some("Auth0's bulk export of users with the field `multifactor`, and name the hashes with --passwords");
+        let mut tenant = TenantData { better_export, ..TenantData::default() };
+        if self.has_users && !self.shows_factors {
+            tenant.notes.decide("second factors: no user has the field `multifactor`; check that the bulk export includes it");
+        }
+        if !self.shows_bans {
+            tenant.notes.decide(
+                "bans: no user has the field `blocked`; check that the bulk export includes it",
+            );
+        }
+        Ok(tenant)
     }
 }
 

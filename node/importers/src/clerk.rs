@@ -1,20 +1,40 @@
 //! Clerk: the CSV file of its dashboard.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
-use crate::export::{Sink, Source};
+use crate::export::{Sink, Source, TenantData};
 use crate::firebase::HashConfig;
 use crate::input::{FileError, Input, read_csv};
 use crate::user::{Code, ExportedUser, ImportLine, flag, text, time};
 
-pub struct Clerk;
+#[derive(Default)]
+pub struct Clerk {
+    hides_bans: bool,
+    hides_apps: bool,
+}
 
 impl Source for Clerk {
     fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
         read_csv(input, &["id", "primary_email_address"], |row| {
+            self.hides_bans |= row.get("banned").is_none();
+            self.hides_apps |= row.get("totp_secret").is_none();
             sink(user(&row));
             Ok(())
         })
+    }
+
+    fn finish(&mut self) -> Result<TenantData, &'static str> {
+        let mut tenant = TenantData::default();
+        if self.hides_bans {
+            tenant.notes.decide("bans: Clerk's CSV does not show them, so banned users can sign in; suspend each with `janua users suspend USER`");
+        }
+        if self.hides_apps {
+            tenant.notes.decide("authenticator apps: the file lacks the column totp_secret, so the password alone signs in");
+        }
+        tenant.notes.push("second factors by SMS, passkeys, social logins and organizations: Clerk's CSV does not show them".into());
+        Ok(tenant)
     }
 }
 
@@ -32,6 +52,7 @@ fn user(row: &Value) -> ExportedUser {
         phone_verified,
         created_at: time(&row["created_at"]),
         suspended: flag(&row["banned"]),
+        suspend_for: row.get("totp_secret").map(|_| BTreeSet::new()),
         ..ImportLine::default()
     });
     if let Some(secret) = text(&row["totp_secret"]) {

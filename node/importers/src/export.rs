@@ -42,8 +42,8 @@ pub trait Source {
 /// The parts of an export that belong to no user.
 #[derive(Default)]
 pub struct TenantData {
-    /// A warning about the files as a whole.
-    pub warning: Option<&'static str>,
+    /// The export that shows second factors, if these files do not.
+    pub better_export: Option<&'static str>,
     /// True if the import turns on `usernames.emailOptional`.
     pub needs_optional_email: bool,
     /// The domain of the passkeys, unless it is the host of the source.

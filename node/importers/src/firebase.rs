@@ -1,12 +1,13 @@
 //! Firebase: the JSON or CSV file of `firebase auth:export`.
 
+use std::collections::BTreeSet;
 use std::io::Read;
 use std::path::Path;
 
 use serde_json::Value;
 
 use crate::error::Error;
-use crate::export::{Sink, Source};
+use crate::export::{Sink, Source, TenantData};
 use crate::firebase_csv;
 use crate::input::{FileError, Input, Item, next_visible_byte, read_file, read_json};
 use crate::user::{
@@ -56,6 +57,7 @@ pub struct Firebase {
     config: Option<HashConfig>,
     /// True if the number of users is checked. Only that reveals a forged row of a CSV file.
     is_counted: bool,
+    has_csv: bool,
 }
 
 impl Firebase {
@@ -69,7 +71,11 @@ impl Firebase {
                 )
             })
         };
-        Ok(Self { config: config.map(|path| read_file(path, parse)).transpose()?, is_counted })
+        Ok(Self {
+            config: config.map(|path| read_file(path, parse)).transpose()?,
+            is_counted,
+            has_csv: false,
+        })
     }
 
     fn user(&self, record: &Value) -> Result<ExportedUser, FileError> {
@@ -84,6 +90,7 @@ impl Firebase {
             avatar: text(&record["photoUrl"]),
             created_at: time(&record["createdAt"]),
             suspended: flag(&record["disabled"]),
+            suspend_for: Some(BTreeSet::new()),
             app_metadata: embedded_json(&record["customAttributes"]),
             ..ImportLine::default()
         });
@@ -119,6 +126,7 @@ impl Firebase {
     fn read_csv(&self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
         firebase_csv::read(input, |record, is_unambiguous| {
             let mut user = self.user(&record)?;
+            user.line.suspend_for = None;
             if !is_unambiguous {
                 let message =
                     "The row has a comma, quote or line break that moves its cells; export as JSON";
@@ -140,6 +148,7 @@ impl Firebase {
 impl Source for Firebase {
     fn read(&mut self, mut input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
         if !matches!(next_visible_byte(&mut input)?, Some(b'{' | b'[')) {
+            self.has_csv = true;
             return self.read_csv(input, sink);
         }
         read_json(input, &["users"], |item| match item {
@@ -147,6 +156,12 @@ impl Source for Firebase {
             Item::Object(file) if file["users"].is_array() && file["realm"].is_null() => Ok(()),
             Item::Object(_) => Err(other_format()),
         })
+    }
+
+    fn finish(&mut self) -> Result<TenantData, &'static str> {
+        let better_export =
+            self.has_csv.then_some("the JSON file of `firebase auth:export users.json`");
+        Ok(TenantData { better_export, ..TenantData::default() })
     }
 }
 

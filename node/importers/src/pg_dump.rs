@@ -16,7 +16,7 @@ pub fn read<'t>(
     tables: &[&'t str],
     mut visit: impl FnMut(&str, Value),
 ) -> Result<BTreeSet<&'t str>, FileError> {
-    let (mut sql, mut found) = (Lexer(input), BTreeSet::new());
+    let (mut sql, mut found) = (Lexer { input, headings: BTreeSet::new() }, BTreeSet::new());
     while let Some(first) = sql.next()? {
         let is_copy = first.is_word("copy");
         if !(is_copy || first.is_word("insert") && sql.expect()?.is_word("into")) {
@@ -50,7 +50,15 @@ pub fn read<'t>(
             sql.skip_statement(next)?;
         }
     }
+    found.extend(tables.iter().copied().filter(|table| sql.headings.contains(*table)));
     Ok(found)
+}
+
+/// Reads the table in `-- Data for Name: users; Type: TABLE DATA; Schema: auth; Owner: …`.
+fn table_of_heading(comment: &str) -> Option<String> {
+    let (_, heading) = comment.split_once("Data for Name: ")?;
+    let (name, rest) = heading.split_once("; Type: TABLE DATA; Schema: ")?;
+    Some(format!("{}.{name}", rest.split(';').next()?))
 }
 
 type AddRow<'a> = dyn FnMut(Vec<Value>) -> Result<(), FileError> + 'a;
@@ -71,7 +79,11 @@ impl Token {
 }
 
 /// The lexical structure of PostgreSQL (manual, §4.1), with `standard_conforming_strings`.
-struct Lexer(Input);
+struct Lexer {
+    input: Input,
+    /// The tables that comments have announced. With `INSERT`, an empty table has only this comment.
+    headings: BTreeSet<String>,
+}
 
 impl Lexer {
     /// Reads `schema.table (column, …)`, and the token after it.
@@ -126,8 +138,8 @@ impl Lexer {
 
     /// Reads the text format of `COPY`, which begins on the next line and ends with `\.`.
     fn copy_rows(&mut self, add_row: &mut AddRow<'_>) -> Result<(), FileError> {
-        self.0.skip_until(b'\n')?;
-        while let Some(line) = read_line(&mut self.0)? {
+        self.input.skip_until(b'\n')?;
+        while let Some(line) = read_line(&mut self.input)? {
             let line = line.trim_end_matches(['\r', '\n']);
             if line == "\\." {
                 return Ok(());
@@ -153,12 +165,13 @@ impl Lexer {
     fn next(&mut self) -> Result<Option<Token>, FileError> {
         let is_of_word =
             |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_' || !byte.is_ascii();
-        while let Some(first) = next_visible_byte(&mut self.0)? {
-            self.0.consume(1);
+        while let Some(first) = next_visible_byte(&mut self.input)? {
+            self.input.consume(1);
             let token = match (first, self.peek()?) {
                 // A comment, or a command of psql such as `\restrict`.
                 (b'-', Some(b'-')) | (b'\\', _) => {
-                    self.0.skip_until(b'\n')?;
+                    let comment = read_line(&mut self.input)?.unwrap_or_default();
+                    self.headings.extend(table_of_heading(&comment));
                     continue;
                 }
                 (b'/', Some(b'*')) => {
@@ -166,7 +179,7 @@ impl Lexer {
                     continue;
                 }
                 (b'E' | b'e', Some(b'\'')) => {
-                    self.0.consume(1);
+                    self.input.consume(1);
                     Token::Text(unescape(&self.quoted(b'\'', true)?))
                 }
                 (b'\'', _) => Token::Text(self.quoted(first, false)?),
@@ -212,12 +225,12 @@ impl Lexer {
     }
 
     fn peek(&mut self) -> Result<Option<u8>, FileError> {
-        Ok(self.0.fill_buf()?.first().copied())
+        Ok(self.input.fill_buf()?.first().copied())
     }
 
     fn byte(&mut self) -> Result<u8, FileError> {
         let byte = self.peek()?.ok_or_else(incomplete)?;
-        self.0.consume(1);
+        self.input.consume(1);
         Ok(byte)
     }
 }

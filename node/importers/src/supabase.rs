@@ -60,9 +60,9 @@ impl Source for Supabase {
         if !self.tables.contains(USERS) {
             return Err("no file has the table auth.users");
         }
-        let warning = (!self.tables.contains(FACTORS))
-            .then_some("no file has auth.mfa_factors, so no user keeps a second factor");
-        Ok(TenantData { warning, ..TenantData::default() })
+        let better_export = (!self.tables.contains(FACTORS))
+            .then_some("a pg_dump of auth.users, auth.identities and auth.mfa_factors");
+        Ok(TenantData { better_export, ..TenantData::default() })
     }
 
     fn complete(&self, user: &mut ExportedUser) {
@@ -72,6 +72,7 @@ impl Source for Supabase {
                 .retain(|known| known.subject.is_some() || known.names != [provider.as_str()]);
             user.identities.push(ExportedIdentity::new(provider, subject.clone()));
         }
+        user.line.suspend_for = self.tables.contains(FACTORS).then(BTreeSet::new);
         for secret in self.factors.get(&id).into_iter().flatten() {
             match secret {
                 Some(secret) => user.add_totp(secret.parse()),
@@ -107,7 +108,8 @@ impl Supabase {
             avatar: first(&["avatar_url", "picture"]),
             created_at: text(&row["created_at"]).map(rfc_3339),
             password_hash: text(&row["encrypted_password"]),
-            suspended: text(&row["banned_until"]).map_or(Value::Null, |end| self.is_banned(end)),
+            suspended: text(&row["banned_until"])
+                .map_or(is_set("banned_until").into(), |end| self.is_banned(end)),
             ..ImportLine::default()
         });
         user.set_full_name(first(&["full_name", "name"]));

@@ -13,6 +13,14 @@ use serde_json::Value;
 /// Maximum length of a text of the profile. The node has lower limits for each field.
 const MAX_TEXT_BYTES: usize = 4096;
 
+/// Maximum length of the name of a required action in `suspendFor`.
+const MAX_ACTION_BYTES: usize = 200;
+
+/// Names in `suspendFor`.
+const SECOND_FACTOR: &str = "second_factor";
+pub(crate) const REVIEW: &str = "review";
+pub(crate) const VERIFY_EMAIL: &str = "VERIFY_EMAIL";
+
 /// A user of an export.
 #[derive(Default, Serialize, Deserialize)]
 pub struct ExportedUser {
@@ -27,6 +35,8 @@ pub struct ExportedUser {
     pub groups: Vec<String>,
     /// Values of the source that only other parts of the export explain, such as roles.
     pub assignments: Value,
+    /// True if the source admits the user only after a proof of the email address.
+    pub must_verify_email: bool,
     pub problems: Vec<Problem>,
 }
 
@@ -50,9 +60,11 @@ pub struct ImportLine {
     pub totp_secret: Option<String>,
     pub passkeys: Option<Vec<Value>>,
     pub suspended: Value,
-    /// True if the user arrives suspended as a precaution. A repeated import does not undo the release.
-    #[serde(rename = "suspendOnce")]
-    pub needs_review: bool,
+    /// The causes of a suspension, except a ban. Absent if the export does not show them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub suspend_for: Option<BTreeSet<String>>,
+    /// True if `suspended` stands for these causes, in a line for data version 1.
+    pub suspend_once: bool,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub required_actions: BTreeSet<String>,
     pub metadata: Value,
@@ -60,6 +72,24 @@ pub struct ImportLine {
     pub identities: Vec<Identity>,
     pub organization_ids: Vec<String>,
     pub group_ids: Vec<String>,
+}
+
+impl ImportLine {
+    pub(crate) fn add_cause(&mut self, name: &str) {
+        self.suspend_for.get_or_insert_default().insert(name.into());
+    }
+
+    /// Converts the causes to a suspension, for a cluster with data version 1.
+    pub fn convert_to_v1(&mut self, allows_lost_factors: bool) {
+        let Some(causes) = self.suspend_for.take().filter(|all| !all.is_empty()) else { return };
+        if causes.contains(SECOND_FACTOR) {
+            self.required_actions.insert("enroll_mfa".into());
+        }
+        if matches!(self.suspended, Value::Null | Value::Bool(false)) {
+            self.suspend_once = !allows_lost_factors || causes.iter().any(|it| it != SECOND_FACTOR);
+            self.suspended = self.suspend_once.into();
+        }
+    }
 }
 
 /// An account at a provider of the tenant.
@@ -105,6 +135,7 @@ pub enum Code {
     SecondFactorLost,
     IdentityLost,
     FieldLost,
+    Kept,
 }
 
 impl Code {
@@ -200,20 +231,27 @@ impl ExportedUser {
             && self.problems.iter().any(|problem| problem.code == Code::SecondFactorLost)
     }
 
-    /// Suspends a user who needs a review, or whose password alone would now sign in.
-    pub fn suspend_if_in_doubt(&mut self, allows_lost_factors: bool) {
-        let has_lost_factors = self.has_lost_all_factors();
-        let line = &mut self.line;
-        if has_lost_factors {
-            line.required_actions.insert("enroll_mfa".into());
-            line.needs_review |= !allows_lost_factors;
+    /// Completes the causes of a suspension, for a tenant with this value of `requireVerifiedEmail`.
+    pub fn complete_causes(&mut self, requires_verified_email: bool) {
+        if self.has_lost_all_factors() {
+            self.line.add_cause(SECOND_FACTOR);
         }
-        if !matches!(line.suspended, Value::Null | Value::Bool(false)) {
-            // Each import applies the suspension of the source.
-            line.needs_review = false;
-        } else if line.needs_review || has_lost_factors {
-            line.suspended = line.needs_review.into();
+        let is_asked = requires_verified_email
+            && self.line.email.is_some()
+            && self.line.email_verified != true;
+        if self.must_verify_email && !is_asked {
+            self.lose_action(VERIFY_EMAIL);
         }
+    }
+
+    /// Records a required action that may keep the user out of the source, and that Janua does not demand.
+    pub(crate) fn lose_action(&mut self, name: &str) {
+        self.line
+            .add_cause(&format!("action:{}", &name[..name.floor_char_boundary(MAX_ACTION_BYTES)]));
+        let message = format!(
+            "requiredActions: Janua does not ask for {name}, so the user arrives suspended"
+        );
+        self.add_problem(Code::FieldLost, message);
     }
 
     pub fn lose_factor(&mut self, message: impl Into<String>) {

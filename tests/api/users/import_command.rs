@@ -18,6 +18,7 @@ use janua_tests::{Browser, Node, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+const ALLOW: &str = "--allow-lost-factors";
 const PAGE: &str = "https://app.example.com/callback";
 
 fn sample(name: &str) -> PathBuf {
@@ -167,7 +168,9 @@ async fn the_users_of_supabase_sign_in_as_before() {
 
 #[tokio::test]
 async fn the_users_of_clerk_sign_in_as_before() {
-    assert_eq!(kept(&move_in("clerk").await.1), [1, 0, 0]);
+    let (_, result) = move_in("clerk").await;
+    assert_eq!(kept(&result), [1, 0, 0]);
+    assert!(result["notImported"][0].as_str().unwrap().contains("banned users"), "{result}");
 }
 
 #[tokio::test]
@@ -227,7 +230,7 @@ async fn import_content(node: &Node, source: &str, content: impl AsRef<[u8]>) ->
 async fn an_allowed_loss_of_a_factor_suspends_only_users_whom_the_source_has_disabled() {
     let node = Node::start().await;
     command_of_guide(&node, "auth0").run().await.expect_success();
-    let done = command_of_guide(&node, "auth0").and("--allow-lost-factors").run().await;
+    let done = command_of_guide(&node, "auth0").and(ALLOW).run().await;
     assert_eq!(result(&done)["suspended"], 1);
     let bo = user(&node, "bo").await;
     assert_eq!([&bo["status"], &bo["requiredActions"][0]], ["active", "enroll_mfa"]);
@@ -248,7 +251,8 @@ async fn a_quote_in_a_name_of_firebase_enables_nobody() {
         row("cy", &format!(r#"Cy"{gap}false,{{"admin":true}},"#)) + &row("ada", "Quill, Ada");
     let path = node.directory().join("export");
     fs::write(&path, file).unwrap();
-    let result = result(&import(&node, "firebase", &path).and("--expect-users=2").run().await);
+    let result =
+        result(&import(&node, "firebase", &path).and("--expect-users=2").and(ALLOW).run().await);
     assert_eq!([&result["created"], &result["suspended"], &result["failed"]], [1, 1, 1]);
     assert!(result["problems"][0]["message"].as_str().unwrap().contains("JSON"));
     assert_eq!(get(&node, "/users?search=cy").await["users"], json!([]));
@@ -291,7 +295,8 @@ async fn a_value_that_no_parser_reads_is_lost_alone() {
         ),
         (
             "supabase",
-            "INSERT INTO auth.users (id, email, raw_user_meta_data) VALUES",
+            "-- Data for Name: mfa_factors; Type: TABLE DATA; Schema: auth; Owner: -\n\
+             INSERT INTO auth.users (id, email, raw_user_meta_data) VALUES",
             r#"('s%', 's%@example.com', '{"a":?}'),"#,
             "('last', NULL, NULL);",
         ),
@@ -404,11 +409,98 @@ async fn newer_exports_of_auth0_and_firebase_are_read() {
     let node = Node::start().await;
     let hashes = fs::read_to_string(sample("auth0-passwords.ndjson")).unwrap();
     let hashes = hashes.replace(r#""_id""#, r#""_ID""#);
-    assert_eq!(import_content(&node, "auth0", hashes).await["passwords"], 3);
     let (file, gap) = (node.directory().join("export"), |cells| ",".repeat(cells));
+    fs::write(&file, hashes).unwrap();
+    assert_eq!(result(&import(&node, "auth0", &file).and(ALLOW).run().await)["passwords"], 3);
     fs::write(&file, format!("ed,ed@example.com,true{}apple,,,,ms{}\n", gap(26), gap(20))).unwrap();
-    let done = import(&node, "firebase", &file).and("--expect-users=1").run().await;
+    let done = import(&node, "firebase", &file).and("--expect-users=1").and(ALLOW).run().await;
     assert_eq!(codes(&result(&done)), ["identity_lost", "identity_lost"]);
+}
+
+#[tokio::test]
+async fn files_that_show_no_factors_need_the_allowed_loss() {
+    let node = Node::start().await;
+    let file = node.directory().join("export");
+    let firebase = format!("2,2@example.com,true{}\n", ",".repeat(26));
+    for (source, content, better) in [
+        ("auth0", r#"{"_id":{"$oid":"1"},"email":"1@example.com"}"#, "bulk export"),
+        ("firebase", &firebase, "JSON"),
+        ("supabase", "id,email,encrypted_password\n3,3@example.com,\n", "pg_dump"),
+        (
+            "supabase",
+            "INSERT INTO auth.users (id, email) VALUES ('4', '4@example.com');",
+            "mfa_factors",
+        ),
+    ] {
+        fs::write(&file, content).unwrap();
+        let command = || import(&node, source, &file).and("--expect-users=1");
+        command().run().await.expect_failure(2, better);
+        assert_eq!(result(&command().and(ALLOW).run().await)["created"], 1);
+    }
+}
+
+#[tokio::test]
+async fn a_secret_that_is_supplied_by_the_guide_outlasts_the_next_import() {
+    let node = Node::start().await;
+    let secret = "NJQW45LBGBZWC3LQNRSTA43FMVSDAYTP";
+    command_of_guide(&node, "auth0").run().await.expect_success();
+    let line =
+        json!({ "externalId": "auth0|legacy-2", "email": "bo@example.com", "totpSecret": secret });
+    super::imports::import(&node, &[line]).await.expect_ok(200);
+    let again = result(&command_of_guide(&node, "auth0").run().await);
+    assert_eq!([&again["unchanged"], &again["suspended"]], [4, 1]);
+    assert_eq!(codes(&again), ["no_email"]);
+    let login = node.api.login("bo@example.com", "lantern-bo-42").await.expect_ok(200);
+    let code = App::with_secret(secret).code().await;
+    let body = json!({ "tempToken": login.data()["tempToken"], "method": "totp", "code": code });
+    node.api.post("/auth/login/mfa", body).await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_required_action_of_keycloak_suspends_unless_janua_asks_for_it() {
+    let node = Node::start().await;
+    let users = [("ada", "UPDATE_PASSWORD"), ("bob", "VERIFY_EMAIL"), ("cyd", "wait-for-approval")];
+    let users = users.map(|(name, action)| {
+        json!({ "username": name, "email": format!("{name}@example.com"), "enabled": true, "requiredActions": [action] })
+    });
+    let realm = json!({ "realm": "shop", "users": users }).to_string();
+    for (is_asked, count, status) in [(false, 2, "suspended"), (true, 1, "active")] {
+        node.configure(json!({ "requireVerifiedEmail": is_asked })).await;
+        assert_eq!(import_content(&node, "keycloak", &realm).await["suspended"], count);
+        assert_eq!(user(&node, "bob").await["status"], status);
+        assert_eq!(user(&node, "cyd").await["status"], "suspended");
+    }
+}
+
+#[tokio::test]
+async fn an_import_continues_one_of_data_version_1() {
+    let node = Node::with("cluster.max_data_version", 1).start().await;
+    let run = async |with_factor: &[&str]| {
+        let lines = ["released", "changed", "unchanged"].map(|name| {
+            let factors = Vec::from_iter(with_factor.contains(&name).then_some("guardian"));
+            json!({ "user_id": format!("email|{name}"), "email": format!("{name}@example.com"), "multifactor": factors })
+        });
+        import_content(&node, "auth0", json!(lines).to_string()).await["suspended"].take()
+    };
+    let path =
+        async |name: &str| format!("/users/{}", user(&node, name).await["id"].as_str().unwrap());
+    assert_eq!(run(&["released", "unchanged"]).await, 2);
+    node.manage(Method::POST, &(path("released").await + "/reactivate"), json!({}))
+        .await
+        .expect_ok(200);
+    node.manage(Method::PATCH, &path("changed").await, json!({ "firstName": "Bo" }))
+        .await
+        .expect_ok(200);
+    assert_eq!(run(&["released", "unchanged"]).await, 1);
+
+    node.restart_with(&["--set", "cluster.max_data_version=2"]).await;
+    wait::until("the cluster has version 2", async || {
+        let status = node.operator(Method::GET, "/admin/cluster", None).await;
+        (status.data()["agreedVersion"] == 2).then_some(())
+    })
+    .await;
+    assert_eq!(run(&["released", "changed"]).await, 1);
+    assert_eq!(user(&node, "changed").await["status"], "suspended");
 }
 
 /// `IMPORTED_USERS=100000` runs it at full size.

@@ -26,8 +26,8 @@ use self::realm::{Realm, is_role_group, is_true, omissions, texts};
 use crate::export::{Configuration, ExportedOrganization, Notes, Sink, Source, TenantData};
 use crate::input::{FileError, Input, Item, read_json};
 use crate::user::{
-    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag,
-    metadata_violation, text, time,
+    Code, ExportedIdentity, ExportedUser, ImportLine, REVIEW, VERIFY_EMAIL, elements,
+    embedded_json, flag, metadata_violation, text, time,
 };
 
 /// The fields of a user that become `appMetadata`. Those that the user has written come last, and displace no others.
@@ -226,7 +226,7 @@ impl Keycloak {
             }
             // Keycloak verifies only the field `email`.
             (user.line.email, user.line.email_verified) = (Some(email), false.into());
-            user.line.needs_review = true;
+            user.line.add_cause(REVIEW);
             let message = "email: the username serves as the address; the user is suspended until you have checked that mailbox";
             user.add_problem(Code::FieldLost, message);
         }
@@ -271,7 +271,7 @@ fn federation_of(record: &Value) -> Option<&str> {
 fn is_protected(user: &ExportedUser, record: &Value) -> bool {
     let line = &user.line;
     line.suspended == true
-        || (line.needs_review && user.username.is_some())
+        || line.suspend_for.iter().flatten().any(|cause| cause != REVIEW || user.username.is_some())
         || flag(&record["attributes"]["ENABLED"][0]) == false
         || line.totp_secret.is_some()
         || line.required_actions.contains("enroll_mfa")
@@ -324,6 +324,7 @@ fn user(record: &Value, moves_passkeys: bool, passkey_ids: &mut HashSet<Vec<u8>>
             Value::Bool(is_enabled) => Value::Bool(!is_enabled),
             other => other,
         },
+        suspend_for: Some(BTreeSet::new()),
         app_metadata: json!({}),
         passkeys: moves_passkeys.then(Vec::new),
         ..ImportLine::default()
@@ -338,7 +339,7 @@ fn user(record: &Value, moves_passkeys: bool, passkey_ids: &mut HashSet<Vec<u8>>
         user.add_problem(Code::ServiceAccount, "The user is the service account of a client");
     }
     if user.line.suspended.is_null() {
-        user.line.needs_review = true;
+        user.line.add_cause(REVIEW);
         user.add_problem(Code::FieldLost, "enabled: is missing, so the user is suspended");
     }
     for credential in elements(&record["credentials"]) {
@@ -408,8 +409,12 @@ fn add_required_actions(user: &mut ExportedUser, record: &Value) {
             user.line.required_actions.insert("set_password".into());
         } else if FACTOR_ACTIONS.contains(&action) {
             user.line.required_actions.insert("enroll_mfa".into());
-        } else {
+        } else if action == VERIFY_EMAIL && federation_of(record).is_none() {
+            user.must_verify_email = true;
+        } else if settings::OPEN_ACTIONS.iter().any(|open| open.eq_ignore_ascii_case(action)) {
             lost.push(action);
+        } else {
+            user.lose_action(action);
         }
     }
     if let Some(note) = realm::names("requiredActions: Janua does not ask for", lost) {

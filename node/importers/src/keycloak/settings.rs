@@ -19,7 +19,7 @@ const YEAR: u64 = 365 * DAY;
 const MAX_DEFAULT_GROUPS: usize = 20;
 
 /// The required actions that every user can complete.
-const OPEN_ACTIONS: [&str; 6] = [
+pub const OPEN_ACTIONS: [&str; 6] = [
     "CONFIGURE_RECOVERY_AUTHN_CODES",
     "TERMS_AND_CONDITIONS",
     "UPDATE_PASSWORD",

@@ -16,13 +16,13 @@ use clap::{Args, ValueEnum};
 use janua_importers::error::Error;
 use janua_importers::export::{Export, Source};
 use janua_importers::{auth0, clerk, firebase, keycloak, supabase};
+use reqwest::Method;
 use url::Url;
 
 use self::summary::Summary;
 use self::upload::Upload;
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
-use crate::output::print_error;
 use crate::remote::Target;
 
 /// `janua users import`
@@ -57,7 +57,7 @@ pub struct Import {
     /// Link the identities of the provider OLD to the tenant's provider NEW; can be repeated
     #[arg(long = "provider", value_name = "OLD=NEW", value_parser = old_and_new)]
     providers: Vec<(String, String)>,
-    /// Do not suspend users who lose all second factors; their password alone then sets up a new one
+    /// Do not suspend users who lose all second factors, and accept files that show none; the password alone then signs in
     #[arg(long)]
     allow_lost_factors: bool,
     /// Print the result that the import would have, and change nothing in the tenant
@@ -81,25 +81,33 @@ enum SourceName {
 pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
     let node = target.node()?;
     let mut export = Export::read(command.source()?, &command.files)?;
-    if let Some(warning) = export.tenant.warning {
-        print_error(&format!("Warning: {warning}"));
-    }
     if let Some(expected) = command.expect_users.filter(|expected| *expected != export.total) {
         let found = format!("the files have {} users instead of {expected}", export.total);
         return Err(Failure::Usage(format!(
             "{found}; they are incomplete, or have forged rows. Do not raise --expect-users: export again, as JSON"
         )));
     }
+    if let Some(better) = export.tenant.better_export {
+        if !command.allow_lost_factors {
+            return Err(Failure::Usage(format!(
+                "the files do not show second factors, so the password alone would open every account. Import {better}. To accept the loss, pass --allow-lost-factors"
+            )));
+        }
+        let note = "second factors: the files do not show them";
+        export.tenant.notes.differences.push(note.into());
+    }
     let mut summary = Summary::new(command.dry_run, command.report.as_deref())?;
     let providers = BTreeMap::from_iter(command.providers.iter().cloned());
-    let upload = Upload {
-        node,
-        is_dry_run: command.dry_run,
-        allows_lost_factors: command.allow_lost_factors,
-        providers,
-    };
     block_on(async {
-        let tenant = upload.read_tenant().await?;
+        let status = node.call(Method::GET, "/admin/cluster", None).await;
+        let upload = Upload {
+            node,
+            is_dry_run: command.dry_run,
+            allows_lost_factors: command.allow_lost_factors,
+            is_v1: status.is_ok_and(|status| status["agreedVersion"] == 1),
+            providers,
+        };
+        let mut tenant = upload.read_tenant().await?;
         if let Some(issuer) = &command.issuer {
             upload.set_issuer(&tenant, issuer, export.tenant.relying_party.take()).await?;
         }
@@ -109,6 +117,9 @@ pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
                 export.source.configuration(&providers, &mut export.tenant.notes)
         {
             configuration::write(&configuration, &tenant["slug"], path)?;
+            // The document replaces this setting before the users sign in.
+            tenant["settings"]["requireVerifiedEmail"] =
+                configuration.settings["requireVerifiedEmail"].clone();
         }
         upload.run(&tenant, export, &mut summary).await
     })?;
@@ -147,7 +158,7 @@ impl Import {
                 self.local_groups.clone(),
             )),
             SourceName::Supabase => Box::new(supabase::Supabase::default()),
-            SourceName::Clerk => Box::new(clerk::Clerk),
+            SourceName::Clerk => Box::new(clerk::Clerk::default()),
         })
     }
 }

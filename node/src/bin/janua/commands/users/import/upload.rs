@@ -31,6 +31,8 @@ pub struct Upload {
     pub node: OperatorClient,
     pub is_dry_run: bool,
     pub allows_lost_factors: bool,
+    /// True if the cluster has data version 1, which neither stores causes nor reports the status of an account.
+    pub is_v1: bool,
     /// Providers of the tenant, by their names in the source.
     pub providers: BTreeMap<String, String>,
 }
@@ -88,7 +90,10 @@ impl Upload {
         let (mut claims, mut batch, mut body) = (Claims::default(), Vec::new(), Vec::new());
         for (done, user) in (1..).zip(export.users()) {
             let mut user = user?;
-            user.suspend_if_in_doubt(self.allows_lost_factors);
+            user.complete_causes(tenant["settings"]["requireVerifiedEmail"] == true);
+            if self.is_v1 {
+                user.line.convert_to_v1(self.allows_lost_factors);
+            }
             check(&mut user, &mut claims, is_email_optional);
             if !user.is_rejected() {
                 self.link_identities(&mut user, &mut claims);
@@ -252,13 +257,22 @@ impl Upload {
         })
     }
 
+    /// Reads the status of a user. Data version 1 does not apply `suspendOnce` to an account that has changed.
+    async fn is_suspended_v1(&self, id: &Value) -> Result<bool, Failure> {
+        let path = format!("/users/{}", id.as_str().unwrap_or_default());
+        Ok(self.send(Method::GET, &path, |request| request).await?["status"] == "suspended")
+    }
+
     async fn import(
         &self,
         users: Vec<ExportedUser>,
         body: Vec<u8>,
         summary: &mut Summary,
     ) -> Result<(), Failure> {
-        let path = format!("/users/import?report=true&dryRun={}", self.is_dry_run);
+        let mut path = format!("/users/import?report=true&dryRun={}", self.is_dry_run);
+        if self.allows_lost_factors && !self.is_v1 {
+            path += "&allowLostFactors=true";
+        }
         // With a key, a repeated request has the results of the first one.
         let clock: &dyn Clock = &SystemClock::default();
         let key = u128::from_be_bytes(clock.random()).to_string();
@@ -279,6 +293,14 @@ impl Upload {
             let outcome = serde_json::from_value(result["result"].clone()).map_err(|_| {
                 failed("the node returned no result for a user; it may be an older version")
             })?;
+            if result["mfaEnabled"] == true && user.has_lost_all_factors() {
+                user.problems.retain(|problem| problem.code != Code::SecondFactorLost);
+            }
+            if !self.is_v1 {
+                user.line.suspended = result["suspended"].clone();
+            } else if user.line.suspend_once && outcome == Outcome::Unchanged {
+                user.line.suspended = self.is_suspended_v1(&result["id"]).await?.into();
+            }
             for error in elements(&result["errors"]) {
                 add_error(&mut user, outcome, error);
             }
@@ -358,6 +380,11 @@ fn add_error(user: &mut ExportedUser, outcome: Outcome, error: &Value) {
         Code::Deleted
     } else if outcome == Outcome::Failed {
         serde_json::from_value(error["code"].clone()).unwrap_or(Code::ValidationError)
+    } else if error["code"] == "kept" {
+        user.line.password_hash.take_if(|_| message.contains("passwordHash"));
+        user.line.totp_secret.take_if(|_| message.contains("totpSecret"));
+        user.line.identities.retain(|_| !message.contains("identities"));
+        Code::Kept
     } else if message.starts_with("passwordHash") {
         user.line.password_hash = None;
         Code::PasswordLost
