@@ -1,20 +1,22 @@
 """Parts of the login that the examples do not use. `sdk/typescript/test/applications` runs and attacks those."""
 
+import asyncio
 import secrets
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Annotated, Any
 
 import django
 import httpx
 import pytest
-from conftest import API_KEY, PASSWORD, URLS, new_address
+from conftest import API_KEY, PASSWORD, URLS, asynchronous, new_address
 from django.conf import settings
 from django.http import HttpRequest, HttpResponse
 from django.test import Client
 from django.urls import path
 from django.views.decorators.cache import cache_page
-from fastapi import Depends, FastAPI, Response
+from fastapi import Depends, FastAPI, Response, WebSocket, WebSocketDisconnect
 from fastapi.testclient import TestClient
 
 import janua.django
@@ -22,9 +24,11 @@ import janua.fastapi
 from janua import JanuaClient
 from janua._sync.web import WebAuth
 from janua._sync.web_sessions import WebSessions
-from janua._web.cookies import Cookies
+from janua._web.cookies import Cookie
 from janua._web.messages import RequestHead
+from janua._web.session_cookies import RESERVED_BYTES, SessionCookies
 from janua._web.settings import AuthOptions, Settings
+from janua._web.values import to_base64
 
 OPTIONS: AuthOptions = {
     "base_url": URLS,
@@ -40,14 +44,21 @@ settings.configure(
 django.setup()
 
 
-def signed_in() -> tuple[str, dict[str, str]]:
+def signed_in(address: str | None = None) -> tuple[str, dict[str, str]]:
     """Returns the id of a new user, and the headers of the user's browser."""
-    tokens = SERVER.auth.register(email=new_address(), password=PASSWORD).session
-    assert tokens
-    sessions, cookies = WebSessions(Settings(OPTIONS)), Cookies(Settings(OPTIONS), "")
-    session = sessions._check(sessions._fields_of(tokens), sessions.server)
-    cookies.set("session", session, 60)
-    return session.user.id, {"Cookie": "; ".join(f"{one.name}={one.value}" for one in cookies.changes)}
+    registered, cookies = (
+        SERVER.auth.register(email=new_address(), password=PASSWORD),
+        SessionCookies(Settings(OPTIONS), ""),
+    )
+    assert registered.session and registered.user
+    cookies.choose(WebSessions(Settings(OPTIONS)).adopt(registered.session, address))
+    return registered.user.id, {"Cookie": updated("", cookies.changes())}
+
+
+def updated(header: str, changes: list[Cookie]) -> str:
+    """Returns the header `Cookie` after a response."""
+    values = dict(pair.split("=") for pair in header.split("; ") if pair) | {one.name: one.value for one in changes}
+    return "; ".join(f"{name}={value}" for name, value in values.items() if value)
 
 
 @cache_page(60)  # type: ignore[untyped-decorator]
@@ -66,7 +77,18 @@ def articles(request: HttpRequest) -> HttpResponse:
     return HttpResponse(request.visitor.access_key.organization_id)
 
 
-urlpatterns = [path("cached", cached), path("public", public), path("articles", articles)]
+@cache_page(60)  # type: ignore[untyped-decorator]
+def greeting(request: HttpRequest) -> HttpResponse:
+    return HttpResponse(request.visitor.user.id if request.visitor.user else secrets.token_hex())
+
+
+urlpatterns = [
+    path("greeting", greeting),
+    path("inner", janua.django.require_auth()(greeting)),
+    path("cached", cached),
+    path("public", public),
+    path("articles", articles),
+]
 
 app = FastAPI()
 app.add_middleware(janua.fastapi.JanuaMiddleware, **OPTIONS)
@@ -80,6 +102,22 @@ async def page(user: Annotated[janua.fastapi.SessionUser, Depends(janua.fastapi.
 @app.get("/articles")
 async def list_articles(key: Annotated[Any, Depends(janua.fastapi.require_auth("content:write"))]) -> Response:
     return Response(key.organization_id)
+
+
+@app.websocket("/socket")
+async def socket(connection: WebSocket, user: Annotated[Any, Depends(janua.fastapi.require_auth())]) -> None:
+    await connection.accept()
+    await connection.send_text(user.id)
+
+
+def test_a_websocket_needs_a_user_and_the_own_origin() -> None:
+    user, headers = signed_in()
+    with TestClient(app).websocket_connect("/socket", headers={**headers, "Origin": OPTIONS["app_url"]}) as connection:
+        assert connection.receive_text() == user
+    for rejected in ({}, {**headers, "Origin": "https://blog.example.com"}):
+        with pytest.raises(WebSocketDisconnect) as end, TestClient(app).websocket_connect("/socket", headers=rejected):
+            pass
+        assert end.value.code == 1008
 
 
 @pytest.mark.parametrize("new_client", [Client, lambda: TestClient(app)])
@@ -106,21 +144,21 @@ def test_a_personal_key_without_an_organization_passes_a_guard_with_consent() ->
     organization = SERVER.organizations.create(name="Acme").id
     of_organization = SERVER.access_keys.organizations.create(organization, name="CI", role="viewer").key
 
-    def status(key: str | None, allows: bool, permission: str | None = None) -> int:
+    def status(key: str | None, allows: bool, *permissions: str) -> int:
         options: AuthOptions = {**OPTIONS, "allow_access_keys": allows}
         visitor = WebAuth(**options).authenticate(RequestHead("GET", "/", "", {"authorization": f"Bearer {key}"}))
-        reply = visitor.guard(permission)
+        reply = visitor.guard(*permissions)
         return reply.status if reply else 200
 
     assert status(personal, True) == 200
     assert {status(personal, False), status(personal, True, "content:read"), status(of_organization, True)} == {403}
 
 
-def test_a_guard_refreshes_at_most_every_ten_seconds_and_updates_the_claims(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_guard_checks_at_most_every_ten_seconds_and_updates_the_claims(monkeypatch: pytest.MonkeyPatch) -> None:
     (user, headers), auth = signed_in(), WebAuth(**OPTIONS)
     rejected = auth.authenticate(RequestHead("GET", "/", "", {"cookie": headers["Cookie"]}))
     assert rejected.guard("billing:read")
-    request = RequestHead("GET", "/", "", {"cookie": "; ".join(f"{one.name}={one.value}" for one in rejected.cookies)})
+    request = RequestHead("GET", "/", "", {"cookie": updated(headers["Cookie"], rejected.prepare_response({}))})
     organization = SERVER.organizations.create(name="Acme", owner_id=user).id
     assert auth.authenticate(request).guard("billing:read")
 
@@ -129,14 +167,14 @@ def test_a_guard_refreshes_at_most_every_ten_seconds_and_updates_the_claims(monk
     visitor = auth.authenticate(request)
     assert visitor.guard("billing:read") is None
     assert visitor.claims
-    assert (visitor.claims.organization_id, len(visitor.cookies)) == (organization, 1)
+    assert visitor.claims.organization_id == organization
 
 
 @pytest.mark.parametrize("new_browser", [Client, lambda: TestClient(app)])
 def test_a_session_is_checked_and_its_cookie_is_never_cached(
     new_browser: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    user, headers = signed_in()
+    user, headers = signed_in("127.0.0.1" if new_browser is Client else None)
     response = new_browser().get("/public", headers=headers)
     assert (response.content.decode(), response.headers["Cache-Control"]) == (user, "public")
     assert response.headers["Vary"] == "Cookie"
@@ -146,6 +184,7 @@ def test_a_session_is_checked_and_its_cookie_is_never_cached(
     monkeypatch.setattr(time, "time", lambda: now() + 60)
     assert new_browser().get("/public", headers=headers).headers["Cache-Control"] == "private, no-store"
     SERVER.users.revoke_sessions(user)
+    monkeypatch.setattr(time, "time", lambda: now() + 120)
     assert new_browser().get("/public", headers=headers).status_code == 401
 
 
@@ -161,14 +200,14 @@ def test_a_member_keeps_a_right_at_most_for_the_check_interval(monkeypatch: pyte
     admin = visit(60, headers["Cookie"])
     assert admin.has("members:write") and admin.organization
     assert admin.organization.model_dump() == {"id": organization.id, "name": "Acme", "slug": organization.slug}
-    cookie = "; ".join(f"{one.name}={one.value}" for one in admin.cookies)
-    assert visit(120, cookie, "198.51.100.7").organization is None
+    cookie = updated(headers["Cookie"], admin.prepare_response({}))
+    assert visit(60, cookie, "198.51.100.7").organization is None
     assert admin.has("members:write", resource_id="a")
-    assert not visit(120, cookie, "198.51.100.7").has("members:write", organization_id=organization.id)
+    assert not visit(60, cookie, "198.51.100.7").has("members:write", organization_id=organization.id)
     SERVER.organizations.members.update_role(organization.id, user, role="viewer")
     assert [visit(seconds, cookie).has("members:write") for seconds in (60, 120)] == [True, False]
     SERVER.organizations.members.remove(organization.id, user)
-    removed = visit(120, cookie)
+    removed = visit(180, cookie)
     assert removed.claims and (removed.organization, removed.claims.organization_id) == (None, None)
 
 
@@ -203,8 +242,86 @@ def test_a_visitor_at_a_rate_limit_occupies_no_worker(monkeypatch: pytest.Monkey
 
 def test_the_cache_of_django_stores_no_page_of_a_user() -> None:
     for user, headers in (signed_in(), signed_in()):
-        assert Client().get("/cached", headers=headers).content.decode() == user
-    assert Client().get("/cached").status_code == 401
+        for route in ("/cached", "/inner", "/greeting"):
+            assert Client().get(route, headers=headers).content.decode() == user
+    assert {Client().get(route).status_code for route in ("/cached", "/inner")} == {401}
+    assert Client().get("/greeting").content == Client().get("/greeting").content
+
+
+def test_a_check_without_await_raises() -> None:
+    for check in (asynchronous().has("billing:read"), asynchronous().access_keys.verify(key="jak_invalid")):
+        with pytest.raises(TypeError, match="needs await"):
+            bool(check)
+        assert not asyncio.run(check)
+
+
+@pytest.mark.parametrize("missing", [None, ""])
+def test_a_missing_permission_token_or_organization_is_an_error(missing: Any) -> None:
+    visitor = WebAuth(**OPTIONS).authenticate(RequestHead("GET", "/", "", {}))
+    for check in (janua.django.require_auth, janua.fastapi.require_auth, visitor.guard, visitor.has, SERVER.has):
+        with pytest.raises(ValueError, match="permission"):
+            check(missing)
+    for has in (visitor.has, SERVER.has):
+        with pytest.raises(ValueError, match="organization_id"):
+            has("billing:read", organization_id=missing)
+    with pytest.raises(ValueError, match="organization_id"):
+        SERVER.with_options(organization_id=missing)
+    with pytest.raises(janua.InvalidTokenError):
+        SERVER.with_options(token=missing)
+    with pytest.raises(janua.InvalidTokenError):
+        SERVER.verify_access_token(missing)
+
+
+def test_a_deeply_nested_token_is_invalid() -> None:
+    nested, empty = to_base64(b"[" * 3000), to_base64(b"{}")
+    for token in (f"{nested}.{empty}.AA", f"{empty}.{nested}.AA"):
+        with pytest.raises(janua.InvalidTokenError):
+            SERVER.verify_access_token(token)
+
+
+def test_the_client_of_a_visitor_has_no_right_of_the_key() -> None:
+    user, headers = signed_in()
+    requests = (RequestHead("GET", "/", "", {"cookie": cookie}, "fe80::1%eth0") for cookie in (headers["Cookie"], ""))
+    own, anonymous = (WebAuth(**OPTIONS).authenticate(request) for request in requests)
+    assert own.client.users.me.get().id == user
+    for visitor in (own, anonymous):
+        with pytest.raises((janua.PermissionDeniedError, janua.AuthenticationError)):
+            visitor.client.users.list().page()
+        assert API_KEY not in repr(visitor.client._transport.options)
+        with pytest.raises(ValueError, match="resource_ids"):
+            visitor.load_permissions(resource_ids=["a"]).has("content:read", "b")
+
+
+def test_the_cookies_of_version_0_2_are_deleted() -> None:
+    old = "__Host-janua-app.session.0=2.AAAA; __Host-janua-app.session.1=AAAA"
+    visitor = WebAuth(**OPTIONS).authenticate(RequestHead("GET", "/", "", {"cookie": old}))
+    assert (visitor.user, updated(old, visitor.prepare_response({}))) == (None, "")
+
+
+def test_a_late_switch_undoes_no_logout_even_with_a_refresh(monkeypatch: pytest.MonkeyPatch) -> None:
+    (user, headers), auth, now = signed_in(), WebAuth(**OPTIONS), time.time
+    query = f"organizationId={SERVER.organizations.create(name='Acme', owner_id=user).id}"
+    monkeypatch.setattr(time, "time", lambda: now() + 86_400)
+    switched = auth.handle(RequestHead("POST", "/auth/switch", query, {"cookie": headers["Cookie"]}))
+    assert switched and switched.status == 303
+    late = updated("", switched.cookies)
+    # Both cookies name an organization, so they have their largest size.
+    assert late.count("=") == 2 and len(late.replace("__Host-janua-app.", "")) < RESERVED_BYTES
+    auth.handle(RequestHead("POST", "/auth/logout", "", {"cookie": headers["Cookie"]}))
+    assert auth.authenticate(RequestHead("GET", "/", "", {"cookie": late})).user is None
+
+
+def test_an_outage_extends_no_right_to_another_address(monkeypatch: pytest.MonkeyPatch) -> None:
+    (user, headers), now = signed_in(), time.time
+    options: AuthOptions = {**OPTIONS, "max_retries": 0}
+    auth, office = WebAuth(**options), RequestHead("GET", "/", "", {"cookie": headers["Cookie"]}, "10.1.2.3")
+    SERVER.organizations.create(name="Acme", owner_id=user)
+    cookie = updated(headers["Cookie"], auth.authenticate(office).prepare_response({}))
+    office = replace(office, headers={"cookie": cookie})
+    monkeypatch.setattr(httpx.HTTPTransport, "handle_request", lambda *_: httpx.Response(503))
+    monkeypatch.setattr(time, "time", lambda: now() + 60)
+    assert auth.authenticate(office).organization
+    assert auth.authenticate(replace(office, client_address="10.2.2.3")).error
 
 
 def test_a_guard_without_parentheses_admits_nobody() -> None:
@@ -225,10 +342,11 @@ def test_a_restricted_session_needs_the_consent_of_the_application(monkeypatch: 
     strict, permissive = WebSessions(Settings(OPTIONS)), WebSessions(Settings({**OPTIONS, "allow_restricted": True}))
     tokens = SERVER.auth.register(email=new_address(), password=PASSWORD).session
     assert tokens
-    due = strict._check(strict._fields_of(tokens), strict.server).model_copy(update={"refresh_at": 0})
+    unchecked = replace(permissive.adopt(tokens, None), rights=None)
+    due = replace(unchecked, refresh=unchecked.refresh.model_copy(update={"refresh_at": 0}))
     monkeypatch.setattr("janua.access_tokens.claims_of", lambda _: {"restricted": True, "exp": time.time() + 60})
     assert strict.renew(due, None) is None
-    assert strict.renew(due.model_copy(update={"refresh_at": time.time() + 60, "checked_at": 0}), None) is None
+    assert strict.renew(unchecked, None) is None
     assert permissive.renew(due, None)
     with pytest.raises(janua.InvalidTokenError, match="restricted"):
         SERVER.verify_access_token(tokens.access_token)

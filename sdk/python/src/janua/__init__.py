@@ -23,6 +23,7 @@ from .errors import (
     UnexpectedResponseError,
 )
 from .events import JanuaEvent
+from .permissions import LoadedPermissions
 from .webhooks import verify_hook, verify_webhook
 
 __version__ = "0.2.0"
@@ -41,6 +42,7 @@ __all__ = [
     "JanuaClient",
     "JanuaError",
     "JanuaEvent",
+    "LoadedPermissions",
     "NotFoundError",
     "OAuthToken",
     "PermissionDeniedError",

@@ -3,16 +3,27 @@
 import asyncio
 import threading
 from asyncio import AbstractEventLoop, sleep, to_thread
-from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine
-from typing import Any, TypeVar
+from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
+from functools import wraps
+from typing import Any, NoReturn, ParamSpec, TypeVar
 
 import httpx
 
 from ._processes import PerProcess, for_one_process, new_http_client
 from .models import SessionTokens
 
-__all__ = ["Connections", "Lock", "RefreshCallback", "completed", "run_in_background", "sleep", "to_thread"]
+__all__ = [
+    "Connections",
+    "Lock",
+    "RefreshCallback",
+    "completed",
+    "must_be_awaited",
+    "run_in_background",
+    "sleep",
+    "to_thread",
+]
 
+P = ParamSpec("P")
 T = TypeVar("T")
 RefreshCallback = Callable[[SessionTokens], Awaitable[None]]
 _Owner = AsyncGenerator[httpx.AsyncClient, None]
@@ -35,6 +46,39 @@ async def completed(work: Coroutine[Any, Any, T]) -> T:
 async def run_in_background(work: Callable[[], Coroutine[Any, Any, None]], max_wait: float) -> None:
     """Starts the work, and waits for its end for at most some seconds."""
     await asyncio.wait([_start(work())], timeout=max_wait)
+
+
+def must_be_awaited(method: Callable[P, Coroutine[Any, Any, T]]) -> Callable[P, Coroutine[Any, Any, T]]:
+    """Makes a check raise in a condition without `await`. A plain coroutine is true, and would admit everybody."""
+
+    @wraps(method)
+    def start(*arguments: P.args, **named: P.kwargs) -> Coroutine[Any, Any, T]:
+        return _PendingCheck(method(*arguments, **named), method.__name__)
+
+    return start
+
+
+class _PendingCheck(Coroutine[Any, Any, T]):
+    """A coroutine without a truth value."""
+
+    def __init__(self, check: Coroutine[Any, Any, T], name: str) -> None:
+        self._check = check
+        self._name = name
+
+    def __bool__(self) -> NoReturn:
+        raise TypeError(f"{self._name}() needs await")
+
+    def __await__(self) -> Generator[Any, None, T]:
+        return self._check.__await__()
+
+    def send(self, value: Any) -> Any:
+        return self._check.send(value)
+
+    def throw(self, *error: Any) -> Any:
+        return self._check.throw(*error)
+
+    def close(self) -> None:
+        self._check.close()
 
 
 class Lock:

@@ -9,6 +9,7 @@ from uuid import uuid4
 
 import httpx
 
+from ._breaker import Breaker
 from ._clock import ServerClock
 from .errors import APIError, InvalidTokenError, JanuaError, RateLimitError
 
@@ -23,8 +24,10 @@ STREAM_TIMEOUT = 45.0
 class Options:
     """Options of a client."""
 
-    api_key: str | None = None
-    token: str | None = None
+    api_key: str | None = field(default=None, repr=False)
+    application_key: str | None = field(default=None, repr=False)
+    """Secret key that only selects the tenant and authenticates `client_address`. It gives no rights."""
+    token: str | None = field(default=None, repr=False)
     tenant_id: str | None = None
     organization_id: str | None = None
     idempotency_key: str | None = None
@@ -32,6 +35,9 @@ class Options:
     timeout: float = 30.0
     max_retries: int = 5
     retries_rate_limit: bool = True
+    breaker: Breaker | None = None
+    opens_breaker: bool = False
+    """True for requests whose duration no visitor controls. Only their timeout shows that the server hangs."""
 
     def __post_init__(self) -> None:
         # Without a token, the requests of a user would be those of the server.
@@ -43,10 +49,11 @@ class Options:
         headers = {
             "Authorization": token and f"Bearer {token}",
             "X-API-Key": self.api_key,
+            "X-Janua-Application-Key": None if self.api_key else self.application_key,
             "X-Tenant-ID": self.tenant_id,
             "X-Organization-ID": self.organization_id,
             "Idempotency-Key": self.idempotency_key,
-            "X-Forwarded-For": self.client_address,
+            "X-Janua-Visitor-Address": self.client_address,
         }
         return {name: value for name, value in headers.items() if value}
 
@@ -114,13 +121,17 @@ class Nodes:
     def current(self) -> str:
         return self._urls[self._current]
 
+    def skip(self, node: str) -> None:
+        """Continues at the next node, unless a parallel request has done so."""
+        if node == self.current:
+            self._current = (self._current + 1) % len(self._urls)
+
     def delay_after(self, error: JanuaError, node: str) -> float | None:
         """Returns the seconds until the next attempt. `None` means that the error is permanent."""
         if isinstance(error, APIError) and error.status not in TEMPORARY_STATUSES:
             return None
         if not isinstance(error, RateLimitError):
-            if node == self.current:
-                self._current = (self._current + 1) % len(self._urls)
+            self.skip(node)
             if error.attempts < len(self._urls):
                 return 0.0
         if isinstance(error, APIError) and error.retry_after:

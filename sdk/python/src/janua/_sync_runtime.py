@@ -10,7 +10,16 @@ import httpx
 from ._processes import PerProcess, for_one_process, new_http_client
 from .models import SessionTokens
 
-__all__ = ["Connections", "Lock", "RefreshCallback", "completed", "run_in_background", "sleep", "to_thread"]
+__all__ = [
+    "Connections",
+    "Lock",
+    "RefreshCallback",
+    "completed",
+    "must_be_awaited",
+    "run_in_background",
+    "sleep",
+    "to_thread",
+]
 
 T = TypeVar("T")
 RefreshCallback = Callable[[SessionTokens], None]
@@ -19,6 +28,11 @@ RefreshCallback = Callable[[SessionTokens], None]
 def completed(result: T) -> T:
     """Returns the result. Nothing cancels a thread."""
     return result
+
+
+def must_be_awaited(method: T) -> T:
+    """Returns the method. A synchronous result needs no `await`."""
+    return method
 
 
 def to_thread(work: Callable[..., T], *arguments: object) -> T:

@@ -77,7 +77,7 @@ def claims_of(token: str) -> dict[str, Any]:
     """Returns the claims of a token without verification. A token of another form has none."""
     try:
         return dict(json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "==")))
-    except (ValueError, IndexError, TypeError):
+    except (ValueError, IndexError, TypeError, AttributeError, RecursionError):
         return {}
 
 

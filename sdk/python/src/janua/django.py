@@ -1,19 +1,21 @@
 """Login for Django. It needs the extra: `pip install "janua[django]"`."""
 
 from collections.abc import Callable
-from functools import wraps
+from functools import cache, wraps
 from typing import Any, TypeVar, cast
 
 from asgiref.sync import iscoroutinefunction, sync_to_async
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.http import HttpRequest, HttpResponse
-from django.utils.cache import patch_vary_headers
+from django.middleware.cache import UpdateCacheMiddleware
 
-from ._sync.web import Visitor, WebAuth
+from ._sync.visitor import Visitor
+from ._sync.web import WebAuth
 from ._web.cookies import Cookie
 from ._web.messages import Reply, RequestHead
 from ._web.values import SessionUser
+from .permissions import require_text
 
 __all__ = ["JanuaMiddleware", "SessionUser", "Visitor", "require_auth"]
 
@@ -26,6 +28,7 @@ class JanuaMiddleware:
     def __init__(self, get_response: Callable[[HttpRequest], HttpResponse]) -> None:
         self._get_response = get_response
         self._auth = WebAuth(**getattr(settings, "JANUA", {}))
+        _exclude_visitors_from_page_cache()
 
     def __call__(self, request: HttpRequest) -> HttpResponse:
         headers = {name.lower(): value for name, value in request.headers.items()}
@@ -34,20 +37,24 @@ class JanuaMiddleware:
         if reply := self._auth.handle(head):
             return _response(reply)
         visitor = request.visitor = self._auth.authenticate(head)
-        response = _keep_private(self._get_response(request), visitor)
-        _set_cookies(response, visitor.cookies)
+        response = self._get_response(request)
+        _set_cookies(response, visitor.prepare_response(response.headers))
         return response
 
 
-def require_auth(permission: str | None = None) -> Callable[[View], View]:
-    """Returns a decorator of views. It admits users or, with a permission, the users and access keys that have it."""
-    if callable(permission):
+def require_auth(*permissions: str) -> Callable[[View], View]:
+    """Returns a decorator of views. It admits users or, with permissions, the users and access keys that have all.
+
+    Other requests receive the response of `Visitor.guard`. Raises `ValueError` for `None` or an empty permission.
+    """
+    if any(callable(one) for one in permissions):
         raise TypeError("write @require_auth() with parentheses")
+    require_text("permission", *permissions)
 
     def guard(request: HttpRequest) -> HttpResponse | None:
         if not hasattr(request, "visitor"):
             raise ImproperlyConfigured('the login needs "janua.django.JanuaMiddleware" in MIDDLEWARE')
-        reply = request.visitor.guard(permission)
+        reply = request.visitor.guard(*permissions)
         return _response(reply) if reply else None
 
     def decorate(view: View) -> View:
@@ -64,11 +71,28 @@ def require_auth(permission: str | None = None) -> Callable[[View], View]:
 
 
 def _keep_private(response: HttpResponse, visitor: Visitor) -> HttpResponse:
-    """Sets the headers for caches. The decorator does so too, because `cache_page` runs before the middleware."""
-    if caching := visitor.cache_control(response.headers.get("Cache-Control")):
-        response.headers["Cache-Control"] = caching
-        patch_vary_headers(response, ["Cookie"])
+    """Sets the headers for caches that run between the decorator and the middleware."""
+    visitor.prepare_response(response.headers)
     return response
+
+
+@cache
+def _exclude_visitors_from_page_cache() -> None:
+    """Keeps Django from storing a page that was rendered for a user or an access key.
+
+    Decision: it wraps a method of Django, once. `cache_page` stores a page before an outer decorator or a middleware
+    can set a header, and has no hook.
+    """
+    store = UpdateCacheMiddleware.process_response
+
+    @wraps(store)
+    def store_if_anonymous(self: UpdateCacheMiddleware, request: HttpRequest, response: HttpResponse) -> HttpResponse:
+        visitor = getattr(request, "visitor", None)
+        if isinstance(visitor, Visitor) and (visitor.user or visitor.access_key):
+            return response
+        return store(self, request, response)
+
+    UpdateCacheMiddleware.process_response = store_if_anonymous
 
 
 def _response(reply: Reply) -> HttpResponse:

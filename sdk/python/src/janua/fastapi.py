@@ -1,20 +1,25 @@
 """Login for FastAPI. It needs the extra: `pip install "janua[fastapi]"`."""
 
 from collections.abc import Awaitable, Callable
+from typing import Annotated, NoReturn
 
-from fastapi import HTTPException, Request, Response
+from fastapi import Depends, HTTPException, Response, WebSocketException, status
 from starlette.datastructures import MutableHeaders
+from starlette.requests import HTTPConnection
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from typing_extensions import Unpack
 
-from ._async.web import AsyncVisitor as Visitor
+from ._async.visitor import AsyncVisitor as Visitor
 from ._async.web import AsyncWebAuth
 from ._web.messages import HTML, Reply, RequestHead
 from ._web.settings import AuthOptions
 from ._web.values import SessionUser
 from .models import ValidAccessKey
+from .permissions import require_text
 
 __all__ = ["AuthOptions", "JanuaMiddleware", "SessionUser", "Visitor", "current_visitor", "require_auth"]
+
+_RESPONSE_STARTS = ("http.response.start", "websocket.accept", "websocket.http.response.start")
 
 
 class JanuaMiddleware:
@@ -25,21 +30,18 @@ class JanuaMiddleware:
         self._auth = AsyncWebAuth(**options)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        if scope["type"] != "http":
+        if scope["type"] not in ("http", "websocket"):
             return await self._app(scope, receive, send)
-        head = _head(Request(scope))
-        if reply := await self._auth.handle(head):
+        head = _head(HTTPConnection(scope))
+        if scope["type"] == "http" and (reply := await self._auth.handle(head)):
             return await _response(reply)(scope, receive, send)
         visitor = scope["janua.visitor"] = await self._auth.authenticate(head)
 
         async def send_with_cookies(message: Message) -> None:
-            if message["type"] == "http.response.start":
+            if message["type"] in _RESPONSE_STARTS:
                 # A copy of the headers: an application may send one response object to all visitors.
-                headers = MutableHeaders(raw=list(message.get("headers", [])))
-                if caching := visitor.cache_control(headers.get("Cache-Control")):
-                    headers["Cache-Control"] = caching
-                    headers.add_vary_header("Cookie")
-                for cookie in visitor.cookies:
+                headers = MutableHeaders(raw=[(name.lower(), value) for name, value in message.get("headers") or []])
+                for cookie in visitor.prepare_response(headers):
                     headers.append("Set-Cookie", cookie.header())
                 message = {**message, "headers": headers.raw}
             await send(message)
@@ -47,23 +49,37 @@ class JanuaMiddleware:
         await self._app(scope, receive, send_with_cookies)
 
 
-async def current_visitor(request: Request) -> Visitor:
-    """Dependency that returns the sender of the request, also if nobody is signed in."""
+async def current_visitor(request: HTTPConnection) -> Visitor:
+    """Dependency that returns the sender of a request or WebSocket, also if nobody is signed in.
+
+    Raises `RuntimeError` without `JanuaMiddleware`.
+    """
     visitor: Visitor | None = request.scope.get("janua.visitor")
     if visitor is None:
         raise RuntimeError("the login needs app.add_middleware(JanuaMiddleware)")
     return visitor
 
 
-def require_auth(permission: str | None = None, /) -> Callable[[Request], Awaitable[SessionUser | ValidAccessKey]]:
-    """Returns a dependency that returns the user. With a permission, it returns the user or access key that has it.
+def _reject_missing_call() -> NoReturn:
+    """Dependency of `require_auth` itself. FastAPI runs it only for `Depends(require_auth)`, which guards nothing."""
+    raise TypeError("write Depends(require_auth()) with parentheses")
 
-    Decision: the parameter is positional only. `Depends(require_auth)` without a call then fails, and admits nobody.
+
+def require_auth(
+    *permissions: Annotated[str, Depends(_reject_missing_call)],
+) -> Callable[[HTTPConnection], Awaitable[SessionUser | ValidAccessKey]]:
+    """Returns a dependency that returns the user. With permissions, it returns the user or access key that has all.
+
+    Other requests receive the response of `Visitor.guard`. A WebSocket is checked once, and its rejection is 403.
+    Raises `ValueError` for `None` or an empty permission.
     """
+    require_text("permission", *permissions)
 
-    async def guard(request: Request) -> SessionUser | ValidAccessKey:
+    async def guard(request: HTTPConnection) -> SessionUser | ValidAccessKey:
         visitor = await current_visitor(request)
-        if reply := await visitor.guard(permission):
+        if reply := await visitor.guard(*permissions):
+            if request.scope["type"] == "websocket":
+                raise WebSocketException(status.WS_1008_POLICY_VIOLATION, reply.message)
             if reply.media_type == HTML:
                 # A dependency cannot return a response, and a middleware has no other way to add a handler.
                 handlers, _ = request.scope.get("starlette.exception_handlers", ({}, {}))
@@ -86,12 +102,13 @@ class _ForbiddenPage(HTTPException):
         self.reply = reply
 
 
-def _head(request: Request) -> RequestHead:
+def _head(request: HTTPConnection) -> RequestHead:
     # HTTP/2 may send each cookie in a header of its own.
     headers = {**request.headers, "cookie": "; ".join(request.headers.getlist("cookie"))}
     query = request.scope["query_string"].decode("latin-1")
     address = request.client.host if request.client else None
-    return RequestHead(request.method, request.scope["path"], query, headers, address)
+    method = request.scope["method"] if request.scope["type"] == "http" else "CONNECT"
+    return RequestHead(method, request.scope["path"], query, headers, address)
 
 
 def _response(reply: Reply) -> Response:

@@ -2756,6 +2756,23 @@ class CreationOptions(Model):
     """The account that the passkey will belong to."""
 
 
+class SessionCheck(Model):
+    """A session with all its present rights in one organization."""
+
+    access_token: str = Field(..., alias="accessToken")
+    expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    organization: SessionOrganization | None
+    permissions: list[str]
+    user: Profile
+
+
+class UserPermissions(Model):
+    """The permissions of a user, without wildcards. A suspended user and a non-member have none."""
+
+    permissions: list[str]
+    resources: dict[str, list[str]]
+
+
 class CurrentSession(Model):
     """The current session with its present rights."""
 

@@ -1015,7 +1015,18 @@ class LogInRequest(TypedDict):
     """Username of the account. Send either this or `email`."""
 
 
+class CheckSessionRequest(TypedDict):
+    organization_id: NotRequired[str | None]
+    refresh_token: str
+
+
+class ListPermissionsRequest(TypedDict):
+    organization_id: NotRequired[str | None]
+    resource_ids: NotRequired[list[str] | None]
+
+
 class LogOutRequest(TypedDict):
+    refresh_key: NotRequired[str | None]
     """Request to log out. Without a refresh token, the session of the access token ends."""
 
     refresh_token: NotRequired[str | None]

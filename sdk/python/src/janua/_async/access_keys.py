@@ -6,6 +6,7 @@ import zlib
 from typing_extensions import Unpack
 
 from .. import models, params
+from .._async_runtime import must_be_awaited
 from .._model import Model
 from .._requests import Request
 from .._wire import encode, segment
@@ -28,6 +29,7 @@ class AsyncAccessKeys(AsyncResource):
         self.users = AsyncUserKeys(transport)
         self.organizations = AsyncOrganizationKeys(transport)
 
+    @must_be_awaited
     async def verify(self, **fields: Unpack[params.VerifyAccessKeyRequest]) -> models.ValidAccessKey | None:
         """Check a key that your API has received; `None` if it is invalid. A wrong checksum needs no request.
 

@@ -1,16 +1,17 @@
 """The client."""
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
 from types import TracebackType
+from typing import Any
 
 import httpx
 from typing_extensions import Self, TypedDict, Unpack
 
-from .._async_runtime import Connections, RefreshCallback
+from .._async_runtime import Connections, RefreshCallback, must_be_awaited
 from .._requests import Nodes, Options
 from ..access_tokens import (
     AccessToken,
@@ -21,8 +22,9 @@ from ..access_tokens import (
     reject_other_client,
     reject_restricted,
 )
-from ..errors import APIError, JanuaError, is_session_end
+from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
 from ..models import SessionTokens
+from ..permissions import OF_SESSION, LoadedPermissions, organization_or, require_text, resource_list
 from .access_keys import AsyncAccessKeys
 from .admin import AsyncAdmin
 from .api_keys import AsyncApiKeys
@@ -68,6 +70,14 @@ class ClientOptions(TypedDict, total=False):
     """With `False`, a request fails at a rate limit instead of waiting."""
 
 
+def _reject_missing_values(options: ClientOptions) -> None:
+    """Rejects `None` as token or organization. A user's requests would otherwise act as the key, or elsewhere."""
+    if "token" in options and not options["token"]:
+        raise InvalidTokenError("The token is missing")
+    if "organization_id" in options:
+        require_text("organization_id", options["organization_id"])
+
+
 class AsyncJanuaClient:
     """Client for a Janua server."""
 
@@ -83,6 +93,7 @@ class AsyncJanuaClient:
         Each process and each event loop has its own connections. To use several, `http_client` must be a function that
         creates an HTTP client.
         """
+        _reject_missing_values(options)
         self._use(AsyncTransport(Connections(http_client), Nodes(base_url), Options(**options)))
         self._keys = AsyncKeys(self._transport)
         self._issuer_keys: dict[str, AsyncKeys] = {}
@@ -121,8 +132,16 @@ class AsyncJanuaClient:
         client._use(AsyncTransport(self._transport.http, self._transport.nodes, options, session))
         return client
 
+    def _with_internal(self, **options: Any) -> Self:
+        """Returns a client without a session, and with any fields of `Options` replaced."""
+        return self._with(replace(self._transport.options, **options), None)
+
     def with_options(self, **options: Unpack[ClientOptions]) -> Self:
-        """Returns a client with other options. It shares the connections and, without another `token`, the session."""
+        """Returns a client with other options. It shares the connections and, without another `token`, the session.
+
+        An empty or `None` value raises `InvalidTokenError` for `token`, and `ValueError` for `organization_id`.
+        """
+        _reject_missing_values(options)
         session = None if "token" in options else self._transport.session
         client = self._with(replace(self._transport.options, **options), session)
         if "api_key" in options or "tenant_id" in options:
@@ -204,40 +223,62 @@ class AsyncJanuaClient:
         clock = self._transport.nodes.clock
         if not clock.is_known:
             with suppress(JanuaError):
-                await self.with_options(token=None, timeout=3, max_retries=0).service.live()
+                await self._with_internal(token=None, timeout=3, max_retries=0).service.live()
         return clock.now()
 
-    async def has(self, permission: str, *, organization_id: str | None = None, resource_id: str | None = None) -> bool:
+    @must_be_awaited
+    async def has(self, permission: str, *, organization_id: str = OF_SESSION, resource_id: str | None = None) -> bool:
         """True if the user has a permission, by default in the organization of the session.
 
-        It reads the access token, and requests a check if the token has no `permissions`, or for another organization
-        or a resource. It first verifies the token of the option `token`, which may come from anybody.
-        """
-        token = await self.access_token()
-        if token is None:
-            return False
-        if self._transport.session is None:
-            await self.verify_access_token(token, allow_restricted=True)
-        return await self._has(token, permission, organization_id, resource_id)
+        It reads the access token, and sends a request if the token has no `permissions`, or for another organization or
+        a resource. For many resources, use `load_permissions`. It needs no scope.
 
-    async def _has(self, token: str, permission: str, organization_id: str | None, resource_id: str | None) -> bool:
-        """Checks a permission with a token that is known to come from the server."""
-        claims = claims_of(token)
-        organization_id = organization_id or claims.get("org")
-        if "permissions" in claims and organization_id == claims.get("org") and not resource_id:
+        Raises `ValueError` for an empty argument, and `InvalidTokenError` if the option `token` is not genuine.
+        """
+        require_text("permission", permission)
+        resource_ids = resource_list([] if resource_id is None else [resource_id])
+        claims = await self._verified_claims()
+        organization = organization_or(organization_id, claims.get("org"))
+        if "permissions" in claims and organization == claims.get("org") and not resource_ids:
             return covers(claims["permissions"], permission)
+        loaded = await self._load_permissions(claims.get("sub"), organization, resource_ids)
+        return loaded.has(permission, resource_id)
+
+    async def load_permissions(
+        self, *, organization_id: str = OF_SESSION, resource_ids: Iterable[str] = ()
+    ) -> LoadedPermissions:
+        """Loads the user's permissions in an organization and for at most 200 resources, with one request.
+
+        It needs no scope. The result is empty without a user, and if the organization rejects the session.
+
+        Raises `ValueError` for an empty argument, and `InvalidTokenError` if the option `token` is not genuine.
+        """
+        claims = await self._verified_claims()
+        organization = organization_or(organization_id, claims.get("org"))
+        return await self._load_permissions(claims.get("sub"), organization, resource_list(resource_ids))
+
+    async def _verified_claims(self) -> dict[str, Any]:
+        """Returns the claims of the user, if there is one. The option `token` may come from anybody."""
+        token = await self.access_token()
+        if token and self._transport.session is None:
+            await self.verify_access_token(token, allow_restricted=True)
+        return claims_of(token or "")
+
+    async def _load_permissions(
+        self, user_id: str | None, organization_id: str | None, resource_ids: list[str]
+    ) -> LoadedPermissions:
+        if user_id is None:
+            return LoadedPermissions(resource_ids)
         try:
-            checked = await self.users.check_permissions(
-                claims["sub"],
-                permissions=[permission],
-                context={"organization_id": organization_id, "resource_id": resource_id},
+            listed = await self.users.list_permissions(
+                user_id, organization_id=organization_id, resource_ids=resource_ids
             )
         except APIError as error:
             # A user of several organizations has selected none, or a rule of the organization rejects the session.
             if (not organization_id and error.status == 400) or error.status in (403, 404) or is_session_end(error):
-                return False
+                return LoadedPermissions(resource_ids)
             raise
-        return checked.results[0].granted
+        return LoadedPermissions(resource_ids, listed.permissions, listed.resources)
 
     async def aclose(self) -> None:
         """Closes the connections. A client from `with_options` or `with_session` has none of its own."""

@@ -282,6 +282,11 @@ class AsyncSessions(AsyncResource):
         """
         return await self._call(models.CurrentSession, "GET", "/sessions/current")
 
+    async def check(self, **fields: Unpack[params.CheckSessionRequest]) -> models.SessionCheck:
+        """With a secret key, get the present rights of a refresh token's session; the token stays valid."""
+        body = encode(params.CheckSessionRequest, fields)
+        return await self._call(models.SessionCheck, "POST", "/sessions/check", body)
+
     async def revoke(self, session_id: str) -> None:
         """Revoke one session of the current user.
 

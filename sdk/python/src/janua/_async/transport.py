@@ -3,11 +3,13 @@
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
 from dataclasses import replace
+from time import monotonic
 from typing import Any
 
 import httpx
 
-from .._async_runtime import Connections, sleep, to_thread
+from .._async_runtime import Connections, run_in_background, sleep, to_thread
+from .._breaker import MAX_PROBE_WAIT, Breaker
 from .._proof import MAX_PROOFS, solve
 from .._requests import Nodes, Options, Request
 from ..errors import (
@@ -26,6 +28,17 @@ REFRESHES = {"session_expired": MAX_REFRESHES, "invalid_token": 1, "authenticati
 
 The verification of an email address treats an expired token as an absent one.
 """
+SERVER_TIMEOUTS = (httpx.ConnectTimeout, httpx.ReadTimeout, httpx.WriteTimeout)
+"""All timeouts except the wait for a free connection, which many parallel visitors can cause."""
+NO_RESPONSE = "The server has not responded since a timeout"
+
+
+async def _join_probe(breaker: Breaker) -> None:
+    """Raises, unless the probe of another caller closes the breaker."""
+    while breaker.is_probing:
+        await sleep(0.01)
+    if breaker.is_open:
+        raise APIConnectionError(NO_RESPONSE)
 
 
 class AsyncTransport:
@@ -56,7 +69,13 @@ class AsyncTransport:
 
     async def _send(self, request: Request, token: str | None) -> httpx.Response:
         attempt = proofs = 0
+        breaker, started_at, has_timed_out = self.options.breaker, monotonic(), False
         while True:
+            if breaker and breaker.is_open:
+                # Nobody would close a stream that starts after the wait.
+                if not request.is_stream and breaker.claim_probe():
+                    return await self._probe(breaker, request, token)
+                await _join_probe(breaker)
             node = self.nodes.current
             try:
                 return await self._attempt(node, request, token)
@@ -71,9 +90,34 @@ class AsyncTransport:
                 if isinstance(error, RateLimitError) and not self.options.retries_rate_limit:
                     raise
                 delay = self.nodes.delay_after(error, node)
-                if delay is None or attempt > self.options.max_retries or not request.is_retried:
+                has_timed_out = has_timed_out or isinstance(error.__cause__, SERVER_TIMEOUTS)
+                # With a breaker, a visitor waits for the request. No node then gets a second attempt after the timeout.
+                is_late = has_timed_out or monotonic() - started_at >= self.options.timeout
+                is_last = attempt > self.options.max_retries or (breaker and is_late and attempt >= len(self.nodes))
+                if delay is None or is_last or not request.is_retried:
+                    if breaker and has_timed_out and self.options.opens_breaker:
+                        breaker.record_timeout(started_at)
                     raise
             await sleep(delay)
+
+    async def _probe(self, breaker: Breaker, request: Request, token: str | None) -> httpx.Response:
+        """Sends a request once, and waits briefly for its response."""
+        outcome: httpx.Response | JanuaError = APIConnectionError(NO_RESPONSE)
+        node = self.nodes.current
+
+        async def attempt() -> None:
+            nonlocal outcome
+            try:
+                outcome = await self._attempt(node, request, token)
+            except JanuaError as error:
+                outcome = error
+
+        await run_in_background(attempt, MAX_PROBE_WAIT)
+        if breaker.is_open:
+            self.nodes.skip(node)
+        if isinstance(outcome, JanuaError):
+            raise outcome
+        return outcome
 
     async def _attempt(self, node: str, request: Request, token: str | None) -> httpx.Response:
         http, url = await self.http.get(), node + request.path
@@ -85,6 +129,9 @@ class AsyncTransport:
                 await response.aread()
         except httpx.RequestError as error:
             raise APIConnectionError(f"{node} does not respond: {error!r}") from error
+        # A proxy before a hanging server responds with 502, 503 or 504.
+        if self.options.breaker and response.status_code <= 500:
+            self.options.breaker.record_response()
         if response.is_error:
             raise error_of(response)
         if not request.accepts(response):

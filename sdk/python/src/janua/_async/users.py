@@ -290,6 +290,13 @@ class AsyncUsers(AsyncResource):
             encode(params.CheckPermissionsRequest, fields),
         )
 
+    async def list_permissions(
+        self, user_id: str, **fields: Unpack[params.ListPermissionsRequest]
+    ) -> models.UserPermissions:
+        """List the permissions of the current user, or of another one with `users:read`."""
+        body = encode(params.ListPermissionsRequest, fields)
+        return await self._call(models.UserPermissions, "POST", f"/users/{segment(user_id)}/permissions/list", body)
+
     async def import_users(
         self, users: Iterable[params.ImportLine], **query: Unpack[params.ImportQuery]
     ) -> models.Imported:

@@ -1,25 +1,28 @@
 """Requests to Janua about the sessions of the visitors of a web application."""
 
-import ipaddress
 import logging
-import secrets
 import time
-from dataclasses import dataclass, field
-from typing import Any
+from dataclasses import dataclass, field, replace
 from weakref import WeakValueDictionary
 
+import httpx
+
 from .._async_runtime import Lock
+from .._breaker import Breaker
+from .._processes import PerProcess
+from .._web.rights_cache import RightsCache
 from .._web.settings import Settings
-from .._web.values import CookieSession, SessionUser
+from .._web.values import Choice, CookieSession, Refresh, Rights, SessionUser
 from ..access_tokens import claims_of, refresh_time, reject_restricted
 from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
-from ..models import DeviceSession, SessionTokens
+from ..models import DeviceSession, SessionTokens, ValidAccessKey
 from .client import AsyncJanuaClient
+from .keys import AsyncKeys
 
 NEEDS_LOGIN = {"account_suspended", "mfa_required", "reauthentication_required", "sso_required"}
 """Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help."""
-EARLY_REFRESH_INTERVAL = 10
-"""Seconds after a refresh in which no early one follows. Requests with the previous cookie end meanwhile."""
+EARLY_CHECK_INTERVAL = 10
+"""Seconds between early checks. Rejected requests would otherwise use up the rate limit of the session."""
 
 
 @dataclass
@@ -35,13 +38,14 @@ class Renewal:
 class AsyncWebSessions:
     """Start, renewal and end of sessions.
 
-    Invariant: this object stores no session. Requests share only the running renewal for the same tokens and IP
-    address.
+    Invariant: the cookies are enough to serve a session. The state of this object only saves requests.
     """
 
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
-        self._renewals: WeakValueDictionary[tuple[str, str, bool, str | None], Renewal] = WeakValueDictionary()
+        self._renewals: WeakValueDictionary[tuple[object, ...], Renewal] = WeakValueDictionary()
+        self._cache = PerProcess(RightsCache)
+        self._breaker = Breaker()
         self.server = AsyncJanuaClient(
             base_url=settings.base_urls,
             api_key=settings.api_key,
@@ -50,13 +54,24 @@ class AsyncWebSessions:
             max_retries=settings.max_retries,
             # A visitor can exhaust the own limit. Waiting requests would then occupy the workers.
             retries_rate_limit=False,
+        )._with_internal(breaker=self._breaker, opens_breaker=True)
+        self.server._keys = AsyncKeys(self.server._transport)
+
+    def client_of(self, session: CookieSession | None, address: str | None) -> AsyncJanuaClient:
+        """Returns a client with the rights and the rate limit of a visitor. The secret key only states the address."""
+        return self.server._with_internal(
+            api_key=None,
+            application_key=self._settings.api_key,
+            client_address=address,
+            token=session.rights.access_token if session and session.rights else None,
+            # Without it, Janua would select the only remaining organization of a removed member.
+            organization_id=session.organization_id if session else None,
+            opens_breaker=False,
         )
 
-    def client_of(self, access_token: str | None) -> AsyncJanuaClient:
-        """Returns a client that acts as a user. Without the secret key, it has the user's rights and rate limit."""
-        client = self.server.with_options(api_key=None, token=access_token)
-        client._keys = self.server._keys
-        return client
+    async def verify_access_key(self, key: str, address: str | None) -> ValidAccessKey | None:
+        """Returns `None` for an invalid key."""
+        return await self.server_for(address).access_keys.verify(key=key, ip_address=address)
 
     async def start(self, code: str, code_verifier: str, address: str | None) -> CookieSession:
         """Exchanges the code of a login."""
@@ -71,21 +86,83 @@ class AsyncWebSessions:
         # The owner of another tenant chooses its addresses and permissions.
         if tokens is None or claims_of(tokens.access_token).get("tid") != self._settings.tenant_id:
             raise InvalidTokenError("The login is of another tenant. Set JANUA_TENANT_ID to the id, not the slug")
-        return await self._check(await self._fields_of(tokens), self.server_for(address))
+        return await self.adopt(tokens, address)
+
+    async def adopt(self, tokens: SessionTokens | DeviceSession, address: str | None) -> CookieSession:
+        """Returns the contents of the cookies for the tokens of a login."""
+        refresh = self._refresh_of(tokens, None)
+        choice = Choice(session_id=refresh.session_id, organization_id=claims_of(tokens.access_token).get("org"))
+        return await self._check(CookieSession(choice, refresh), address)
 
     async def renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
-        """Returns the session after a refresh or check that was due, or `None` if it has ended."""
-        now, interval = time.time(), self._settings.check_interval
-        if abs(now - session.checked_at) < interval and now < session.refresh_at:
+        """Returns the session with its rights, after a refresh or check that was due, or `None` if it has ended."""
+        now, cached = time.time(), self._cache.get().get(session.choice)
+        received = session.rights
+        if cached and (received is None or (cached.address == address and cached.is_newer_than(received))):
+            session = session.with_rights(cached)
+        if now < session.refresh.refresh_at and self._is_fresh(session.rights, address):
             return session
+        # A running renewal may wait for its whole timeout.
+        if self._breaker.is_open:
+            return await self._renew(session, address)
         renewed = await self._share_renewal(session, address)
         # A shared check may have started too long before this request.
-        if renewed and renewed.checked_at < now - interval:
+        if renewed and renewed.rights and renewed.rights.attempted_at < now - self._settings.check_interval:
             return await self._share_renewal(renewed, address)
         return renewed
 
+    async def check_early(self, session: CookieSession, address: str | None) -> CookieSession | None:
+        """Returns the session with the user's present permissions, or `None` if it has ended.
+
+        Shortly after another early check, and after a failure, the rights stay.
+
+        Invariant: it rotates no token, because a guard may run where the response can no longer set a cookie.
+        """
+        rights = session.rights
+        if rights is None or (rights.is_early and abs(time.time() - rights.attempted_at) < EARLY_CHECK_INTERVAL):
+            return session
+        try:
+            return await self._check(session, address, is_early=True)
+        except JanuaError as error:
+            # `invalid_token` also means that a parallel request has replaced the refresh token.
+            if _has_ended(error) and getattr(error, "code", None) != "invalid_token":
+                self._cache.get().remove(session.choice)
+                return None
+            return self._postpone_check(session, rights, is_early=True) if self._is_outage(error) else session
+
+    async def switch(self, session: CookieSession, organization_id: str, address: str | None) -> CookieSession:
+        """Selects the organization in which a renewed session acts."""
+        assert session.rights
+        user = self.server_for(address).with_options(token=session.rights.access_token)
+        await user.organizations.switch(organization_id)
+        self._cache.get().remove(session.choice)
+        choice = Choice(session_id=session.choice.session_id, organization_id=organization_id)
+        return await self._check(CookieSession(choice, session.refresh), address)
+
+    async def end(self, session: CookieSession, address: str | None) -> None:
+        """Revokes the session, and the browser's session at the hosted pages."""
+        self._cache.get().remove(session.choice)
+        token, key = session.refresh.refresh_token, session.refresh.refresh_key
+        try:
+            # With the key, it also works after a refresh whose cookie the browser has not stored.
+            await self.server_for(address).auth.logout(refresh_token=token, refresh_key=key)
+        except APIError as error:
+            if not _has_ended(error):
+                raise
+
+    def server_for(self, address: str | None) -> AsyncJanuaClient:
+        """Returns the client with the secret key, which states a visitor's IP address."""
+        return self.server.with_options(client_address=address)
+
+    def _is_fresh(self, rights: Rights | None, address: str | None) -> bool:
+        if rights is None or rights.address != address:
+            return False
+        now = time.time()
+        return now < rights.expires_at and abs(now - rights.attempted_at) < self._settings.check_interval
+
     async def _share_renewal(self, session: CookieSession, address: str | None) -> CookieSession | None:
-        key = (session.access_token, session.refresh_key, time.time() >= session.refresh_at, address)
+        is_due = time.time() >= session.refresh.refresh_at
+        key = (session.choice.id, session.organization_id, session.refresh.refresh_key, is_due, address)
         renewal = self._renewals.setdefault(key, Renewal())
         async with renewal.lock:
             if not renewal.is_done:
@@ -100,100 +177,86 @@ class AsyncWebSessions:
             raise renewal.error
         return renewal.session
 
-    async def refresh_early(self, session: CookieSession, address: str | None) -> CookieSession | None:
-        """Returns the session with the user's present permissions, or `None` if it has ended.
-
-        Shortly after another refresh, and after a failure, it keeps its tokens.
-        """
-        if abs(time.time() - session.refreshed_at) < EARLY_REFRESH_INTERVAL:
-            return session
-        try:
-            return await self.renew(session.model_copy(update={"refresh_at": 0}), address)
-        except JanuaError:
-            return session.model_copy(update={"refreshed_at": time.time()})
-
-    async def switch(self, session: CookieSession, organization_id: str, address: str | None) -> CookieSession:
-        """Selects the organization in which the session acts."""
-        user = self.server_for(address).with_options(token=session.access_token)
-        token = (await user.organizations.switch(organization_id)).access_token
-        return await self._check(dict(session, access_token=token, refresh_at=await self._refresh_at(token)), user)
-
-    async def end(self, session: CookieSession, address: str | None) -> None:
-        """Revokes the session, and the browser's session at the hosted pages."""
-        try:
-            await self.server_for(address).auth.logout(refresh_token=session.refresh_token)
-        except APIError as error:
-            if not _has_ended(error):
-                raise
-
     async def _renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
-        once_at_each_node = self.server_for(address).with_options(max_retries=len(self._settings.base_urls) - 1)
-        if time.time() < session.refresh_at:
-            try:
-                return await self._check(dict(session), once_at_each_node)
-            except InvalidTokenError:
-                return None
-            except JanuaError as error:
-                # Decision: during an outage, a session lasts as long as its access token. A 429 is no outage, because
-                # visitors can cause it.
-                if not (isinstance(error, APIError) and 400 <= error.status < 500):
-                    return session.model_copy(update={"checked_at": time.time()})
-                # Only a refresh tells a revoked session from a revoked signing key. Tokens of such a key share the
-                # limit of the application's IP address, so a 429 may hide it.
-                if not _has_ended(error) and error.status != 429:
-                    raise
         try:
-            server = self.server_for(address).with_options(idempotency_key=session.refresh_key)
-            tokens = await server.auth.refresh(refresh_token=session.refresh_token)
-            self._admit(tokens.access_token)
-        except InvalidTokenError:
-            return None
-        except APIError as error:
+            if time.time() < session.refresh.refresh_at:
+                try:
+                    return await self._check(session, address)
+                except APIError as error:
+                    # Only a refresh tells a lost successor of the refresh token from a stolen one.
+                    if not is_session_end(error):
+                        raise
+            session = await self._refresh(session, address)
+            return await self._check(session, address)
+        except JanuaError as error:
             if _has_ended(error):
+                self._cache.get().remove(session.choice)
                 return None
+            if self._is_outage(error) and session.rights and self._survives_outage(session.rights, address):
+                return self._postpone_check(session, session.rights)
             raise
-        fields = dict(session, **await self._fields_of(tokens), checked_at=time.time(), refreshed_at=time.time())
-        try:
-            return await self._check(fields, once_at_each_node)
-        except JanuaError:
-            # The refresh has checked the session, so the previous names can stay, except for another organization.
-            named, previous = claims_of(tokens.access_token).get("org"), session.organization
-            if named and not (previous and previous.id == named):
-                raise
-            return CookieSession.model_validate(fields | {"organization": previous if named else None})
 
-    def _admit(self, access_token: str) -> None:
+    def _is_outage(self, error: JanuaError) -> bool:
+        """False for a rate limit and for a lack of connections. A visitor could cause them, to keep a removed right."""
+        if isinstance(error, APIError):
+            return not 400 <= error.status < 500
+        return self._breaker.is_open or not isinstance(error.__cause__, httpx.PoolTimeout)
+
+    def _survives_outage(self, rights: Rights, address: str | None) -> bool:
+        """Decision: rights last as long as their token. At another IP address, an organization's rule may deny them."""
+        now = time.time()
+        is_recent = now - rights.checked_at < self._settings.check_interval
+        return now < rights.expires_at and (rights.address == address or rights.organization is None or is_recent)
+
+    def _postpone_check(self, session: CookieSession, rights: Rights, *, is_early: bool = False) -> CookieSession:
+        return self._store(session, rights.model_copy(update={"attempted_at": time.time(), "is_early": is_early}))
+
+    def _store(self, session: CookieSession, rights: Rights) -> CookieSession:
+        self._cache.get().add(rights)
+        return session.with_rights(rights)
+
+    async def _refresh(self, session: CookieSession, address: str | None) -> CookieSession:
+        server = self.server_for(address).with_options(idempotency_key=session.refresh.refresh_key)
+        tokens = await server.auth.refresh(refresh_token=session.refresh.refresh_token)
+        return replace(session, refresh=self._refresh_of(tokens, session.refresh.first_organization_id))
+
+    def _refresh_of(self, tokens: SessionTokens | DeviceSession, first_organization_id: str | None) -> Refresh:
+        return Refresh(
+            session_id=claims_of(tokens.access_token)["sid"],
+            refresh_token=tokens.refresh_token,
+            refresh_at=self._local_time(refresh_time(tokens.access_token)),
+            first_organization_id=first_organization_id,
+        )
+
+    def _local_time(self, server_time: float) -> float:
+        return server_time - self.server._transport.nodes.clock.now() + time.time()
+
+    async def _check(self, session: CookieSession, address: str | None, *, is_early: bool = False) -> CookieSession:
+        """Returns the session with its present rights in the chosen organization."""
+        start, server, chosen = time.time(), self.server_for(address), session.organization_id
+        # A visitor whose rights survive an outage waits for only one attempt at each node.
+        if session.rights and self._survives_outage(session.rights, address):
+            server = server.with_options(max_retries=len(self._settings.base_urls) - 1)
+        checked = await server.sessions.check(refresh_token=session.refresh.refresh_token, organization_id=chosen)
         if not self._settings.allow_restricted:
-            reject_restricted(access_token)
-
-    def server_for(self, address: str | None) -> AsyncJanuaClient:
-        """Returns the client with the secret key, which states a visitor's IP address."""
-        try:
-            return self.server.with_options(client_address=str(ipaddress.ip_address(address or "")))
-        except ValueError:
-            return self.server
-
-    async def _fields_of(self, tokens: SessionTokens | DeviceSession) -> dict[str, Any]:
-        return {
-            "access_token": tokens.access_token,
-            "refresh_token": tokens.refresh_token,
-            "refresh_key": secrets.token_urlsafe(16),
-            "refresh_at": await self._refresh_at(tokens.access_token),
-        }
-
-    async def _refresh_at(self, access_token: str) -> float:
-        return refresh_time(access_token) - await self.server.server_time() + time.time()
-
-    async def _check(self, fields: dict[str, Any], server: AsyncJanuaClient) -> CookieSession:
-        """Returns the session with its present rights. With the secret key, Janua judges the visitor's IP address."""
-        start = time.time()
-        current = await server.with_options(token=fields["access_token"]).sessions.current()
-        token = current.access_token or fields["access_token"]
-        self._admit(token)
-        user = SessionUser.model_validate(current.user, from_attributes=True)
-        present = {"access_token": token, "user": user, "organization": current.organization, "checked_at": start}
-        return CookieSession.model_validate(fields | present)
+            reject_restricted(checked.access_token)
+        rights = Rights(
+            choice_id=session.choice.id,
+            chosen_organization_id=chosen or (checked.organization.id if checked.organization else None),
+            address=address,
+            checked_at=start,
+            attempted_at=start,
+            is_early=is_early,
+            expires_at=self._local_time(checked.expires_at.timestamp()),
+            user=SessionUser.model_validate(checked.user, from_attributes=True),
+            organization=checked.organization,
+            access_token=checked.access_token,
+            omitted_permissions=[] if "permissions" in claims_of(checked.access_token) else checked.permissions,
+        )
+        return self._store(session, rights)
 
 
-def _has_ended(error: APIError) -> bool:
-    return is_session_end(error) or error.code in NEEDS_LOGIN
+def _has_ended(error: JanuaError) -> bool:
+    if isinstance(error, APIError):
+        return is_session_end(error) or error.code in NEEDS_LOGIN
+    return isinstance(error, InvalidTokenError)

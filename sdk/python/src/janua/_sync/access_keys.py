@@ -8,6 +8,7 @@ from typing_extensions import Unpack
 from .. import models, params
 from .._model import Model
 from .._requests import Request
+from .._sync_runtime import must_be_awaited
 from .._wire import encode, segment
 from .resource import List, Resource, _data
 from .transport import Transport
@@ -28,6 +29,7 @@ class AccessKeys(Resource):
         self.users = UserKeys(transport)
         self.organizations = OrganizationKeys(transport)
 
+    @must_be_awaited
     def verify(self, **fields: Unpack[params.VerifyAccessKeyRequest]) -> models.ValidAccessKey | None:
         """Check a key that your API has received; `None` if it is invalid. A wrong checksum needs no request.
 

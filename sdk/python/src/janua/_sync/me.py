@@ -278,6 +278,11 @@ class Sessions(Resource):
         """
         return self._call(models.CurrentSession, "GET", "/sessions/current")
 
+    def check(self, **fields: Unpack[params.CheckSessionRequest]) -> models.SessionCheck:
+        """With a secret key, get the present rights of a refresh token's session; the token stays valid."""
+        body = encode(params.CheckSessionRequest, fields)
+        return self._call(models.SessionCheck, "POST", "/sessions/check", body)
+
     def revoke(self, session_id: str) -> None:
         """Revoke one session of the current user.
 

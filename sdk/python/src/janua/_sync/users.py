@@ -284,6 +284,11 @@ class Users(Resource):
             encode(params.CheckPermissionsRequest, fields),
         )
 
+    def list_permissions(self, user_id: str, **fields: Unpack[params.ListPermissionsRequest]) -> models.UserPermissions:
+        """List the permissions of the current user, or of another one with `users:read`."""
+        body = encode(params.ListPermissionsRequest, fields)
+        return self._call(models.UserPermissions, "POST", f"/users/{segment(user_id)}/permissions/list", body)
+
     def import_users(self, users: Iterable[params.ImportLine], **query: Unpack[params.ImportQuery]) -> models.Imported:
         """Import or update users of another system, with their password hashes.
 

@@ -1,5 +1,6 @@
 """Requests and responses, independent of the framework."""
 
+import ipaddress
 import json
 import logging
 import re
@@ -11,7 +12,8 @@ from importlib.resources import files
 from urllib.parse import parse_qsl, quote, unquote
 
 from ..errors import APIError, JanuaError
-from .cookies import NO_STORE, Cookie
+from .caching import NO_STORE
+from .cookies import Cookie
 
 HTML = "text/html; charset=utf-8"
 
@@ -21,6 +23,7 @@ class RequestHead:
     """The parts of a request that the login reads. It never reads a body."""
 
     method: str
+    """`CONNECT` for the handshake of a WebSocket, which counts as a change."""
     path: str
     """Decoded path."""
     query: str = field(repr=False)
@@ -36,6 +39,27 @@ class RequestHead:
     @property
     def accepts_page(self) -> bool:
         return "text/html" in self.headers.get("accept", "")
+
+    @property
+    def may_start_login(self) -> bool:
+        """False for an image, frame, script or prefetch. Any page can cause many of those, each with a cookie."""
+        purposes = (self.headers.get(name, "") for name in ("sec-purpose", "purpose", "x-moz"))
+        if any("prefetch" in purpose for purpose in purposes) or "next-router-prefetch" in self.headers:
+            return False
+        mode = self.headers.get("sec-fetch-mode")
+        if destination := self.headers.get("sec-fetch-dest"):
+            # A navigation loses its destination in a service worker.
+            return destination == "document" or (destination == "empty" and mode == "navigate")
+        # Without TLS, browsers send no `Sec-Fetch-Dest`.
+        return mode != "no-cors" and not re.match("image/|audio/|video/|text/css", self.headers.get("accept", ""))
+
+    @property
+    def ip_address(self) -> str | None:
+        """`client_address` without a zone, or `None` if it is no IP address."""
+        try:
+            return str(ipaddress.ip_address((self.client_address or "").partition("%")[0]))
+        except ValueError:
+            return None
 
     @property
     def access_key(self) -> str | None:

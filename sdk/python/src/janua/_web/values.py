@@ -4,8 +4,9 @@ import base64
 import hashlib
 import secrets
 import time
+from dataclasses import dataclass, replace
 
-from pydantic import AliasGenerator, ConfigDict, Field
+from pydantic import AliasGenerator, ConfigDict, Field, field_serializer, field_validator
 from pydantic.alias_generators import to_camel
 
 from .._model import Model
@@ -31,8 +32,8 @@ class PendingLogin(Model):
 
     def query(self) -> dict[str, str]:
         """Returns the parameters of the hosted page (RFC 7636)."""
-        challenge = base64.urlsafe_b64encode(hashlib.sha256(self.code_verifier.encode()).digest()).decode()
-        return {"state": self.state, "code_challenge": challenge.rstrip("="), "code_challenge_method": "S256"}
+        challenge = to_base64(hashlib.sha256(self.code_verifier.encode()).digest())
+        return {"state": self.state, "code_challenge": challenge, "code_challenge_method": "S256"}
 
 
 class SessionUser(Model):
@@ -48,18 +49,96 @@ class SessionUser(Model):
     last_name: str | None
 
 
-class CookieSession(Model):
-    """Content of the session cookie. Its times are those of this server's clock."""
+class Choice(Model):
+    """Content of the cookie `session`: the session and the organization that the visitor has chosen."""
 
-    access_token: str
+    id: str = Field(default_factory=lambda: secrets.token_urlsafe(12))
+    """New at each login and switch, so that no earlier check counts afterwards."""
+    session_id: str
+    organization_id: str | None = None
+    is_ending: bool = False
+    """True after a failed logout. The visitor is signed out, and the next logout or login ends the session."""
+
+
+class Refresh(Model):
+    """Content of the cookie `refresh-…`. All times in cookies are those of this server's clock."""
+
+    session_id: str
     refresh_token: str
-    refresh_key: str
+    refresh_key: str = Field(default_factory=lambda: secrets.token_urlsafe(16))
     """`Idempotency-Key` of the next refresh. It is in the cookie from the start, so all requests and processes send the
     same one, also after a lost response. It is random, so a copy of the cookie gets another key and is detected."""
     refresh_at: float
+    first_organization_id: str | None = None
+    """The first organization in which a session without a chosen one has acted. It counts as chosen."""
+
+
+class Rights(Model):
+    """Content of the cookie `rights`: the result of the last check. It is only a cache."""
+
+    choice_id: str
+    chosen_organization_id: str | None
+    address: str | None
+    """IP address to which the check has applied the organization's rules."""
     checked_at: float
-    refreshed_at: float = 0
-    """Time of the last refresh; 0 after the login."""
+    attempted_at: float
+    """Time of the last attempt to check. It is after `checked_at` during an outage."""
+    is_early: bool = False
+    """True if that attempt was made before it was due."""
+    expires_at: float
     user: SessionUser
-    organization: SessionOrganization | None = None
-    """The organization that the access token names."""
+    organization: SessionOrganization | None
+    """The chosen organization, if it admits the session."""
+    access_token: str
+    omitted_permissions: list[str]
+    """The permissions, if they are too many for the token."""
+
+    def is_newer_than(self, other: "Rights") -> bool:
+        return (self.checked_at, self.attempted_at) > (other.checked_at, other.attempted_at)
+
+    @field_serializer("access_token")
+    def _decode_token(self, token: str) -> list[str]:
+        """Decodes header and payload, because Base64 compresses badly."""
+        header, payload, signature = token.split(".")
+        return [from_base64(header).decode(), from_base64(payload).decode(), signature]
+
+    @field_validator("access_token", mode="before")
+    @classmethod
+    def _encode_token(cls, token: str | list[str]) -> str:
+        if isinstance(token, str):
+            return token
+        header, payload, signature = token
+        return f"{to_base64(header.encode())}.{to_base64(payload.encode())}.{signature}"
+
+
+@dataclass(frozen=True)
+class CookieSession:
+    """The cookies of a session that agree with each other."""
+
+    choice: Choice
+    refresh: Refresh
+    rights: Rights | None = None
+
+    @property
+    def organization_id(self) -> str | None:
+        """The only organization in which the session may act. With `None`, Janua selects the first one."""
+        return self.choice.organization_id or self.refresh.first_organization_id
+
+    def with_rights(self, rights: Rights | None) -> "CookieSession":
+        """Returns the session with the result of a check, unless that was for another choice."""
+        if rights is None or rights.choice_id != self.choice.id:
+            return self
+        if rights.chosen_organization_id == self.organization_id:
+            return replace(self, rights=rights)
+        if self.organization_id:
+            return self
+        refresh = self.refresh.model_copy(update={"first_organization_id": rights.chosen_organization_id})
+        return CookieSession(self.choice, refresh, rights)
+
+
+def to_base64(data: bytes) -> str:
+    return base64.urlsafe_b64encode(data).decode().rstrip("=")
+
+
+def from_base64(text: str) -> bytes:
+    return base64.urlsafe_b64decode(text + "==")

@@ -1,0 +1,57 @@
+"""The causes that open and close the breaker. `situations.test.js` runs the frameworks against a hanging server."""
+
+import time
+from collections.abc import Callable
+from threading import Event
+
+import httpx
+import pytest
+
+from janua import APIConnectionError, JanuaClient
+from janua._breaker import Breaker
+
+
+def client_of(breaker: Breaker, respond: Callable[[httpx.Request], httpx.Response], is_own: bool = True) -> JanuaClient:
+    http = httpx.Client(transport=httpx.MockTransport(respond))
+    client = JanuaClient(base_url=["http://first", "http://second"], http_client=http, max_retries=2)
+    return client._with_internal(breaker=breaker, opens_breaker=is_own)
+
+
+@pytest.mark.parametrize(
+    ("timeout", "is_own", "attempts", "opens"),
+    [(httpx.ReadTimeout, True, 2, True), (httpx.ReadTimeout, False, 2, False), (httpx.PoolTimeout, True, 3, False)],
+)
+def test_only_a_timeout_of_an_own_request_at_all_nodes_opens_the_breaker(
+    timeout: type[httpx.TimeoutException], is_own: bool, attempts: int, opens: bool
+) -> None:
+    def hang(_: httpx.Request) -> httpx.Response:
+        raise timeout("")
+
+    breaker = Breaker()
+    with pytest.raises(APIConnectionError) as failure:
+        client_of(breaker, hang, is_own).auth.logout()
+    assert (failure.value.attempts, breaker.is_open) == (attempts, opens)
+
+
+def test_one_slow_request_does_not_open_the_breaker_while_others_succeed() -> None:
+    breaker, started_at = Breaker(), time.monotonic()
+    breaker.record_response()
+    breaker.record_timeout(started_at)
+    assert not breaker.is_open
+
+
+def test_a_response_after_the_wait_for_a_probe_closes_the_breaker() -> None:
+    breaker, release = Breaker(), Event()
+
+    def respond_late(_: httpx.Request) -> httpx.Response:
+        release.wait(60)
+        return httpx.Response(200, json={"success": True})
+
+    breaker.record_timeout(time.monotonic())
+    with pytest.raises(APIConnectionError):
+        client_of(breaker, respond_late).auth.logout()
+    release.set()
+    deadline = time.monotonic() + 60
+    while breaker.is_open:
+        assert time.monotonic() < deadline
+        time.sleep(0.01)
