@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use janua_tests::program::workspace;
+use janua_tests::program::{janua, workspace};
 use janua_tests::requirements::{Requirement, require};
 
 use crate::{pass_with_failing_cluster, pass_with_node};
@@ -13,7 +13,7 @@ fn pytest(tests: &str) -> Command {
     let project = workspace().join("sdk/python");
     let mut command = Command::new(workspace().join("target/peers/python/venv/bin/python"));
     command.args(["-m", "pytest", tests]).env("PYTHONPATH", project.join("src"));
-    command.current_dir(project);
+    command.env("JANUA_PROGRAM", janua()).current_dir(project);
     command
 }
 

@@ -1,0 +1,103 @@
+import { randomUUID } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { JanuaClient } from '../client.js';
+import { AttachedProcess, freePort, isListening } from './processes.js';
+import { type ApplicationOptions, Trial } from './trial.js';
+
+/** Options of `startTrial`. */
+export interface StartOptions extends ApplicationOptions {
+  /** Shell command that starts the application. It receives `trial.env`, and must listen at the port in `PORT`. */
+  command?: string;
+  /** Path of a configuration file with your permissions, roles and settings. */
+  configuration?: string;
+  /** Further environment variables for Janua, the configuration file and the application. */
+  env?: Record<string, string>;
+  /** Path of Janua's program; `JANUA_PROGRAM` or `janua` by default. */
+  program?: string;
+}
+
+/** A trial that belongs to this process. */
+export interface StartedTrial extends Trial {
+  /** Environment variables for the application, and for `connectTrial` in other processes. */
+  readonly env: Record<string, string>;
+  /** Stops the application and the trial, and deletes its data. The end of this process does the same. */
+  stop(): Promise<void>;
+}
+
+/** Settings for a fast start, and for hundreds of logins. */
+const FAST_SETTINGS = {
+  JANUA_CLUSTER__SHARDS: '1',
+  JANUA_PASSWORDS__MEMORY_KIB: '8',
+  JANUA_PASSWORDS__ITERATIONS: '1',
+};
+
+/**
+ * Starts an empty trial at a free port, and registers the application in it.
+ * @throws {Error} Janua or the application does not start. The message contains the reason.
+ */
+export async function startTrial(options: StartOptions = {}): Promise<StartedTrial> {
+  const { origin: appUrl, port } = new URL(options.appUrl ?? `http://localhost:${await freePort()}`);
+  const directory = mkdtempSync(join(tmpdir(), 'janua-trial-'));
+  const deleteData = () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+  process.on('exit', deleteData);
+  const janua = spawnJanua(directory, appUrl, options);
+  let application: AttachedProcess | undefined;
+  const stop = async () => {
+    await application?.stop();
+    await janua.stop();
+    process.off('exit', deleteData);
+    deleteData();
+  };
+  try {
+    await janua.waitUntil('Janua', () => /"event":"ready".*\n/.test(janua.output));
+    const events = janua.output.trim().split('\n');
+    const { publicUrl: baseUrl, operatorToken } = Object.assign({}, ...events.map((line) => JSON.parse(line)));
+    // A configuration file may have created its own tenant.
+    const { tenants } = await new JanuaClient({ baseUrl }).withToken(operatorToken).admin.tenants.list();
+    const tenantId = tenants.find(({ id }) => id !== 'default')?.id ?? 'default';
+    const trial = new Trial({ ...options, baseUrl, appUrl, operatorToken, tenantId });
+    const env = {
+      ...options.env,
+      PORT: port,
+      JANUA_URL: baseUrl,
+      JANUA_TENANT_ID: tenantId,
+      JANUA_APP_URL: appUrl,
+      JANUA_APP_KEY: await registerApplication(trial, options),
+      JANUA_COOKIE_SECRET: randomUUID(),
+      JANUA_SECRET_KEY: (await trial.client.apiKeys.create({ name: 'Tests', type: 'secret', scopes: ['*'] })).key,
+      JANUA_OPERATOR_TOKEN: operatorToken,
+    };
+    if (options.command) {
+      application = AttachedProcess.shell(options.command, { ...process.env, ...env });
+      await application.waitUntil(`${options.command} at ${appUrl}`, () => isListening(Number(port)));
+    }
+    return Object.assign(trial, { env, stop });
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
+
+function spawnJanua(directory: string, appUrl: string, { program, configuration, env }: StartOptions) {
+  const args = ['serve', '--dev', '--empty', '--json', '--attached', '--port', '0', '--data-dir', directory];
+  if (configuration) args.push('--set', `bootstrap.configuration=${configuration}`);
+  // Settings of another node, such as its mail server, must not reach the trial.
+  const inherited = Object.entries(process.env).filter(([name]) => !/^JANUA_.*__/.test(name));
+  const forConfiguration = { JANUA_APP_URL: appUrl, JANUA_APP_KEY: `jsk_${randomUUID()}` };
+  const variables = { ...Object.fromEntries(inherited), ...FAST_SETTINGS, ...env, ...forConfiguration };
+  return new AttachedProcess(program || process.env.JANUA_PROGRAM || 'janua', args, variables);
+}
+
+/** Creates the application unless the configuration has it, and returns a key for it. */
+async function registerApplication({ client, appUrl }: Trial, { basePath = '/auth' }: StartOptions): Promise<string> {
+  const callbackPath = `${basePath}/callback`;
+  for await (const { id, sdk } of client.clients.list()) {
+    if (sdk?.origin === appUrl && sdk.callbackPath === callbackPath) {
+      return (await client.clients.rotateSecret(id)).secretKey!;
+    }
+  }
+  return (await client.clients.create({ name: 'Test application', sdk: { origin: appUrl, callbackPath } })).secretKey!;
+}
