@@ -8,6 +8,7 @@ import { Agent } from '../support/agent.js';
 import { launchBrowser, newPage, signUpOn, startExample, until } from '../support/applications.js';
 import { useElements } from '../support/elements.js';
 import { baseUrl, createTenant, newEmail, operator, password } from '../support/node.js';
+import { runOwnTests } from '../support/own-tests.js';
 
 const SERVERS = ['express', 'nextjs', 'fastapi', 'django'];
 const secret = 'whsec_c2VjcmV0IG9mIHRoZSBleGFtcGxlIHdlYmhvb2s=';
@@ -28,6 +29,12 @@ test('the example applications', { concurrency: true }, async (context) => {
     ),
   );
   await Promise.all(visits);
+
+  for (const name of ['express', 'nextjs', 'b2b']) {
+    await context.test(`${name}: its own tests pass`, async () =>
+      runOwnTests(name, applications[name] ?? (await start(name))),
+    );
+  }
 
   await context.test('nextjs: a page reads the claims with which the guard has admitted a new owner', async () => {
     const [agent, { url }] = [new Agent(), applications.nextjs];
@@ -58,8 +65,8 @@ test('the example applications', { concurrency: true }, async (context) => {
       const stored = async () => {
         if (name === 'react')
           return page.evaluate(() => JSON.parse(localStorage['janua.session'] ?? '{}').refreshToken);
-        const cookie = `janua-app-${new URL(url).port}.session.0`;
-        return (await page.context().cookies()).find((one) => one.name === cookie)?.value;
+        const cookie = `janua-app-${new URL(url).port}.refresh-`;
+        return (await page.context().cookies()).find((one) => one.name.startsWith(cookie))?.value;
       };
       const openDashboard = async () => {
         await page.goto(`${url}/dashboard`);
