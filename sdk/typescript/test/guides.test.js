@@ -31,7 +31,7 @@ async function blocksOf(guide) {
 }
 
 test('the code of the guides is that of the examples', async () => {
-  for (const guide of [...Object.keys(LOGINS), 'protect-an-api', 'organizations', 'webhooks', 'hooks']) {
+  for (const guide of [...Object.keys(LOGINS), 'protect-an-api', 'organizations', 'webhooks', 'hooks', 'testing']) {
     const blocks = (await blocksOf(guide)).filter(({ language }) => !['sh', 'yaml'].includes(language));
     assert.ok(blocks.length > 0);
     for (const { code, file } of blocks) assert.ok((await readFile(file, 'utf8')).includes(code), `${guide}: ${code}`);
@@ -46,12 +46,18 @@ test('the guide of the B2B application shows its server and its configuration co
   }
 });
 
+test('the test of a guarded route has at most ten lines', async () => {
+  const files = (await blocksOf('testing')).filter(({ code }) => code.includes('/billing')).map(({ file }) => file);
+  assert.equal(files.length, 3);
+  for (const file of files) assert.ok((await readFile(file, 'utf8')).trim().split('\n').length <= 10, file);
+});
+
 test('each application has at most 15 lines about login, and its guide shows all', async () => {
   for (const [guide, paths] of Object.entries(LOGINS)) {
     const within = async (path) => (await readdir(path, { recursive: true })).map((name) => join(path, name));
     const files = (await Promise.all(paths.map((path) => (path.endsWith('.py') ? [path] : within(path))))).flat();
     const texts = await Promise.all(
-      files.filter((file) => /\.(js|tsx?|py)$/.test(file)).map((file) => readFile(file, 'utf8')),
+      files.filter((file) => /(?<!\.test)\.(js|tsx?|py)$/.test(file)).map((file) => readFile(file, 'utf8')),
     );
     const lines = texts
       .flatMap((text) => text.split('\n'))
