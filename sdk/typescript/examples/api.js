@@ -3,11 +3,13 @@ import express from 'express';
 
 const janua = new JanuaClient({ baseUrl: process.env.JANUA_URL, apiKey: process.env.JANUA_SECRET_KEY });
 
-const requireToken = (permission) => async (request, response, next) => {
+const requireToken = (...required) => async (request, response, next) => {
   const token = request.get('Authorization')?.replace(/^Bearer /i, '') ?? '';
   request.claims = await janua.verifyAccessToken(token);
-  if (!permission || (request.claims.org && (await janua.withToken(token).has(permission)))) return next();
-  response.status(403).json({ error: `You need the permission ${permission}` });
+  if (required.length === 0) return next();
+  const granted = await janua.withToken(token).loadPermissions();
+  if (request.claims.org && required.every((permission) => granted.has(permission))) return next();
+  response.status(403).json({ error: `You need the permission ${required.join(' and ')}` });
 };
 
 const app = express();

@@ -18,7 +18,8 @@ export function invite(janua, organizationId, email) {
 }
 
 export async function projectActions(janua) {
-  return { canRead: await janua.has('projects:read'), canDelete: await janua.has('projects:delete') };
+  const permissions = await janua.loadPermissions();
+  return { canRead: permissions.has('projects:read'), canDelete: permissions.has('projects:delete') };
 }
 
 export async function makeProjectManager(organizationId, userId) {

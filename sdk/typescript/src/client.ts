@@ -1,8 +1,15 @@
 import { type Body, type Input, type Operation, type Output, pathOf } from './api.js';
 import { claimsOf, covers } from './claims.js';
-import { isSessionEnd, JanuaError, unexpectedResponse } from './errors.js';
+import { JanuaError, unexpectedResponse } from './errors.js';
 import type { SessionTokens } from './generated/types.gen.js';
 import { type Jwk, KeyCache } from './keys.js';
+import {
+  assertOnePermission,
+  assertQuery,
+  type PermissionQuery,
+  PermissionSet,
+  requestPermissions,
+} from './permissions.js';
 import { type CompletedRedirect, type RedirectOptions, Redirects } from './redirect.js';
 import { AccessKeys } from './resources/access-keys.js';
 import { Admin } from './resources/admin.js';
@@ -40,12 +47,6 @@ export interface ClientOptions extends TransportOptions {
   storage?: SessionStorage;
   /** Holds a stream while `session.onChange` has listeners, which then receive a revocation at once. */
   watchSession?: boolean;
-}
-
-/** Subject of a permission check. By default it is the organization of the session. */
-export interface PermissionContext {
-  organizationId?: string;
-  resourceId?: string;
 }
 
 /** A client of the Janua API. */
@@ -149,41 +150,42 @@ export class JanuaClient {
   }
 
   /**
-   * True if the user has a permission. It reads the access token, and requests a check if the token has no
-   * `permissions`, or for a context. A client from `withToken` verifies its token first.
+   * True if the stored access token has a permission. It sends no request, and needs no `await`. It neither refreshes
+   * nor verifies the token, so use it only to show or hide parts of a page.
+   *
+   * @throws TypeError for an empty permission or a second argument, and if only `loadPermissions` has the result: for a
+   * token that omits its permissions, an asynchronous storage, or a client from `withToken`.
    */
-  async has(permission: string, context: PermissionContext = {}): Promise<boolean> {
-    const accessToken = await this.session.accessToken();
-    if (!accessToken) return false;
-    const claims = this.#hasForeignToken
-      ? await this.verifyAccessToken(accessToken, { allowRestricted: true })
-      : claimsOf({ accessToken });
-    return this.hasWith(claims, permission, context);
+  has(permission: string): boolean {
+    assertOnePermission(arguments);
+    const claims = this.#hasForeignToken ? undefined : this.session.peekClaims();
+    if (!claims || (claims.org && !claims.permissions)) {
+      throw new TypeError('The permissions are not loaded. Use (await client.loadPermissions()).has(permission)');
+    }
+    return covers(claims.permissions ?? [], permission);
   }
 
   /**
-   * Checks a permission with claims that are known to be those of this client's token.
-   * @internal
+   * Loads the user's permissions. It reads the access token, and sends a request if the token omits them, for another
+   * organization, or for resources. They are empty if nobody is signed in, or if the organization rejects the session.
+   *
+   * @throws TypeError for an undefined or empty id.
+   * @throws JanuaError with `invalid_token` or `session_expired` for a token from `withToken`, or with a common code.
    */
-  async hasWith(
-    claims: ReturnType<typeof claimsOf>,
-    permission: string,
-    context: PermissionContext = {},
-    options?: CallOptions,
-  ): Promise<boolean> {
-    const { organizationId = claims.org, resourceId } = context;
-    if (claims.permissions && organizationId === claims.org && !resourceId)
-      return covers(claims.permissions, permission);
-    try {
-      const check = { permissions: [permission], context: { organizationId, resourceId } };
-      return (await this.users.checkPermissions(claims.sub!, check, options)).results[0]?.granted === true;
-    } catch (error) {
-      if (!(error instanceof JanuaError)) throw error;
-      // A user of several organizations has selected none, or a rule of the organization rejects the session.
-      const hasNoOrganization = !organizationId && error.status === 400;
-      if (hasNoOrganization || [403, 404].includes(error.status) || isSessionEnd(error)) return false;
-      throw error;
-    }
+  loadPermissions(query: PermissionQuery = {}): Promise<PermissionSet> {
+    assertQuery(query);
+    return this.#loadPermissions(query);
+  }
+
+  async #loadPermissions(query: PermissionQuery): Promise<PermissionSet> {
+    const accessToken = await this.session.accessToken();
+    if (!accessToken) return new PermissionSet([], query.resourceIds);
+    const { sub, org, permissions } = this.#hasForeignToken
+      ? await this.verifyAccessToken(accessToken, { allowRestricted: true })
+      : claimsOf({ accessToken });
+    const { organizationId = org, resourceIds } = query;
+    if (permissions && organizationId === org && !resourceIds?.length) return new PermissionSet(permissions);
+    return requestPermissions(this, sub!, { organizationId, resourceIds });
   }
 
   /**

@@ -1,9 +1,10 @@
-export { type ClientOptions, JanuaClient, type PermissionContext } from './client.js';
+export { type ClientOptions, JanuaClient } from './client.js';
 export { type ErrorDetail, JanuaError } from './errors.js';
 export type { EventObjects, EventType, JanuaEvent } from './events.js';
 export type { ErrorCode } from './generated/operations.gen.js';
 export type * from './generated/types.gen.js';
 export type { List } from './list.js';
+export type { PermissionContext, PermissionQuery, PermissionSet } from './permissions.js';
 export type { CompletedRedirect, RedirectOptions } from './redirect.js';
 export type { Page, PageQuery } from './resources/auth.js';
 export type { SessionEnd } from './resources/sessions.js';

@@ -12,6 +12,7 @@ import { showSession } from './elements/index.js';
 import { JanuaError } from './errors.js';
 import type { Organization, Profile } from './generated/types.gen.js';
 import { arrivalOf } from './login.js';
+import { assertOnePermission } from './permissions.js';
 import { absolute, CALLBACK_PATH } from './redirect.js';
 import type { StoredSession } from './storage.js';
 import type { AccessTokenClaims } from './tokens.js';
@@ -154,12 +155,17 @@ export function useOrganization() {
   return { isLoaded: isLoaded && (!org || Boolean(value)), organization: value, roles, error, setActive };
 }
 
-/** True if the user has the permission, and `undefined` until that is known. A server must check it too. */
+/**
+ * True if the user has the permission, and `undefined` until that is known. A server must check it too.
+ *
+ * @throws TypeError for an empty permission, or a second argument.
+ */
 export function usePermission(permission: string): boolean | undefined {
+  assertOnePermission(arguments);
   const { client, isLoaded, session, claims } = useProvider();
-  const key = session && `${claims.sub} ${claims.org} ${permission}`;
-  const { value } = useLoaded(key, claims.jti, () => client.has(permission));
-  return isLoaded && !session ? false : value;
+  const key = session && `${claims.sub} ${claims.org}`;
+  const { value } = useLoaded(key, claims.jti, () => client.loadPermissions());
+  return isLoaded && !session ? false : value?.has(permission);
 }
 
 /** Renders its children for a user who is signed in. In them, `useUser` returns the user. */

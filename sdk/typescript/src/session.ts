@@ -46,6 +46,17 @@ export class CurrentSession {
     return toSession(await this.#storage.get());
   }
 
+  /**
+   * Returns the claims of the stored token at once, or `undefined` if the storage is asynchronous.
+   * @internal
+   */
+  peekClaims(): ReturnType<typeof claimsOf> | undefined {
+    const stored = this.#storage.get();
+    if (Object(stored).then) return void Promise.resolve(stored).catch(() => {});
+    const session = toSession(stored);
+    return session ? claimsOf(session) : {};
+  }
+
   /** Replaces the session. `undefined` removes it from the client, but does not revoke it. */
   async set(session: StoredSession | undefined): Promise<void> {
     await this.#storage.set(session);

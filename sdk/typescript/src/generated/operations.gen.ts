@@ -84,6 +84,8 @@ export interface Operations {
   'GET /auth/saml/{tenantId}/{connectionId}/metadata': { input: types.GetAuthSamlTenantIdConnectionIdMetadataData; output: types.GetAuthSamlTenantIdConnectionIdMetadataResponse };
   'GET /auth/sso/{connectionId}': { input: types.GetAuthSsoConnectionIdData; output: void };
   'GET /auth/tenant': { input: types.GetAuthOauthProvidersData; output: { success: boolean; data: { id: string } } };
+  'POST /sessions/check': { input: { path?: never; query?: never; body: { refreshToken: string; organizationId?: string } }; output: { success: boolean; data: { user: types.Profile; organization: { id: string; name: string; slug: string } | null; permissions: string[]; accessToken: string; expiresAt: string } } };
+  'POST /users/{userId}/permissions/list': { input: { path: { userId: string }; query?: never; body: { organizationId?: string; resourceIds?: string[] } }; output: { success: boolean; data: { permissions: string[]; resources: Record<string, string[]> } } };
   'GET /clients': { input: types.GetClientsData; output: types.GetClientsResponse };
   'GET /clients/{clientId}': { input: types.GetClientsClientIdData; output: types.GetClientsClientIdResponse };
   'GET /clients/{clientId}/grants': { input: types.GetClientsClientIdGrantsData; output: types.GetClientsClientIdGrantsResponse };
@@ -229,7 +231,7 @@ export interface Operations {
   'POST /auth/login/mfa/enroll': { input: types.PostAuthLoginMfaEnrollData; output: types.PostAuthLoginMfaEnrollResponse };
   'POST /auth/login/password': { input: types.PostAuthLoginPasswordData; output: types.PostAuthLoginPasswordResponse };
   'POST /auth/login/terms': { input: types.PostAuthLoginTermsData; output: types.PostAuthLoginTermsResponse };
-  'POST /auth/logout': { input: types.PostAuthLogoutData; output: types.PostAuthLogoutResponse };
+  'POST /auth/logout': { input: types.PostAuthLogoutData & { body?: { refreshKey?: string } }; output: types.PostAuthLogoutResponse };
   'POST /auth/magic-link/send': { input: types.PostAuthMagicLinkSendData; output: types.PostAuthMagicLinkSendResponse };
   'POST /auth/magic-link/verify': { input: types.PostAuthMagicLinkVerifyData; output: types.PostAuthMagicLinkVerifyResponse };
   'POST /auth/oauth/exchange': { input: types.PostAuthOauthExchangeData; output: types.PostAuthOauthExchangeResponse };

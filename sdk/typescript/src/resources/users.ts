@@ -318,4 +318,9 @@ export class Users extends Resource {
   checkPermissions(userId: string, check: Body<'POST /users/{userId}/permissions/check'>, options?: CallOptions) {
     return this.request('POST /users/{userId}/permissions/check', { path: { userId }, body: check }, options);
   }
+
+  /** Lists the permissions of a user in an organization, and the additional ones for up to 200 resources. */
+  listPermissions(userId: string, body: Body<'POST /users/{userId}/permissions/list'> = {}, options?: CallOptions) {
+    return this.request('POST /users/{userId}/permissions/list', { path: { userId }, body }, options);
+  }
 }
