@@ -1,6 +1,7 @@
 import { randomKey } from './base64.js';
 import { ServerClock } from './clock.js';
 import { JanuaError, readError, unexpectedResponse } from './errors.js';
+import { assertName } from './permissions.js';
 import { solve } from './proof.js';
 import { Deadline, sleep } from './timing.js';
 
@@ -9,6 +10,9 @@ const MAX_DELAY = 30_000;
 
 /** Maximum number of proofs of work for one request. */
 const MAX_PROOFS = 2;
+
+/** Runs a call for a visitor of the middleware, and may limit the wait for it. */
+export type Supervisor = <T>(send: () => Promise<T>) => Promise<T>;
 
 /** Options of all requests of a client. */
 export interface TransportOptions {
@@ -28,6 +32,8 @@ export interface TransportOptions {
   timeout?: number;
   /** Replacement for the global `fetch`. */
   fetch?: typeof fetch;
+  /** @internal */
+  supervisor?: Supervisor;
 }
 
 /** Options of one request. */
@@ -38,6 +44,8 @@ export interface CallOptions extends Partial<Pick<TransportOptions, 'organizatio
   headers?: Record<string, string>;
   /** Key under which the server executes a `POST` request only once; random by default. */
   idempotencyKey?: string;
+  /** @internal */
+  supervisor?: Supervisor;
 }
 
 /** A request before it is sent. */
@@ -86,9 +94,21 @@ export class Transport {
     call: CallOptions = {},
   ): Promise<T> {
     const options = { ...this.#options, ...call };
+    // Without the header, the request would act in another organization, or in the whole tenant.
+    if ('organizationId' in options) assertName(options.organizationId, 'organizationId');
+    const send = () => this.#repeat(request, read, options);
+    return options.supervisor ? options.supervisor(send) : send();
+  }
+
+  async #repeat<T>(
+    request: OutgoingRequest,
+    read: (response: Response) => Promise<T>,
+    options: TransportOptions & CallOptions,
+  ): Promise<T> {
     const init = { method: request.method, headers: headersOf(request, options), body: encode(request.body) };
     let wasInterrupted = false;
     let proofs = 0;
+    let timeout: JanuaError | undefined;
     for (let attempt = 0; ; attempt++) {
       const node = this.#node;
       try {
@@ -106,6 +126,11 @@ export class Transport {
           continue;
         }
 
+        // A visitor waits for each node at most once.
+        if (options.supervisor && isTimeout(error)) timeout = error;
+        const hasUntriedNode = attempt + 1 < this.#baseUrls.length;
+        if (timeout && !hasUntriedNode) throw error.status > 0 && error.status < 500 ? error : timeout;
+
         const delay = error.retryAfter ? error.retryAfter * 1000 : 250 * 2 ** attempt * (0.5 + Math.random());
         if (attempt >= (options.maxRetries ?? 4) || !isTemporary(error) || delay > MAX_DELAY) throw error;
 
@@ -117,7 +142,6 @@ export class Transport {
         wasInterrupted = true;
         // Another request may have changed the node already.
         if (node === this.#node) this.#node = (node + 1) % this.#baseUrls.length;
-        const hasUntriedNode = attempt + 1 < this.#baseUrls.length;
         if (!hasUntriedNode) await sleep(delay, options.signal);
       }
     }
@@ -142,6 +166,8 @@ export class Transport {
       }
       this.clock.observe(response);
       return await read(response);
+    } catch (cause) {
+      throw deadline?.signal.aborted ? new DOMException(`No response in ${timeout} ms`, 'TimeoutError') : cause;
     } finally {
       deadline?.clear();
     }
@@ -168,6 +194,11 @@ function encode(body: unknown): string | undefined {
 function toError(cause: unknown): JanuaError {
   if (cause instanceof JanuaError) return cause;
   return new JanuaError('The server does not respond', { code: 'connection_failed', cause });
+}
+
+/** True if a request has exceeded its own time limit, or that of a proxy. */
+export function isTimeout(error: unknown): boolean {
+  return error instanceof JanuaError && (error.status === 504 || Object(error.cause).name === 'TimeoutError');
 }
 
 /** True if the same request can succeed later. The server executes it once, even if an earlier response was lost. */

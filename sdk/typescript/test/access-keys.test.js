@@ -16,18 +16,18 @@ test('the middleware accepts an access key as a bearer token', async (context) =
   const { organizations, accessKeys } = auth.client;
   const { id } = await organizations.create({ name: 'Acme', settings: { allowedIpRanges: ['192.0.2.0/24'] } });
   const { id: keyId, key } = await accessKeys.organizations.create(id, { name: 'CI', role: 'viewer' });
-  const send = (key, permission, clientAddress = '::ffff:192.0.2.1') =>
+  const send = (key, permissions = [], clientAddress = '::ffff:192.0.2.1') =>
     auth.middleware(
-      async (_, visitor) => (await visitor.guard(permission)) ?? Response.json(visitor.accessKey),
+      async (_, visitor) => (await visitor.guard(...permissions)) ?? Response.json(visitor.accessKey),
       () => ({ clientAddress }),
     )(new Request(appUrl, { headers: { Authorization: `Bearer ${key}`, Accept: 'text/html' } }));
 
-  const accepted = await send(key, 'content:read');
+  const accepted = await send(key, ['content:read']);
   assert.equal(accepted.headers.get('Cache-Control'), 'private, no-store');
   assert.equal((await accepted.json()).organizationId, id);
-  assert.equal((await send(key, 'content:write')).status, 403);
+  assert.equal((await send(key, ['content:read', 'content:write'])).status, 403);
   assert.equal((await send(key)).status, 403);
-  assert.equal((await send(key, 'content:read', '198.51.100.1')).status, 401);
+  assert.equal((await send(key, ['content:read'], '198.51.100.1')).status, 401);
   await accessKeys.organizations.revoke(id, keyId);
   assert.equal((await send(key)).status, 401);
 
@@ -47,10 +47,10 @@ test('only a personal key without an organization passes a guard without a permi
     permissions: ['content:read'],
   });
   const ofOrganization = await accessKeys.organizations.create(id, { name: 'CI', role: 'viewer' });
-  const statusOf = async ({ key }, allowAccessKeys, permission) => {
+  const statusOf = async ({ key }, allowAccessKeys, ...permissions) => {
     const request = new Request(appUrl, { headers: { Authorization: `Bearer ${key}` } });
     const visitor = await createAuth({ ...settings, allowAccessKeys }).authenticate(request);
-    return (await visitor.guard(permission))?.status ?? 200;
+    return (await visitor.guard(...permissions))?.status ?? 200;
   };
   assert.equal(await statusOf(personal, true), 200);
   assert.equal(await statusOf(personal, false), 403);

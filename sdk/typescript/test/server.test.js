@@ -2,12 +2,15 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { inspect } from 'node:util';
 
 import { createAuth } from '@janua/sdk/server';
 
 import { Agent } from './support/agent.js';
+import { until } from './support/applications.js';
 import { baseUrl, createTenant, operator } from './support/node.js';
 
+const DAY = 86_400_000;
 const appUrl = 'https://app.example.com';
 const tenant = await createTenant({ redirectUrls: [`${appUrl}/auth/callback`] });
 const settings = { baseUrl, apiKey: tenant.secretKey, tenantId: tenant.id, appUrl, cookieSecret: 'x'.repeat(32) };
@@ -49,13 +52,15 @@ test('a demoted or removed member keeps a right at most for the check interval',
   const { agent, visit, organizations, id, userId } = await signedInAdmin();
   await organizations.members.updateRole(id, userId, { role: 'viewer' });
   const admin = await visit();
-  assert.ok(await admin.has('members:write'));
+  assert.ok(admin.has('members:write'));
   context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
   const viewer = await visit();
-  assert.deepEqual([viewer.claims.roles, viewer.claims.exp], [['viewer'], admin.claims.exp]);
+  assert.deepEqual(viewer.claims.roles, ['viewer']);
+  assert.doesNotMatch(viewer.headers.get('Set-Cookie'), /\.refresh-/);
   assert.equal((await viewer.guard('members:write')).status, 403);
 
   await organizations.members.remove(id, userId);
+  context.mock.timers.tick(60_000);
   const { user, organization, claims } = await visit();
   assert.deepEqual([user.id, organization, claims.org], [userId, undefined, undefined]);
   assert.deepEqual(JSON.parse((await agent.request(`${appUrl}/auth/session`)).text).permissions, []);
@@ -80,7 +85,7 @@ test("a check judges the visitor's IP address, and a page of Next.js keeps the r
   await organizations.update(id, { settings: { allowedIpRanges: ['203.0.113.0/24'] } });
   const [inside, outside] = await Promise.all([visit('203.0.113.7'), visit('198.51.100.7')]);
   assert.deepEqual([inside.organization.id, outside.organization], [id, undefined]);
-  const mayRead = (visitor) => visitor.has('members:read', { organizationId: id, resourceId: 'a' });
+  const mayRead = async (visitor) => !(await visitor.guard('members:read', { organizationId: id, resourceId: 'a' }));
   assert.deepEqual([await mayRead(inside), await mayRead(outside)], [true, false]);
 
   const next = () => Object.assign(new Response(null, { headers: { 'x-middleware-next': '1' } }), { cookies: {} });
@@ -123,7 +128,7 @@ test('a copy of the cookie ends with the logout', async () => {
 
 test('a cookie is valid only under its own name and base path', async () => {
   const { agent } = await signedIn({ cookieName: 'shop' });
-  const value = agent.cookies.get('__Host-shop.session.0');
+  const cookies = [...agent.cookies].map((pair) => pair.join('=')).join('; ');
   for (const [cookieName, basePath, status] of [
     ['shop', '/auth', 200],
     ['admin', '/auth', 401],
@@ -131,7 +136,7 @@ test('a cookie is valid only under its own name and base path', async () => {
   ]) {
     const auth = createAuth({ ...settings, cookieName, basePath });
     const handler = auth.middleware(async (_, visitor) => (await visitor.guard()) ?? new Response());
-    const headers = { Cookie: `__Host-${cookieName}.session.0=${value}` };
+    const headers = { Cookie: cookies.replaceAll('__Host-shop.', `__Host-${cookieName}.`) };
     assert.equal((await handler(new Request(appUrl, { headers }))).status, status);
   }
 });
@@ -177,14 +182,83 @@ test('a visitor at a rate limit does not wait', async (context) => {
   assert.equal(switches, 1);
 });
 
-test('parallel requests share one refresh after the signing keys were revoked', async () => {
+test('a session receives a valid token after the signing keys were revoked', async () => {
+  const { visit, userId } = await signedInAdmin({ checkInterval: 0 });
+  await operator.admin.tenants.revokeSigningKeys(tenant.id);
+  assert.equal((await (await visit()).client.users.me.get()).id, userId);
+});
+
+test('parallel requests share one refresh', async (context) => {
   let refreshes = 0;
   const countingFetch = (url, init) => ((refreshes += url.endsWith('/refresh')), fetch(url, init));
-  const { open } = await signedIn({ checkInterval: 0, fetch: countingFetch });
-  await operator.admin.tenants.revokeSigningKeys(tenant.id);
+  const { open } = await signedIn({ fetch: countingFetch });
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() + DAY });
   const responses = await Promise.all(Array.from({ length: 10 }, () => open()));
   assert.ok(responses.every(({ status }) => status === 200));
   assert.ok(refreshes >= 1 && refreshes < 10);
+});
+
+test('a late response does not restore a replaced refresh token', async (context) => {
+  const { agent, open } = await signedIn();
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() + DAY });
+  const late = await open();
+  context.mock.timers.tick(DAY);
+  await open();
+  const credentials = () => agent.names('refresh').map((name) => agent.cookies.get(name));
+  const newest = credentials();
+  agent.store(late.cookies);
+  assert.deepEqual([(await open()).status, credentials()], [200, newest]);
+});
+
+test('a response with large headers omits the rights, and cookies of 0.2.0 are deleted', async () => {
+  const { auth, agent, open } = await signedIn({ checkInterval: 0 });
+  agent.cookies.set('__Host-janua-app.session.0', '1.AAAA');
+  assert.match((await open()).cookies.join(), /session\.0=;.*rights=/);
+  agent.send = auth.middleware(() => Response.redirect(`${appUrl}/${'a'.repeat(3000)}`));
+  assert.deepEqual((await open()).cookies, []);
+});
+
+test('the headers of a foreign change or WebSocket have no user, and those of a foreign link do', async () => {
+  const { auth, headers, userId } = await signedInAdmin();
+  const withCookie = (others) => new Headers({ Cookie: headers.get('Cookie'), ...others });
+  const userOf = async (source) => (await auth.authenticate(source)).user?.id;
+  const Origin = 'https://blog.example.com';
+  assert.equal(await userOf(withCookie({ Origin })), undefined);
+  assert.equal(await userOf(new Request(appUrl, { headers: withCookie({ Origin, Upgrade: 'websocket' }) })), undefined);
+  assert.equal(await userOf(withCookie({ 'Sec-Fetch-Site': 'cross-site' })), userId);
+  assert.equal(await userOf(withCookie({ Origin: appUrl })), userId);
+});
+
+test('a slip in a check is an error, and the client of a visitor has no rights of the key', async () => {
+  const visitor = await (await signedInAdmin()).visit();
+  assert.throws(() => visitor.has('members:read', { resourceId: 'a' }), /loadPermissions/);
+  for (const last of [undefined, '', ['billing:read'], { organizationId: undefined }, { resource: 'a' }]) {
+    await assert.rejects(visitor.guard('members:read', last), TypeError);
+  }
+  await assert.rejects(visitor.client.request('GET /api-keys', {}), { status: 403 });
+  assert.doesNotMatch(inspect([visitor, visitor.client], { depth: 4 }), /jsk_/);
+});
+
+test('an outage does not extend rights to another IP address', async (context) => {
+  let isDown = false;
+  const failingFetch = async (url, init) => (isDown ? new Response(null, { status: 502 }) : fetch(url, init));
+  const { visit, id } = await signedInAdmin({ fetch: failingFetch });
+  await visit('10.1.2.3');
+  isDown = true;
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
+  assert.equal((await visit('10.1.2.3')).organization.id, id);
+  assert.equal((await visit('10.2.2.3')).error.status, 502);
+});
+
+test('after a timeout, a slow response of Janua ends the short waits', async () => {
+  let send = fetch;
+  const { visit, userId } = await signedInAdmin({ checkInterval: 0, fetch: (url, init) => send(url, init) });
+  send = async () => new Response(null, { status: 504 });
+  const visitor = await visit();
+  send = (url, init) => sleep(800).then(() => fetch(url, init));
+  const load = () => visitor.client.users.me.get();
+  await assert.rejects(load(), { code: 'connection_failed' });
+  await until(async () => (await load().catch(() => {}))?.id === userId);
 });
 
 test('no cache shares a page or a cookie, and a serialized visitor has no token', async (context) => {
@@ -219,22 +293,23 @@ test('the cookie of an application has its port', async () => {
   assert.deepEqual(await Promise.all(names), ['janua-app-4100', '__Host-janua-app']);
 });
 
-test('a guard refreshes at most every ten seconds, also if that fails, and updates the claims', async (context) => {
-  let [refreshes, isDown] = [0, true];
+test('a guard checks again at most every ten seconds, also if that fails, and updates the claims', async (context) => {
+  let [checks, isDown] = [0, false];
   const countingFetch = async (url, init) =>
-    url.endsWith('/refresh') && ++refreshes && isDown ? new Response(null, { status: 502 }) : fetch(url, init);
+    url.endsWith('/sessions/check') && ++checks && isDown ? new Response(null, { status: 502 }) : fetch(url, init);
   const { auth, agent, open } = await signedIn({ fetch: countingFetch, maxRetries: 0 });
   const ownerId = JSON.parse((await open()).text).user.id;
   const { id } = await auth.client.organizations.create({ name: 'Acme', ownerId });
   agent.send = auth.middleware(
     async (_, visitor) => (await visitor.guard('billing:read')) ?? new Response(visitor.claims.org),
   );
+  [checks, isDown] = [0, true];
   assert.equal((await open()).status, 403);
   isDown = false;
-  assert.deepEqual([(await open()).status, refreshes], [403, 1]);
+  assert.deepEqual([(await open()).status, checks], [403, 1]);
   context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 10_000 });
   const { text, cookies } = await open();
-  assert.deepEqual([text, refreshes, cookies.length], [id, 2, 1]);
+  assert.deepEqual([text, checks, cookies.length], [id, 2, 2]);
 });
 
 test('an invalid option is named', () => {

@@ -40,6 +40,8 @@ export interface PageQuery {
   application?: string;
   /** Organization of the login: an id, a slug or `none`. By default a member of several chooses one. */
   organization?: string;
+  /** Shows the choice of the organization also to a member of only one. */
+  prompt?: 'select_organization';
   /** Opaque value that is returned to `redirectUri` with the code. */
   state?: string;
   /** PKCE code challenge for the exchange of the code (RFC 7636). */

@@ -1,3 +1,4 @@
+import type { Body } from '../api.js';
 import { isSessionEnd } from '../errors.js';
 import { readMessages } from '../streams.js';
 import type { CallOptions } from '../transport.js';
@@ -30,6 +31,11 @@ export class Sessions extends Resource {
    */
   current(options?: CallOptions) {
     return this.request('GET /sessions/current', {}, options);
+  }
+
+  /** Returns the present rights of a refresh token's session, and leaves that token valid. Requires a secret key. */
+  check(body: Body<'POST /sessions/check'>, options?: CallOptions) {
+    return this.request('POST /sessions/check', { body }, options);
   }
 
   /**

@@ -1,6 +1,10 @@
 import { decodeBase64, encodeBase64 } from '../base64.js';
 
 const SALT_BYTES = 16;
+
+/** Bytes from which a value is compressed. */
+const MIN_COMPRESSED_SIZE = 512;
+
 const encoder = new TextEncoder();
 
 /**
@@ -18,9 +22,9 @@ export class Cipher {
     this.#context = context;
   }
 
-  async encrypt(name: string, value: unknown): Promise<string> {
+  async encrypt(name: string, value: object): Promise<string> {
     const salt = crypto.getRandomValues(new Uint8Array(SALT_BYTES));
-    const text = await this.#run('encrypt', this.#secrets[0]!, salt, name, encoder.encode(JSON.stringify(value)));
+    const text = await this.#run('encrypt', this.#secrets[0]!, salt, name, await serialize(value));
     return encodeBase64(new Uint8Array([...salt, ...new Uint8Array(text)]));
   }
 
@@ -30,7 +34,7 @@ export class Cipher {
       try {
         const bytes = decodeBase64(text);
         const value = await this.#run('decrypt', secret, bytes.slice(0, SALT_BYTES), name, bytes.slice(SALT_BYTES));
-        return JSON.parse(new TextDecoder().decode(value));
+        return await deserialize(new Uint8Array(value));
       } catch {
         // The next secret may match.
       }
@@ -46,4 +50,29 @@ export class Cipher {
     ]);
     return crypto.subtle[operation]({ name: 'AES-GCM', iv: new Uint8Array(12) }, key, data);
   }
+}
+
+/**
+ * Returns JSON, which is deflated if it is long.
+ *
+ * Invariant: the length reveals no refresh token (CRIME). Its cookie contains no text that somebody else chooses.
+ */
+async function serialize(value: object): Promise<BufferSource> {
+  const json = encoder.encode(JSON.stringify(value));
+  if (json.length < MIN_COMPRESSED_SIZE) return json;
+  try {
+    return await pipe(json, new CompressionStream('deflate')).arrayBuffer();
+  } catch {
+    // The Edge runtime of Next.js has no compression.
+    return json;
+  }
+}
+
+function deserialize(bytes: Uint8Array<ArrayBuffer>): unknown {
+  const isJson = bytes[0] === '{'.charCodeAt(0);
+  return isJson ? JSON.parse(new TextDecoder().decode(bytes)) : pipe(bytes, new DecompressionStream('deflate')).json();
+}
+
+function pipe(bytes: BufferSource, transform: GenericTransformStream): Response {
+  return new Response(new Response(bytes).body!.pipeThrough(transform));
 }

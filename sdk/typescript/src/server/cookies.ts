@@ -1,20 +1,16 @@
 import { Cipher } from './cipher.js';
 import type { Settings } from './settings.js';
 
-/** Length of a part of a value. With name and attributes, a cookie stays below the 4,096 bytes that browsers store. */
-const PART_LENGTH = 3800;
+/** Cookies of version 0.2.0 that one response deletes. More could exceed a proxy's limit for headers. */
+const MAX_LEGACY_DELETIONS = 8;
 
-/**
- * The encrypted cookies of one request, and their changes for the response.
- *
- * A value has the cookies `NAME.0`, `NAME.1` and so on. The first one starts with the number of parts, so a part that
- * remains from a longer value does no harm.
- */
+/** The encrypted cookies of one request, and their changes for the response. */
 export class Cookies {
   /** Headers for the response. */
   readonly headers = new Headers();
-  readonly #received = new Map<string, string>();
-  /** `Set-Cookie` of each part. A part that changes twice is sent once. */
+  /** The encrypted values that the browser has after the response. */
+  readonly #values = new Map<string, string>();
+  /** `Set-Cookie` of each name. A cookie that changes twice is sent once. */
   readonly #changes = new Map<string, string>();
   readonly #cipher: Cipher;
   readonly #prefix: string;
@@ -25,42 +21,45 @@ export class Cookies {
     // A browser accepts a cookie with `__Host-` only from this host, so another subdomain cannot plant its session.
     this.#prefix = `${isSecure ? '__Host-' : ''}${cookieName}.`;
     this.#attributes = `Path=/; HttpOnly; SameSite=Lax${isSecure ? '; Secure' : ''}`;
-    this.#cipher = new Cipher(secrets, `janua cookie 1 ${origin}${basePath} ${client.tenantId} ${cookieName}`);
+    this.#cipher = new Cipher(secrets, `janua cookie 2 ${origin}${basePath} ${client.tenantId} ${cookieName}`);
     for (const pair of header?.split(';') ?? []) {
       // Only spaces are removed: other white space before `__Host-` evades the browser's rule for that prefix.
       const [, name, value] = pair.match(/^ *([\w.-]+)=([\w.-]*) *$/) ?? [];
-      if (name?.startsWith(this.#prefix)) this.#received.set(name.slice(this.#prefix.length), value!);
+      if (name?.startsWith(this.#prefix)) this.#values.set(name.slice(this.#prefix.length), value!);
     }
+    const legacyNames = this.names('').filter((name) => /\.\d$/.test(name));
+    for (const name of legacyNames.slice(0, MAX_LEGACY_DELETIONS)) this.delete(name);
   }
 
-  /** Returns the names of the received values, oldest first. */
-  names(): string[] {
-    return [...this.#received.keys()].filter((part) => part.endsWith('.0')).map((part) => part.slice(0, -2));
+  /** Returns the names that start with a text. */
+  names(start: string): string[] {
+    return [...this.#values.keys()].filter((name) => name.startsWith(start));
   }
 
-  async get(name: string): Promise<unknown> {
-    const [, count, first] = this.#received.get(`${name}.0`)?.match(/^(\d)\.(.+)/) ?? [];
-    if (!first) return undefined;
-    const rest = Array.from({ length: Number(count) - 1 }, (_, index) => this.#received.get(`${name}.${index + 1}`));
-    return this.#cipher.decrypt(name, first + rest.join(''));
+  /** Returns the bytes that a cookie takes in the header `Cookie`. */
+  sizeOf(name: string, text = this.#values.get(name) ?? ''): number {
+    return `${this.#prefix}${name}=${text}; `.length;
   }
 
-  async set(name: string, value: unknown, maxAge: number): Promise<void> {
-    const parts = (await this.#cipher.encrypt(name, value)).match(new RegExp(`.{1,${PART_LENGTH}}`, 'g'))!;
-    parts[0] = `${parts.length}.${parts[0]}`;
-    parts.forEach((part, index) => this.#write(`${name}.${index}`, part, maxAge));
-    this.delete(name, parts.length);
+  async get<T>(name: string): Promise<T | undefined> {
+    const text = this.#values.get(name);
+    return text ? ((await this.#cipher.decrypt(name, text)) as T | undefined) : undefined;
   }
 
-  /** Deletes the received parts of a value, from an index on. */
-  delete(name: string, start = 0): void {
-    for (let index = start; index < 10; index++) {
-      if (this.#received.has(`${name}.${index}`)) this.#write(`${name}.${index}`, '', 0);
-    }
+  /** Sets a cookie for `maxAge` seconds. If it would exceed `maxSize`, it deletes the cookie instead. */
+  async set(name: string, value: object, maxAge: number, maxSize = Infinity): Promise<void> {
+    const text = await this.#cipher.encrypt(name, value);
+    if (this.sizeOf(name, text) > maxSize) return this.delete(name);
+    this.#values.set(name, text);
+    this.#write(name, text, maxAge);
   }
 
-  #write(part: string, value: string, maxAge: number): void {
-    this.#changes.set(part, `${this.#prefix}${part}=${value}; Max-Age=${maxAge}; ${this.#attributes}`);
+  delete(name: string): void {
+    if (this.#values.delete(name)) this.#write(name, '', 0);
+  }
+
+  #write(name: string, text: string, maxAge: number): void {
+    this.#changes.set(name, `${this.#prefix}${name}=${text}; Max-Age=${maxAge}; ${this.#attributes}`);
     this.headers.delete('Set-Cookie');
     for (const line of this.#changes.values()) this.headers.append('Set-Cookie', line);
     this.forbidCaching();

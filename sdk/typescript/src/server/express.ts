@@ -1,5 +1,8 @@
 /** Middleware for Express 4 and 5. It needs no package of Express. */
+import { assertName } from '../permissions.js';
 import { createAuth, JanuaAuth } from './auth.js';
+import { isCacheHeader } from './responses.js';
+import { fitCookies } from './session-cookies.js';
 import type { AuthOptions } from './settings.js';
 import type { Visitor } from './visitor.js';
 
@@ -24,13 +27,19 @@ interface ExpressResponse {
   statusCode: number;
   append(name: string, value: string): unknown;
   setHeader(name: string, value: string): unknown;
+  getHeaders(): Record<string, unknown>;
+  removeHeader(name: string): unknown;
   writeHead(...parameters: never[]): unknown;
   end(body: string): unknown;
 }
 
 type Middleware = (request: ExpressRequest, response: ExpressResponse, next: (error?: unknown) => void) => void;
 
-/** Serves the routes below `/auth`, and sets `request.visitor`. Behind a proxy, set `trust proxy` of Express. */
+/**
+ * Serves the routes below `/auth`, and sets `request.visitor`. Behind a proxy, set `trust proxy` of Express.
+ *
+ * @throws TypeError for a missing or invalid option.
+ */
 export function januaMiddleware(options?: AuthOptions | JanuaAuth): Middleware {
   const auth = options instanceof JanuaAuth ? options : createAuth(options);
   return middleware(async (request, response) => {
@@ -46,11 +55,17 @@ export function januaMiddleware(options?: AuthOptions | JanuaAuth): Middleware {
   });
 }
 
-/** Admits signed-in users. With a permission, it admits the users and access keys that have it. */
-export function requireAuth(permission?: string): Middleware {
+/**
+ * Admits signed-in users. With permissions, it admits the users and access keys that have all of them. Other requests
+ * receive the response of `visitor.guard`.
+ *
+ * @throws TypeError for an undefined or empty permission.
+ */
+export function requireAuth(...permissions: string[]): Middleware {
+  for (const permission of permissions) assertName(permission, 'A permission');
   return middleware(async ({ visitor }) => {
     if (!visitor) throw new Error('requireAuth needs app.use(januaMiddleware()) before it');
-    return visitor.guard(permission);
+    return visitor.guard(...permissions);
   });
 }
 
@@ -60,7 +75,7 @@ function middleware(step: (request: ExpressRequest, response: ExpressResponse) =
     const send = async (result: Response | undefined) => {
       if (!result) return next();
       response.statusCode = result.status;
-      copyHeaders(result.headers, response);
+      addHeaders(result.headers, response);
       response.end(await result.text());
     };
     step(request, response).then(send).catch(next);
@@ -68,28 +83,39 @@ function middleware(step: (request: ExpressRequest, response: ExpressResponse) =
   return run;
 }
 
-function copyHeaders(headers: Headers, response: ExpressResponse): void {
-  for (const [name, value] of headers) {
-    if (name === 'set-cookie' || name === 'vary') response.append(name, value);
+/** Adds headers. The cookies follow when the response starts, because a guard may change them. */
+function addHeaders(headers: Headers, response: ExpressResponse): void {
+  for (const [name, value] of headers) if (name !== 'set-cookie' && name !== 'vary') response.setHeader(name, value);
+  if (!headers.has('Vary')) return;
+  response.append('Vary', 'Cookie');
+  const writeHead = response.writeHead.bind(response) as (status: number, ...reason: unknown[]) => unknown;
+  response.writeHead = (status: number, ...rest: unknown[]) => {
+    // Headers among the arguments would replace those that follow here.
+    setAll(rest.find((one) => one && typeof one === 'object') ?? {}, response);
+    if (!/\bcookie\b/i.test(String(response.getHeaders().vary))) response.append('Vary', 'Cookie');
+    const cookies = fitCookies(headers.getSetCookie(), Object.entries(response.getHeaders()));
+    for (const cookie of cookies) response.append('Set-Cookie', cookie);
+    if (cookies.length > 0) forbidCaching(response);
+    return writeHead(status, ...rest.filter((one) => typeof one === 'string'));
+  };
+}
+
+/** Sets the headers of `writeHead`: an object, a list of pairs, or a list in which names and values alternate. */
+function setAll(headers: object, response: ExpressResponse): void {
+  const entries = Array.isArray(headers) ? headers : Object.entries(headers);
+  const list = Array.isArray(entries[0]) ? entries.flat() : entries;
+  for (let index = 0; index < list.length; index += 2) response.removeHeader(list[index]);
+  for (let index = 0; index < list.length; index += 2) {
+    const [name, value] = list.slice(index);
+    if (name.toLowerCase() in response.getHeaders()) response.append(name, value);
     else response.setHeader(name, value);
   }
 }
 
-/**
- * Adds the headers of a visitor. The cookies follow when the response starts, because a guard may change them. They
- * restore `Cache-Control`, because a handler may have allowed shared caches.
- */
-function addHeaders(headers: Headers, response: ExpressResponse): void {
-  const caching = headers.get('Cache-Control');
-  if (!caching) return;
-  response.setHeader('Cache-Control', caching);
-  response.append('Vary', 'Cookie');
-  const writeHead = response.writeHead.bind(response);
-  response.writeHead = (...parameters) => {
-    for (const cookie of headers.getSetCookie()) {
-      response.append('Set-Cookie', cookie);
-      response.setHeader('Cache-Control', caching);
-    }
-    return writeHead(...parameters);
-  };
+function forbidCaching(response: ExpressResponse): void {
+  for (const name of Object.keys(response.getHeaders())) if (isCacheHeader(name)) response.removeHeader(name);
+  const setHeader = response.setHeader.bind(response);
+  setHeader('Cache-Control', 'private, no-store');
+  // An earlier middleware may wrap `writeHead` too, and set its headers after this function.
+  response.setHeader = (name, value) => (isCacheHeader(name) ? response : setHeader(name, value));
 }

@@ -1,4 +1,5 @@
 export type { OrganizationName, SessionUser, SessionView } from '../elements/source.js';
+export type { PermissionContext, PermissionQuery, PermissionSet } from '../permissions.js';
 export type { VerifiedAccessKey } from '../resources/access-keys.js';
 export { type AuthenticateOptions, createAuth, type JanuaAuth } from './auth.js';
 export type { AuthOptions } from './settings.js';

@@ -1,7 +1,6 @@
 import { JanuaError } from '../errors.js';
-
-/** The parts of a `Request` that the login reads. It never reads a body. */
-export type RequestHead = Pick<Request, 'method' | 'url'> & { headers: Pick<Headers, 'get'> };
+import { acceptsPage, type RequestHead } from './requests.js';
+import { fitCookies } from './session-cookies.js';
 
 export function redirect(location: string): Response {
   return new Response(null, { status: 303, headers: { Location: location, 'Cache-Control': 'private, no-store' } });
@@ -44,23 +43,13 @@ export function failure(request: RequestHead, error: unknown): Response {
   return response;
 }
 
-export function acceptsPage({ headers }: RequestHead): boolean {
-  return headers.get('Accept')?.includes('text/html') ?? false;
-}
-
-export function isRead({ method }: RequestHead): boolean {
-  return ['GET', 'HEAD', 'OPTIONS'].includes(method);
-}
-
-/**
- * Rejects a change that a page of another origin requests (CSRF). `SameSite` alone would admit other subdomains.
- * Browsers send one of the two headers with each such request.
- */
-export function rejectCrossOrigin(request: RequestHead, origin: string): Response | undefined {
-  const site = request.headers.get('Sec-Fetch-Site');
-  const isOwn = site ? ['same-origin', 'none'].includes(site) : (request.headers.get('Origin') ?? origin) === origin;
-  if (isOwn || isRead(request)) return undefined;
+export function rejectForeignChange(request: RequestHead): Response {
   return reject(request, 403, 'cross_origin_request', 'This request must come from a page of the application.');
+}
+
+/** True if a header can allow a browser, a proxy or a CDN to store a response. */
+export function isCacheHeader(name: string): boolean {
+  return /^((.+-)?cache-control|(surrogate|edge)-control|(x-accel-)?expires)$/i.test(name);
 }
 
 /** Adds cookies to a response. A response with cookies is never cached; others keep their own `Cache-Control`. */
@@ -69,9 +58,12 @@ export function withHeaders(response: Response, headers: Headers): Response {
   if (!caching) return response;
   // The headers of a redirect and of a fetched response are immutable.
   const copy = new Response(response.body, response);
-  const cookies = headers.getSetCookie();
+  // Next.js consumes its own headers before the response leaves.
+  const sent = [...copy.headers].filter(([name]) => !name.startsWith('x-middleware-'));
+  const cookies = fitCookies(headers.getSetCookie(), sent);
+  for (const [name] of sent) if (cookies.length > 0 && isCacheHeader(name)) copy.headers.delete(name);
   for (const cookie of cookies) copy.headers.append('Set-Cookie', cookie);
   copy.headers.append('Vary', 'Cookie');
-  if (cookies.length > 0 || !copy.headers.has('Cache-Control')) copy.headers.set('Cache-Control', caching);
+  if (!copy.headers.has('Cache-Control')) copy.headers.set('Cache-Control', caching);
   return copy;
 }

@@ -3,24 +3,17 @@ import { claimsOf, refreshTime } from '../claims.js';
 import { JanuaClient } from '../client.js';
 import type { OrganizationName, SessionUser } from '../elements/source.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
+import type { SessionTokens } from '../generated/types.gen.js';
 import { memoryStorage } from '../storage.js';
 import { restrictedSession } from '../tokens.js';
 import type { CallOptions } from '../transport.js';
+import { Breaker } from './breaker.js';
+import { BoundedCache } from './cache.js';
+import type { Rights } from './session-cookies.js';
 import type { Settings } from './settings.js';
 
-/** Content of the session cookie. */
-export interface CookieSession extends Tokens {
-  user: SessionUser;
-  /** The organization that the access token names. */
-  organization?: OrganizationName;
-  /** Start of the last check at Janua. */
-  checkedAt: number;
-  /** Time of the last refresh. It is absent after the login. */
-  refreshedAt?: number;
-}
-
-interface Tokens {
-  accessToken: string;
+/** The result of a login or refresh. */
+export interface Tokens {
   refreshToken: string;
   /**
    * `Idempotency-Key` of the next refresh. It is in the cookie from the start, so all requests and processes send the
@@ -31,41 +24,85 @@ interface Tokens {
   refreshAt: number;
 }
 
+/** The result of a check at Janua. Its times are by the clock of this server. */
+export interface Check {
+  user: SessionUser;
+  organization?: OrganizationName;
+  accessToken: string;
+  /** The permissions in the organization, if the token omits them. */
+  permissions?: string[];
+  /** The IP address that the rules of the organization have judged. */
+  ipAddress?: string;
+  /** Start of the check. */
+  checkedAt: number;
+  /** Expiry of the access token. */
+  expiresAt: number;
+}
+
+/** The request of a visitor, for which the middleware calls Janua. */
+export interface Caller {
+  ipAddress?: string;
+  supervisors: ReturnType<Breaker['createSupervisors']>;
+}
+
 /** Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help. */
 const NEEDS_LOGIN = ['account_suspended', 'mfa_required', 'reauthentication_required', 'sso_required'];
 
-/** Milliseconds after a refresh in which no early one follows. Requests with the previous cookie end meanwhile. */
-const EARLY_REFRESH_INTERVAL = 10_000;
+const MAX_CACHED_SESSIONS = 2000;
+const VISITOR_ADDRESS = 'X-Janua-Visitor-Address';
 
-/**
- * Requests to Janua about the sessions of visitors.
- *
- * Invariant: this object stores no session. Requests share only the running renewal for the same tokens and IP
- * address.
- */
+/** Calls to Janua about the sessions of visitors, and the state that the requests of a process share. */
 export class Sessions {
   /** Client with the secret key. It keeps no session. */
   readonly server: JanuaClient;
+  readonly breaker = new Breaker();
+  /** The last rights of each session, by its id. A lost entry costs at most one check. */
+  readonly cache = new BoundedCache<Rights>(MAX_CACHED_SESSIONS);
+  /** The option `checkInterval` in milliseconds. */
+  readonly checkInterval: number;
   readonly #settings: Settings;
-  readonly #renewals = new Map<string, Promise<CookieSession | undefined>>();
+  readonly #running = new Map<string, { startedAt: number; result: Promise<unknown> }>();
 
   constructor(settings: Settings) {
     this.#settings = settings;
+    this.checkInterval = settings.checkInterval * 1000;
     const storage = { get: () => undefined, set: () => {} };
     this.server = new JanuaClient({ ...settings.client, apiKey: settings.apiKey, storage });
   }
 
-  /** Returns a client that acts as a user. Without the secret key, it has the user's rights and rate limit. */
-  clientOf(accessToken?: string): JanuaClient {
-    const storage = memoryStorage(accessToken ? { accessToken } : undefined);
-    return new JanuaClient({ ...this.#settings.client, baseUrl: this.server.baseUrls, storage });
+  /**
+   * Returns a client with the rights and the rate limit of a visitor. The secret key only selects the tenant, and
+   * entitles the client to state the visitor's IP address.
+   */
+  clientOf(
+    { ipAddress, supervisors }: Caller,
+    purpose: keyof Caller['supervisors'],
+    { accessToken, organizationId }: { accessToken?: string; organizationId?: string },
+  ): JanuaClient {
+    const { client, apiKey } = this.#settings;
+    return new JanuaClient({
+      ...client,
+      ...(organizationId && { organizationId }),
+      baseUrl: this.server.baseUrls,
+      storage: memoryStorage(accessToken ? { accessToken } : undefined),
+      supervisor: supervisors[purpose],
+      fetch: (url, init) => {
+        const headers = new Headers(init?.headers);
+        headers.set('X-Janua-Application-Key', apiKey);
+        if (ipAddress) headers.set(VISITOR_ADDRESS, ipAddress);
+        return (client.fetch ?? fetch)(url, { ...init, headers });
+      },
+    });
   }
 
   /** Exchanges the code of a login. */
-  async start(code: string, codeVerifier: string, options: CallOptions): Promise<CookieSession> {
+  async exchange(code: string, codeVerifier: string, caller: Caller): Promise<{ tokens: Tokens; accessToken: string }> {
+    const options = optionsOf(caller);
     const { session } = await this.server.auth.oauth.exchange({ code, codeVerifier }, options).catch((error) => {
       if (error?.code === 'invalid_token') {
-        console.warn("Janua has rejected a login. If that repeats, check that JANUA_SECRET_KEY is this application's key.");
+        console.warn(
+          "Janua has rejected a login. If that repeats, check that JANUA_SECRET_KEY is this application's key.",
+        );
       }
       throw error;
     });
@@ -74,90 +111,69 @@ export class Sessions {
       const message = 'The login is of another tenant. Set JANUA_TENANT_ID to the id, not the slug';
       throw new JanuaError(message, { code: 'invalid_token', status: 401 });
     }
-    return this.#check(await this.#tokensOf(session), options);
+    return { tokens: await this.#tokensOf(session), accessToken: session.accessToken };
   }
 
-  /** Returns the session after a refresh or check that was due, or `undefined` if it has ended. */
-  async renew(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
-    const [now, interval] = [Date.now(), this.#settings.checkInterval * 1000];
-    if (Math.abs(now - session.checkedAt) < interval && now < session.refreshAt) return session;
-    const renewed = await this.#shareRenewal(session, options);
-    // A shared check may have started too long before this request.
-    return renewed && renewed.checkedAt < now - interval ? this.#shareRenewal(renewed, options) : renewed;
+  /** Replaces the refresh token. */
+  refresh({ refreshToken, refreshKey }: Tokens, caller: Caller): Promise<Tokens> {
+    return this.#share(`refresh ${refreshKey} ${caller.ipAddress}`, Infinity, async () => {
+      const options = { ...optionsOf(caller), idempotencyKey: refreshKey };
+      return this.#tokensOf(await this.server.auth.refresh({ refreshToken }, options));
+    });
   }
 
-  /**
-   * Returns the session with the user's present permissions, or `undefined` if it has ended. Shortly after another
-   * refresh, and after a failure, it keeps its tokens.
-   */
-  async refreshEarly(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
-    if (Math.abs(Date.now() - (session.refreshedAt ?? 0)) < EARLY_REFRESH_INTERVAL) return session;
+  /** Returns the present rights in an organization. Without one, Janua takes the default of the session. */
+  check({ refreshToken }: Tokens, organizationId: string | undefined, caller: Caller): Promise<Check> {
+    return this.#share(`check ${refreshToken} ${organizationId} ${caller.ipAddress}`, this.checkInterval, async () => {
+      const checkedAt = Date.now();
+      const onceAtEachNode = { ...optionsOf(caller), maxRetries: this.server.baseUrls.length - 1 };
+      const result = await this.server.sessions.check({ refreshToken, organizationId }, onceAtEachNode);
+      const { id, email, username, emailVerified, firstName, lastName } = result.user;
+      this.#admit(result.accessToken);
+      return {
+        user: { id, email, username, emailVerified, firstName, lastName },
+        organization: result.organization ?? undefined,
+        accessToken: result.accessToken,
+        permissions: claimsOf(result).permissions ? undefined : result.permissions,
+        ipAddress: caller.ipAddress,
+        checkedAt,
+        expiresAt: await this.#toLocalTime(Date.parse(result.expiresAt)),
+      };
+    });
+  }
+
+  /** Selects an organization at Janua, which rejects a session that does not meet its rules. */
+  async switch(accessToken: string, organizationId: string, caller: Caller): Promise<void> {
+    await this.server.withToken(accessToken).organizations.switch(organizationId, optionsOf(caller));
+  }
+
+  /** Revokes the session, and the browser's session at the hosted pages. It also works after a lost refresh. */
+  async end({ refreshToken, refreshKey }: Tokens, caller: Caller): Promise<void> {
     try {
-      return await this.renew({ ...session, refreshAt: 0 }, options);
-    } catch (error) {
-      if (!(error instanceof JanuaError)) throw error;
-      return { ...session, refreshedAt: Date.now() };
-    }
-  }
-
-  /** Selects the organization in which the session acts. */
-  async switch(session: CookieSession, organizationId: string, options: CallOptions): Promise<CookieSession> {
-    const user = this.server.withToken(session.accessToken);
-    const { accessToken } = await user.organizations.switch(organizationId, options);
-    return this.#check({ ...session, accessToken, refreshAt: await this.#refreshAt(accessToken) }, options);
-  }
-
-  /** Revokes the session, and the browser's session at the hosted pages. */
-  async end({ refreshToken }: CookieSession, options: CallOptions): Promise<void> {
-    try {
-      await this.server.request('POST /auth/logout', { body: { refreshToken } }, options);
+      await this.server.request('POST /auth/logout', { body: { refreshToken, refreshKey } }, optionsOf(caller));
     } catch (error) {
       if (!hasEnded(error)) throw error;
     }
   }
 
-  #shareRenewal(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
-    const isDue = Date.now() >= session.refreshAt;
-    const key = JSON.stringify([session.accessToken, session.refreshKey, isDue, options.headers]);
-    const renewal = this.#renewals.get(key) ?? this.#renew(session, options).finally(() => this.#renewals.delete(key));
-    this.#renewals.set(key, renewal);
-    return renewal;
+  /** Returns an access key if it is valid. */
+  async verifyKey(key: string, caller: Caller) {
+    const result = await this.server.accessKeys.verify({ key, ipAddress: caller.ipAddress }, optionsOf(caller));
+    return result.valid ? result : undefined;
   }
 
-  async #renew(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
-    const onceAtEachNode = { ...options, maxRetries: this.#settings.client.baseUrl.length - 1 };
-    if (Date.now() < session.refreshAt) {
-      try {
-        return await this.#check(session, onceAtEachNode);
-      } catch (error) {
-        // Decision: during an outage, a session lasts as long as its access token. A 429 is none: visitors can cause it.
-        if (isOutage(error)) return { ...session, checkedAt: Date.now() };
-        // Only a refresh tells a revoked session from a revoked signing key. Tokens of such a key share the limit of
-        // the application's IP address, so a 429 may hide it.
-        if (!hasEnded(error) && !isRateLimit(error)) throw error;
-      }
-    }
-    try {
-      const { refreshToken, refreshKey: idempotencyKey } = session;
-      const tokens = await this.#tokensOf(
-        await this.server.auth.refresh({ refreshToken }, { ...options, idempotencyKey }),
-      );
-      const refreshed = { ...session, ...tokens, checkedAt: Date.now(), refreshedAt: Date.now() };
-      return await this.#check(refreshed, onceAtEachNode).catch((error) => {
-        // The refresh has checked the session, so the previous names can stay, except for another organization.
-        const { org } = claimsOf(tokens);
-        if (org && org !== session.organization?.id) throw error;
-        return { ...refreshed, organization: org ? session.organization : undefined };
-      });
-    } catch (error) {
-      if (hasEnded(error)) return undefined;
-      throw error;
-    }
+  /** Joins a running call that is younger than `maxAge`. With an open breaker, that call could wait too long. */
+  #share<T>(key: string, maxAge: number, call: () => Promise<T>): Promise<T> {
+    const running = this.#running.get(key);
+    if (running && Date.now() - running.startedAt < maxAge && !this.breaker.isOpen) return running.result as Promise<T>;
+    const result = call().finally(() => this.#running.delete(key));
+    this.#running.set(key, { startedAt: Date.now(), result });
+    return result;
   }
 
-  async #tokensOf({ accessToken, refreshToken }: Pick<Tokens, 'accessToken' | 'refreshToken'>): Promise<Tokens> {
+  async #tokensOf({ accessToken, refreshToken }: SessionTokens): Promise<Tokens> {
     this.#admit(accessToken);
-    return { accessToken, refreshToken, refreshKey: randomKey(), refreshAt: await this.#refreshAt(accessToken) };
+    return { refreshToken, refreshKey: randomKey(), refreshAt: await this.#toLocalTime(refreshTime({ accessToken })) };
   }
 
   /** The owner of an organization controls its identity provider, and can obtain a restricted session of each guest. */
@@ -165,30 +181,16 @@ export class Sessions {
     if (claimsOf({ accessToken }).restricted && !this.#settings.allowRestricted) throw restrictedSession();
   }
 
-  async #refreshAt(accessToken: string): Promise<number> {
-    return Math.round(refreshTime({ accessToken }) - (await this.server.serverTime()) + Date.now());
-  }
-
-  /** Returns the session with its present rights. With the secret key, Janua judges the visitor's IP address. */
-  async #check(tokens: Tokens, options: CallOptions): Promise<CookieSession> {
-    const checkedAt = Date.now();
-    const current = await this.server.withToken(tokens.accessToken).sessions.current(options);
-    const accessToken = current.accessToken ?? tokens.accessToken;
-    this.#admit(accessToken);
-    const { id, email, username, emailVerified, firstName, lastName } = current.user;
-    const user = { id, email, username, emailVerified, firstName, lastName };
-    return { ...tokens, accessToken, user, organization: current.organization ?? undefined, checkedAt };
+  async #toLocalTime(serverTime: number): Promise<number> {
+    return Math.round(serverTime - (await this.server.serverTime()) + Date.now());
   }
 }
 
-function hasEnded(error: unknown): boolean {
+/** True if the visitor needs a new login. */
+export function hasEnded(error: unknown): boolean {
   return isSessionEnd(error) || (error instanceof JanuaError && NEEDS_LOGIN.includes(error.code));
 }
 
-function isOutage(error: unknown): boolean {
-  return error instanceof JanuaError && (error.status < 400 || error.status >= 500);
-}
-
-function isRateLimit(error: unknown): boolean {
-  return error instanceof JanuaError && error.status === 429;
+function optionsOf({ ipAddress, supervisors }: Caller): CallOptions {
+  return { supervisor: supervisors.own, headers: ipAddress ? { [VISITOR_ADDRESS]: ipAddress } : {} };
 }

@@ -28,7 +28,7 @@ async function attack(context, name) {
   const proxy = await startProxy((request) => intercept(request));
   context.after(proxy.close);
   const [secret, nextSecret] = [newSecret(), newSecret()];
-  const variables = { JANUA_URL: proxy.url, JANUA_APP_URL: ORIGIN, JANUA_SECRET_KEY: secretKey };
+  const variables = { JANUA_URL: proxy.url, JANUA_APP_URL: ORIGIN, JANUA_APP_KEY: secretKey };
   const start = async (JANUA_COOKIE_SECRET) =>
     (await startExample(context, name, tenant, { ...variables, JANUA_COOKIE_SECRET })).url;
   // Two processes during the replacement of the secret.
@@ -54,25 +54,29 @@ async function attack(context, name) {
     const { cookies, headers, location } = await agent.signIn(url, '/dashboard?tab=1');
     assert.equal(location, `${ORIGIN}/dashboard?tab=1`);
     assert.equal(headers.get('Cache-Control'), 'private, no-store');
-    assert.deepEqual(agent.names(''), ['__Host-janua-app.session.0']);
+    assert.match(agent.names('').sort().join(' '), /^(__Host-janua-app\.)refresh-\S+ \1rights \1session$/);
     for (const flag of [/; HttpOnly/, /; Secure/, /; SameSite=Lax/, /; Path=\/(;|$)/]) {
       for (const cookie of cookies) assert.match(cookie, flag);
     }
-    assert.ok(proxy.requests.find((one) => one.url.endsWith('/exchange')).headers['x-forwarded-for']);
-    assert.ok(proxy.requests.find((one) => one.url === '/sessions/current').headers['x-forwarded-for']);
+    assert.ok(proxy.requests.find((one) => one.url.endsWith('/exchange')).headers['x-janua-visitor-address']);
+    assert.ok(proxy.requests.find((one) => one.url === '/sessions/check').headers['x-janua-visitor-address']);
 
-    const [cookie] = agent.names('session');
+    const [cookie] = agent.names('refresh');
     const value = agent.cookies.get(cookie);
-    assert.doesNotMatch(Buffer.from(value.slice(2), 'base64url').toString('latin1'), /example\.com|rt_\d/);
+    for (const name of agent.names('')) {
+      assert.doesNotMatch(Buffer.from(agent.cookies.get(name), 'base64url').toString('latin1'), /example\.com|rt_\d/);
+    }
+    const others = [...agent.cookies].filter(([name]) => name !== cookie);
     const changed = value.slice(0, 40) + (value[40] === 'A' ? 'B' : 'A') + value.slice(41);
     await agent.request(`${url}/auth/login`);
     const login = agent.cookies.get(agent.names('login')[0]);
     for (const forged of [changed, value.slice(0, -9), login, '0.', '9.AAAA', '1.%ff', '']) {
-      agent.cookies.set(cookie, forged);
+      agent.cookies = new Map([...others, [cookie, forged]]);
       assert.equal(await statusOf(agent), 303);
     }
     // Another subdomain can set only cookies without the prefix.
     agent.cookies = new Map([
+      ...others,
       [cookie.replace('__Host-', ''), value],
       [`\u00a0${cookie}`, value],
     ]);
@@ -151,24 +155,24 @@ async function attack(context, name) {
     assert.deepEqual(agent.names('session'), []);
   });
 
-  const refreshes = () => proxy.requests.splice(0).filter((one) => one.url.endsWith('/refresh')).length;
+  const checks = () => proxy.requests.splice(0).filter((one) => one.url === '/sessions/check').length;
 
   await context.test('a new owner passes a guard at once, and keeps the new token', async () => {
     const agent = await signedIn();
     await server.organizations.create({ name: 'Acme', ownerId: (await userOf(agent)).id });
-    refreshes();
+    checks();
     const { status, headers } = await agent.request(`${url}/billing`);
     assert.deepEqual([status, headers.get('Cache-Control')], [200, 'private, no-store']);
-    assert.deepEqual([await statusOf(agent, '/billing', otherUrl), refreshes()], [200, 1]);
+    assert.deepEqual([await statusOf(agent, '/billing', otherUrl), checks()], [200, 1]);
   });
 
-  await context.test('rejected requests share one refresh, and a revoked session ends at it', async () => {
+  await context.test('rejected requests share one check, and a revoked session ends at it', async () => {
     const [agent, revoked] = [await signedIn(), await signedIn()];
-    refreshes();
+    checks();
     for (let count = 0; count < 3; count++) assert.equal(await statusOf(agent, '/billing'), 403);
-    assert.equal(refreshes(), 1);
+    assert.equal(checks(), 1);
     await server.users.revokeSessions((await userOf(revoked)).id);
-    assert.deepEqual([await statusOf(revoked, '/billing'), revoked.names('session')], [303, []]);
+    assert.deepEqual([await statusOf(revoked, '/billing'), revoked.names('refresh')], [303, []]);
   });
 
   await context.test('a user whom the application no longer admits is signed out', async (context) => {
@@ -176,7 +180,7 @@ async function attack(context, name) {
     await server.clients.update(application.id, { access: { allow: { userIds: [(await userOf(admitted)).id] } } });
     context.after(() => server.clients.update(application.id, { access: { allow: null } }));
     assert.deepEqual([await statusOf(admitted, '/billing'), await statusOf(denied, '/billing')], [403, 303]);
-    assert.deepEqual(denied.names('session'), []);
+    assert.deepEqual(denied.names('refresh'), []);
   });
 
   const sessionOf = async (agent) => {
@@ -229,7 +233,7 @@ async function attack(context, name) {
     assert.equal((await agent.request(`${url}/?janua_organization=${id}`, post())).location, null);
   });
 
-  await context.test('a long token is split, and permissions that it omits are requested', async () => {
+  await context.test('a visitor has all permissions, also if the token omits them', async () => {
     const agent = await signedIn();
     assert.equal(await statusOf(agent, '/billing'), 403);
     const organization = await server.organizations.create({ name: 'Acme', ownerId: (await userOf(agent)).id });
@@ -239,13 +243,12 @@ async function attack(context, name) {
       await Promise.all(Array.from({ length: further }, define));
       const { status, cookies } = await agent.request(`${url}/auth/switch?organizationId=${organization.id}`, post());
       assert.equal(status, 303);
-      assert.ok(cookies.every((cookie) => cookie.length < 4096));
-      assert.equal(await statusOf(agent, '/billing'), 200);
-      return [agent.names('session').length, proxy.requests.some((one) => one.url.endsWith('/check'))];
+      assert.ok(cookies.join().length < 3000);
+      checks();
+      assert.deepEqual([await statusOf(agent, '/billing', otherUrl), checks()], [200, 0]);
     };
-    proxy.requests.length = 0;
-    assert.deepEqual(await selectWith(85), [3, false]);
-    assert.deepEqual(await selectWith(20), [1, true]);
+    await selectWith(85);
+    await selectWith(20);
     assert.ok((await sessionOf(agent)).permissions.includes('billing:read'));
   });
 
@@ -269,12 +272,12 @@ async function attack(context, name) {
   const [parallel, lost, victim, revoked, waiting] = await Promise.all(Array.from({ length: 5 }, signedIn));
   const thief = victim.copy();
   await server.users.revokeSessions((await userOf(revoked)).id);
-  // The access tokens need a refresh.
-  await sleep(7_500);
+  // The access tokens expire.
+  await sleep(10_000);
 
   await context.test('a revoked session ends', async () => {
     assert.equal(await statusOf(revoked), 303);
-    assert.deepEqual(revoked.names('session'), []);
+    assert.deepEqual(revoked.names('refresh'), []);
   });
 
   await context.test('a session survives an outage and the responses of a proxy', async () => {
