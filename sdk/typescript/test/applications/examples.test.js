@@ -36,6 +36,12 @@ test('the example applications', { concurrency: true }, async (context) => {
     );
   }
 
+  await context.test('nextjs: the matcher exempts only its exact paths', async () => {
+    const statusOf = async (path) => (await new Agent().request(applications.nextjs.url + path)).status;
+    for (const path of ['/favicon-icon/secret', '/favicon.ico/secret']) assert.equal(await statusOf(path), 303);
+    assert.equal(await statusOf('/favicon.ico'), 404);
+  });
+
   await context.test('nextjs: a page reads the claims with which the guard has admitted a new owner', async () => {
     const [agent, { url }] = [new Agent(), applications.nextjs];
     await agent.signIn(url);

@@ -34,7 +34,7 @@ export default createAuth().middleware(async (request, visitor) => {
   return (await visitor.guard()) ?? NextResponse.next();
 });
 
-export const config = { matcher: '/((?!_next/static|_next/image|favicon.ico).*)' };`,
+export const config = { matcher: '/((?!_next/static/|_next/image$|favicon[.]ico$).*)' };`,
       'app/page.tsx': `import type {} from '@janua/sdk/react'; // the types of the elements
 
 export default function Home() {
