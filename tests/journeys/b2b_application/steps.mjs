@@ -19,9 +19,6 @@ const SCREENS = { phone: { width: 375, height: 700 }, desktop: { width: 1100, he
 /** The `checkInterval` of the applications, in milliseconds. */
 const CHECK_INTERVAL = 5_000;
 
-/** The number of the product's 60 permissions in use. With 35, the SDKs' cookies exceed a buffer of nginx, and a login is 502. */
-const PERMISSION_COUNT = 20;
-
 /** The IP address of each company's office. Colleagues share it, and so its rate limits. */
 const OFFICES = { northwind: '127.0.2.1', acme: '127.0.2.2', contoso: '127.0.2.3', fabrikam: '127.0.2.4' };
 
@@ -134,7 +131,7 @@ async function applyFile({ url, directory }, variables) {
 async function startTrellis(context) {
   const variables = { JANUA_WEBHOOK_SECRET: `whsec_${newSecret()}` };
   const trellis = await deployment.startApplication(context, 'b2b', variables);
-  await deployment.definePermissions(PERMISSION_COUNT);
+  await deployment.definePermissions();
   await applyFile(trellis, variables);
   return trellis;
 }

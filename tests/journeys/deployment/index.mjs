@@ -26,9 +26,9 @@ const PERMISSIONS = RESOURCES.flatMap((resource) =>
   Object.entries(ACTIONS).map(([action, role]) => ({ id: `${resource}:${action}`, name: `${action} ${resource}`, roles: [role] })),
 );
 
-/** Defines the product's permissions, or only the first ones. */
-export async function definePermissions(count = PERMISSIONS.length) {
-  for (const permission of PERMISSIONS.slice(0, count)) await server.permissions.create(permission);
+/** Defines the product's permissions. */
+export async function definePermissions() {
+  for (const permission of PERMISSIONS) await server.permissions.create(permission);
 }
 
 /** Runs a command as the operator, in the node's directory, and returns its output. */

@@ -8,6 +8,7 @@ import * as projects from './projects.js';
 const { JANUA_APP_URL, JANUA_WEBHOOK_SECRET, PORT = 4000 } = process.env;
 
 const app = express();
+app.set('trust proxy', 'loopback'); // a reverse proxy on this machine reports the visitor's IP address
 app.use(express.static('public'));
 app.use(express.urlencoded());
 app.use(januaMiddleware({ checkInterval: 5, forbiddenPage: pages.forbidden }));
@@ -29,8 +30,8 @@ function sameOrganization({ visitor, body }, response, next) {
 }
 
 // The organization always comes from the visitor, never from the URL or a form.
-app.get('/projects', requireAuth('projects:view'), async ({ visitor }, response) => {
-  const may = { create: await visitor.has('projects:create'), finish: await visitor.has('projects:finish') };
+app.get('/projects', requireAuth('projects:view'), ({ visitor }, response) => {
+  const may = { create: visitor.has('projects:create'), finish: visitor.has('projects:finish') };
   response.send(pages.projects(visitor.organization, projects.list(visitor.organization.id), may));
 });
 
@@ -51,12 +52,12 @@ app.get('/billing', requireAuth('billing:read'), ({ visitor }, response) => {
 });
 
 // `visitor.client` acts as the user, so Janua decides who may give which role.
-app.get('/members', requireAuth('members:read'), requireAuth('roles:read'), async ({ visitor, query }, response) => {
+app.get('/members', requireAuth('members:read', 'roles:read'), async ({ visitor, query }, response) => {
   const { client, organization, user } = visitor;
   const members = [];
   for await (const member of client.organizations.members.list(organization.id)) members.push(member);
   const { roles } = await client.roles.list({ organizationId: organization.id });
-  const may = { invite: await visitor.has('invites:write'), manage: await visitor.has('members:write') };
+  const may = { invite: visitor.has('invites:write'), manage: visitor.has('members:write') };
   response.send(pages.members({ organization, user, members, roles, may, done: query.done }));
 });
 

@@ -25,6 +25,7 @@ const HEADER = `<!doctype html>
 const page = (title) => `${HEADER}<main><h1>${escape(title)}</h1></main>`;
 
 const app = express();
+app.set('trust proxy', 'loopback'); // a reverse proxy on this machine reports the visitor's IP address
 app.use(januaMiddleware());
 
 app.get('/', (request, response) => {
