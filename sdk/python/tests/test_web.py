@@ -351,3 +351,23 @@ def test_a_restricted_session_needs_the_consent_of_the_application(monkeypatch: 
     with pytest.raises(janua.InvalidTokenError, match="restricted"):
         SERVER.verify_access_token(tokens.access_token)
     SERVER.verify_access_token(tokens.access_token, allow_restricted=True)
+
+
+def test_the_key_selects_its_tenant(operator: JanuaClient, monkeypatch: pytest.MonkeyPatch) -> None:
+    def visit() -> tuple[str, int]:
+        """Returns the tenant of a login, and the status of a guarded page for a user of the default tenant."""
+        options: AuthOptions = {**OPTIONS, "api_key": ""}
+        app = FastAPI()
+        app.add_middleware(janua.fastapi.JanuaMiddleware, **options)
+        app.get("/", dependencies=[Depends(janua.fastapi.require_auth())])(lambda: "private")
+        with TestClient(app, base_url=OPTIONS["app_url"], follow_redirects=False) as client:
+            login = httpx.URL(client.get("/auth/login").headers["Location"])
+            return login.params["tenant"], client.get("/", headers=headers).status_code
+
+    _, headers = signed_in()
+    assert visit() == ("default", 200)
+    monkeypatch.setenv("JANUA_APP_KEY", SERVER.api_keys.create(name="Next", type="secret").key)
+    assert visit() == ("default", 200)
+    staging = operator.admin.tenants.create(slug=f"staging-{secrets.token_hex(4)}")
+    monkeypatch.setenv("JANUA_APP_KEY", staging.secret_key)
+    assert visit() == (staging.id, 401)

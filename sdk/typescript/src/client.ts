@@ -108,6 +108,11 @@ export class JanuaClient {
     return this.#transport.baseUrls;
   }
 
+  /** @internal */
+  get hasApiKey(): boolean {
+    return this.#transport.hasApiKey;
+  }
+
   /** The option `tenantId`. */
   get tenantId(): string | undefined {
     return this.#transport.tenantId;
@@ -118,7 +123,11 @@ export class JanuaClient {
     return this.#transport.clock.now();
   }
 
-  /** Opens the hosted sign-in page. `state` and PKCE bind the login to this browser. */
+  /**
+   * Opens the hosted sign-in page. `state` and PKCE bind the login to this browser.
+   *
+   * @throws JanuaError with a common code if the tenant of the API key cannot be loaded.
+   */
   signInWithRedirect(options: RedirectOptions = {}): Promise<void> {
     return this.#redirects.start(options);
   }
@@ -133,14 +142,24 @@ export class JanuaClient {
     return this.#redirects.complete(url);
   }
 
-  /** Signs in with a passkey. If the user cancels, it throws the browser's `NotAllowedError`. */
+  /**
+   * Signs in with a passkey. If the user cancels, it throws the browser's `NotAllowedError`.
+   *
+   * It needs no scope.
+   * @throws JanuaError with the codes of `auth.passkeys.beginLogin` and `completeLogin`.
+   */
   async signInWithPasskey(options: Body<'POST /auth/passkeys/authenticate/begin'> & PasskeyDialog = {}) {
     const { mediation, signal, ...login } = options;
     const challenge = await this.auth.passkeys.beginLogin(login, { signal });
     return this.auth.passkeys.completeLogin(await getCredential(challenge, { mediation, signal }), { signal });
   }
 
-  /** Creates a passkey for the user who is signed in. */
+  /**
+   * Creates a passkey for the user who is signed in.
+   *
+   * It needs the access token of a session.
+   * @throws JanuaError with the codes of `auth.passkeys.beginRegistration` and `completeRegistration`.
+   */
   async registerPasskey(
     options: Body<'POST /auth/passkeys/register/begin'> & { name?: string; signal?: AbortSignal } = {},
   ) {
@@ -194,6 +213,8 @@ export class JanuaClient {
    *
    * The requests still contain the secret key of this client. It allows methods for servers, such as `users.list`, no
    * matter who the user is.
+   *
+   * @throws JanuaError with `invalid_token` for an empty or malformed token.
    */
   withToken(token: string): JanuaClient {
     // Without a token, the requests would be those of the server.
@@ -207,6 +228,9 @@ export class JanuaClient {
    *
    * The token of a revoked session stays valid here until it expires. `withToken(token).users.me.get()` rejects it at
    * once.
+   *
+   * It needs no scope.
+   * @throws JanuaError with `invalid_token` or `session_expired`, or with a common code if the keys cannot be loaded.
    */
   verifyAccessToken(token: string, expected?: ExpectedClaims): Promise<AccessTokenClaims> {
     return verifyToken(this.#keysAt('/.well-known/jwks.json'), 'session', token, expected);
@@ -218,6 +242,10 @@ export class JanuaClient {
    * the resource server.
    *
    * Check `scope` afterwards. A revoked token stays valid here until it expires; introspection rejects it at once.
+   *
+   * It needs no scope.
+   * @throws JanuaError with `invalid_token` or `session_expired`, or with a common code if the keys cannot be loaded.
+   * @throws TypeError without the audience, or for an issuer of another form.
    */
   async verifyOAuthToken(
     token: string,
@@ -233,14 +261,19 @@ export class JanuaClient {
     return verifyToken(this.#keysAt(`${path}/${keys}`), 'provider', token, expected);
   }
 
-  /** Sends a request to any operation of the API, such as `GET /users/{userId}`. */
+  /**
+   * Sends a request to any operation of the API, such as `GET /users/{userId}`.
+   *
+   * It needs the scope of that operation.
+   * @throws JanuaError with the codes of that operation.
+   */
   async request<O extends Operation>(operation: O, input: Input<O>, options?: CallOptions): Promise<Output<O>> {
     const result = await this.#send(operation, input, readBody, options);
     if (hasSession(result)) await this.session.set(result.session);
     return result as Output<O>;
   }
 
-  /** Opens a response that arrives in parts. */
+  /** Opens a response that arrives in parts. Scope and errors are those of `request`. */
   open(
     operation: Operation,
     input: Input<Operation>,

@@ -49,10 +49,12 @@ export class Redirects {
     for (const key of Object.keys(localStorage)) {
       if (key.startsWith(PREFIX) && !isPending(readItem(key))) localStorage.removeItem(key);
     }
+    const { tenantId, hasApiKey, auth } = this.#client;
+    const tenant = tenantId ?? (hasApiKey ? (await auth.tenant()).id : undefined);
     const { login, query } = await startLogin(localPath(returnTo, location.origin));
     localStorage.setItem(PREFIX + login.state, JSON.stringify(login));
-    const parameters = { ...query, redirectUri: absolute(redirectUri), lang, organization };
-    location.assign(this.#client.auth.pageUrl(page, parameters));
+    const parameters = { ...query, tenant, redirectUri: absolute(redirectUri), lang, organization };
+    location.assign(auth.pageUrl(page, parameters));
   }
 
   /** Calls for the same login share one exchange: React runs effects twice in development. */

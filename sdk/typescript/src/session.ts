@@ -89,7 +89,11 @@ export class CurrentSession {
     if (current && haveSame('sid', current, ended)) await this.set(undefined);
   }
 
-  /** Returns a valid access token for requests to other servers, or `undefined` if nobody is signed in. */
+  /**
+   * Returns a valid access token for requests to other servers, or `undefined` if nobody is signed in.
+   *
+   * @throws JanuaError if a refresh fails although the session has not ended.
+   */
   async accessToken(): Promise<string | undefined> {
     let session = await this.get();
     if (!session?.refreshToken && !session?.expiresAt) return session?.accessToken;
@@ -104,7 +108,11 @@ export class CurrentSession {
     }
   }
 
-  /** Replaces an expired access token. Parallel calls for one session share one request, also those of other tabs. */
+  /**
+   * Replaces an expired access token. Parallel calls for one session share one request, also those of other tabs.
+   *
+   * @throws JanuaError with the codes of `auth.refresh`.
+   */
   refresh(expired: StoredSession): Promise<StoredSession> {
     const refresh = () => this.#refresh(expired);
     return this.#storage.lock?.(refresh) ?? refresh();

@@ -20,7 +20,7 @@ export interface TransportOptions {
   baseUrl: string | string[];
   /** Publishable key `jpk_…` or secret key `jsk_…`. It names the tenant. */
   apiKey?: string;
-  /** Tenant of the hosted pages, and of requests without an API key. It is needed if the tenant is not `default`. */
+  /** Tenant of `auth.pageUrl`, and of requests without an API key. They need it if the tenant is not `default`. */
   tenantId?: string;
   /** Organization in which requests about roles, webhooks, events and the audit log act. */
   organizationId?: string;
@@ -81,6 +81,10 @@ export class Transport {
   /** Addresses of all nodes, from the one that receives the requests. */
   get baseUrls(): string[] {
     return [...this.#baseUrls.slice(this.#node), ...this.#baseUrls.slice(0, this.#node)];
+  }
+
+  get hasApiKey(): boolean {
+    return Boolean(this.#options.apiKey);
   }
 
   get tenantId(): string | undefined {

@@ -13,7 +13,7 @@ import { baseUrl, createTenant, operator } from './support/node.js';
 const DAY = 86_400_000;
 const appUrl = 'https://app.example.com';
 const tenant = await createTenant({ redirectUrls: [`${appUrl}/auth/callback`] });
-const settings = { baseUrl, apiKey: tenant.secretKey, tenantId: tenant.id, appUrl, cookieSecret: 'x'.repeat(32) };
+const settings = { baseUrl, apiKey: tenant.secretKey, appUrl, cookieSecret: 'x'.repeat(32) };
 
 /** Returns an application whose pages allow shared caches, and an agent who is signed in there. */
 async function signedIn(options) {
@@ -283,6 +283,29 @@ test('a cookie is valid only with its secret, application and tenant', async () 
   for (const other of [{ cookieSecret: 'y'.repeat(32) }, { appUrl: 'https://example.com' }, { tenantId: 'default' }]) {
     assert.equal((await createAuth({ ...settings, ...other }).authenticate(headers)).user, undefined);
   }
+});
+
+test('a session survives a new key, but not the key of another tenant', async () => {
+  const { auth, agent } = await signedIn();
+  const headers = new Headers({ Cookie: [...agent.cookies].map((pair) => pair.join('=')).join('; ') });
+  const visit = (apiKey) => createAuth({ ...settings, apiKey }).authenticate(headers);
+  const foreign = await visit((await createTenant()).secretKey);
+  assert.deepEqual([foreign.user, foreign.error], [undefined, undefined]);
+  const own = await visit((await auth.client.apiKeys.create({ name: 'Next', type: 'secret' })).key);
+  assert.equal(new URL(own.client.auth.pageUrl('account')).searchParams.get('tenant'), tenant.id);
+  assert.equal(own.user.email, agent.email);
+});
+
+test('JANUA_APP_KEY selects the tenant, and else JANUA_SECRET_KEY does', async (context) => {
+  const tenantOfLogin = async () => {
+    const auth = createAuth({ ...settings, apiKey: undefined });
+    const { headers } = await auth.handle(new Request(`${appUrl}/auth/login`));
+    return new URL(headers.get('Location')).searchParams.get('tenant');
+  };
+  assert.equal(await tenantOfLogin(), 'default');
+  context.after(() => delete process.env.JANUA_APP_KEY);
+  process.env.JANUA_APP_KEY = tenant.secretKey;
+  assert.equal(await tenantOfLogin(), tenant.id);
 });
 
 test('the cookie of an application has its port', async () => {

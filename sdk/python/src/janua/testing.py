@@ -230,6 +230,7 @@ def connect_trial(
 
     Absent options come from `JANUA_URL`, `JANUA_OPERATOR_TOKEN`, `JANUA_TENANT_ID` and `JANUA_APP_URL`, or else are the
     defaults of `janua serve --dev`. Raises `TrialError` if the server is no trial, or if its operator token is missing.
+    `JANUA_APP_KEY` selects the tenant too.
     """
     url = (base_url or os.environ.get("JANUA_URL") or "http://localhost:3000").rstrip("/")
     # Only a trial has this path. The check keeps test users out of production, and sends no credential.
@@ -241,10 +242,12 @@ def connect_trial(
         raise TrialError(f"{url} is no trial. Start one with: janua serve --dev")
     if not operator_token and not data_dir:
         operator_token = os.environ.get("JANUA_OPERATOR_TOKEN")
+    with JanuaClient(base_url=url, api_key=os.environ.get("JANUA_APP_KEY")) as client:
+        tenant_id = tenant_id or os.environ.get("JANUA_TENANT_ID") or client.auth.tenant().id
     return Trial(
         url=url,
         operator_token=operator_token or _read_token(Path(data_dir or "data-dev")),
-        tenant_id=tenant_id or os.environ.get("JANUA_TENANT_ID") or "default",
+        tenant_id=tenant_id,
         app_url=app_url or os.environ.get("JANUA_APP_URL") or _APP_URL,
         base_path=base_path,
     )

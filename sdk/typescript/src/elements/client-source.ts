@@ -18,7 +18,7 @@ export function clientSource(client: JanuaClient, redirectUri: string): SessionS
         hasRefreshed = true;
         claims = await client.session.refresh({ accessToken }).then(claimsOf, () => claims);
       }
-      const accountUrl = client.auth.pageUrl('account', { application: absolute(redirectUri) });
+      const accountUrl = client.auth.pageUrl('account', { tenant: claims.tid, application: absolute(redirectUri) });
       return viewOf(user, claims, organizations, await invitationCount, accountUrl);
     },
     signIn: (query) => client.signInWithRedirect({ ...query, redirectUri }),

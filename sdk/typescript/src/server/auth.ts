@@ -61,7 +61,7 @@ export class JanuaAuth {
   }
 
   /** Returns a handler that serves the routes, passes other requests on with their visitor, and sets the cookies. */
-  middleware<R extends RequestHead>(
+  middleware<R extends RequestHead = Request>(
     next: (request: R, visitor: Visitor) => Awaitable<Response>,
     optionsOf?: (request: R) => AuthenticateOptions,
   ): (request: R) => Promise<Response> {
@@ -190,7 +190,7 @@ export class JanuaAuth {
     const organizations = await organizationsOf(client, visitor.claims);
     if (lacksOrganization(visitor.claims, organizations)) await visitor.recheck();
     if (!visitor.user) return { user: null };
-    const accountUrl = this.client.auth.pageUrl('account', { application: this.#callbackUrl });
+    const accountUrl = client.auth.pageUrl('account', { application: this.#callbackUrl });
     const claims = { ...visitor.claims, permissions: visitor.permissions };
     return viewOf(visitor.user, claims, organizations, await invitationCount, accountUrl);
   }
@@ -211,12 +211,13 @@ export class JanuaAuth {
   async #login(parameters: URLSearchParams, returnTo: string, visit: Visit): Promise<string> {
     // The hosted page would otherwise offer to continue as the user who has signed out.
     await visit.completeLogout();
+    const tenant = await this.#sessions.tenantId(visit.caller);
     const { login, query } = await startLogin(returnTo);
     await storeLogin(visit.cookies, login);
     const page = (['sign-up', 'continue'] as const).find((page) => page === parameters.get('page')) ?? 'sign-in';
     const organization = parameters.get('organization') || undefined;
     const prompt = parameters.get('prompt') === 'select_organization' ? 'select_organization' : undefined;
-    return this.client.auth.pageUrl(page, { ...query, organization, prompt, redirectUri: this.#callbackUrl });
+    return this.client.auth.pageUrl(page, { ...query, tenant, organization, prompt, redirectUri: this.#callbackUrl });
   }
 
   async #callback(query: URLSearchParams, visit: Visit): Promise<string> {

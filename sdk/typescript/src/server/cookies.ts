@@ -1,6 +1,9 @@
 import { Cipher } from './cipher.js';
 import type { Settings } from './settings.js';
 
+/** Name of the cookie with the result of the last check. */
+export const RIGHTS = 'rights';
+
 /** Cookies of version 0.2.0 that one response deletes. More could exceed a proxy's limit for headers. */
 const MAX_LEGACY_DELETIONS = 8;
 
@@ -13,15 +16,19 @@ export class Cookies {
   /** `Set-Cookie` of each name. A cookie that changes twice is sent once. */
   readonly #changes = new Map<string, string>();
   readonly #cipher: Cipher;
+  readonly #rightsCipher: Cipher;
   readonly #prefix: string;
   readonly #attributes: string;
 
-  constructor({ origin, secrets, basePath, cookieName, client }: Settings, header: string | null) {
+  constructor({ origin, secrets, basePath, cookieName, client, apiKey }: Settings, header: string | null) {
     const isSecure = origin.startsWith('https:');
     // A browser accepts a cookie with `__Host-` only from this host, so another subdomain cannot plant its session.
     this.#prefix = `${isSecure ? '__Host-' : ''}${cookieName}.`;
     this.#attributes = `Path=/; HttpOnly; SameSite=Lax${isSecure ? '; Secure' : ''}`;
-    this.#cipher = new Cipher(secrets, `janua cookie 2 ${origin}${basePath} ${client.tenantId} ${cookieName}`);
+    const context = `janua cookie 2 ${origin}${basePath} ${cookieName}`;
+    this.#cipher = new Cipher(secrets, context);
+    // Invariant: with another key, Janua checks the session again. That key may be of another tenant.
+    this.#rightsCipher = new Cipher(secrets, `${context} ${client.tenantId} ${apiKey}`);
     for (const pair of header?.split(';') ?? []) {
       // Only spaces are removed: other white space before `__Host-` evades the browser's rule for that prefix.
       const [, name, value] = pair.match(/^ *([\w.-]+)=([\w.-]*) *$/) ?? [];
@@ -43,12 +50,12 @@ export class Cookies {
 
   async get<T>(name: string): Promise<T | undefined> {
     const text = this.#values.get(name);
-    return text ? ((await this.#cipher.decrypt(name, text)) as T | undefined) : undefined;
+    return text ? ((await this.#cipherOf(name).decrypt(name, text)) as T | undefined) : undefined;
   }
 
   /** Sets a cookie for `maxAge` seconds. If it would exceed `maxSize`, it deletes the cookie instead. */
   async set(name: string, value: object, maxAge: number, maxSize = Infinity): Promise<void> {
-    const text = await this.#cipher.encrypt(name, value);
+    const text = await this.#cipherOf(name).encrypt(name, value);
     if (this.sizeOf(name, text) > maxSize) return this.delete(name);
     this.#values.set(name, text);
     this.#write(name, text, maxAge);
@@ -56,6 +63,10 @@ export class Cookies {
 
   delete(name: string): void {
     if (this.#values.delete(name)) this.#write(name, '', 0);
+  }
+
+  #cipherOf(name: string): Cipher {
+    return name === RIGHTS ? this.#rightsCipher : this.#cipher;
   }
 
   #write(name: string, text: string, maxAge: number): void {

@@ -5,12 +5,11 @@
  * a new cookie after each refresh, and rights count only for the choice and the credentials that they name.
  */
 import { decodeBase64, encodeBase64 } from '../base64.js';
-import type { Cookies } from './cookies.js';
+import { type Cookies, RIGHTS } from './cookies.js';
 import type { Check, Tokens } from './sessions.js';
 
 const SESSION = 'session';
 const REFRESH = 'refresh-';
-const RIGHTS = 'rights';
 const LOGOUT = 'logout';
 
 /** Longest lifetime of a cookie in browsers. Janua decides when the session ends. */

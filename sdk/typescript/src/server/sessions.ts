@@ -62,9 +62,11 @@ export class Sessions {
   readonly checkInterval: number;
   readonly #settings: Settings;
   readonly #running = new Map<string, { startedAt: number; result: Promise<unknown> }>();
+  #tenantId?: string;
 
   constructor(settings: Settings) {
     this.#settings = settings;
+    this.#tenantId = settings.client.tenantId;
     this.checkInterval = settings.checkInterval * 1000;
     const storage = { get: () => undefined, set: () => {} };
     this.server = new JanuaClient({ ...settings.client, apiKey: settings.apiKey, storage });
@@ -82,6 +84,7 @@ export class Sessions {
     const { client, apiKey } = this.#settings;
     return new JanuaClient({
       ...client,
+      tenantId: accessToken ? claimsOf({ accessToken }).tid : this.#tenantId,
       ...(organizationId && { organizationId }),
       baseUrl: this.server.baseUrls,
       storage: memoryStorage(accessToken ? { accessToken } : undefined),
@@ -95,20 +98,26 @@ export class Sessions {
     });
   }
 
+  /** Returns the id of the key's tenant. A process requests it for its first login. */
+  async tenantId(caller: Caller): Promise<string> {
+    this.#tenantId ??= (await this.#share('tenant', Infinity, () => this.server.auth.tenant(optionsOf(caller)))).id;
+    return this.#tenantId;
+  }
+
   /** Exchanges the code of a login. */
   async exchange(code: string, codeVerifier: string, caller: Caller): Promise<{ tokens: Tokens; accessToken: string }> {
     const options = optionsOf(caller);
     const { session } = await this.server.auth.oauth.exchange({ code, codeVerifier }, options).catch((error) => {
       if (error?.code === 'invalid_token') {
         console.warn(
-          "Janua has rejected a login. If that repeats, check that JANUA_SECRET_KEY is this application's key.",
+          "Janua has rejected a login. If that repeats, check that JANUA_APP_KEY is this application's key.",
         );
       }
       throw error;
     });
     // The owner of another tenant chooses its addresses and permissions.
-    if (!session || claimsOf(session).tid !== this.#settings.client.tenantId) {
-      const message = 'The login is of another tenant. Set JANUA_TENANT_ID to the id, not the slug';
+    if (!session || claimsOf(session).tid !== (await this.tenantId(caller))) {
+      const message = 'The login is of another tenant. Remove JANUA_TENANT_ID, or set it to the id, not the slug';
       throw new JanuaError(message, { code: 'invalid_token', status: 401 });
     }
     return { tokens: await this.#tokensOf(session), accessToken: session.accessToken };

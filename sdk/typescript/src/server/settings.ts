@@ -8,7 +8,7 @@ export interface AuthOptions extends Pick<TransportOptions, 'fetch' | 'maxRetrie
   baseUrl?: string | string[];
   /** Secret key of the application. `JANUA_APP_KEY`, else `JANUA_SECRET_KEY` */
   apiKey?: string;
-  /** Id of the tenant; `default` by default. `JANUA_TENANT_ID` */
+  /** Id of the tenant; by default that of the key. `JANUA_TENANT_ID` */
   tenantId?: string;
   /** Origin of the application as browsers see it, such as `https://app.example.com`. `JANUA_APP_URL` */
   appUrl?: string;
@@ -62,7 +62,7 @@ export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options 
   // With a publishable key, Janua would accept the login codes of other applications.
   if (apiKey.startsWith('jpk_')) throw new TypeError('apiKey must be a secret key (jsk_…), not a publishable one');
 
-  const tenantId = options.tenantId ?? (environment.JANUA_TENANT_ID || 'default');
+  const tenantId = options.tenantId ?? (environment.JANUA_TENANT_ID || undefined);
   const baseUrl = list(required('baseUrl', 'JANUA_URL'));
   return {
     // A visitor can exhaust the own limit. Waiting requests would then occupy the application.

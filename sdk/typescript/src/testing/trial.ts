@@ -27,7 +27,7 @@ export interface ConnectOptions extends ApplicationOptions {
   operatorToken?: string;
   /** Data directory of the trial; `data-dev` by default. */
   dataDir?: string;
-  /** Tenant of the application; `JANUA_TENANT_ID` or `default` by default. */
+  /** Tenant of the application; by default `JANUA_TENANT_ID`, that of `JANUA_APP_KEY`, or `default`. */
   tenantId?: string;
 }
 
@@ -161,7 +161,7 @@ export class Trial {
  * @throws {Error} The server is no trial, or its operator token is missing.
  */
 export async function connectTrial(options: ConnectOptions = {}): Promise<Trial> {
-  const { JANUA_URL, JANUA_APP_URL, JANUA_TENANT_ID, JANUA_OPERATOR_TOKEN } = process.env;
+  const { JANUA_URL, JANUA_APP_URL, JANUA_APP_KEY, JANUA_TENANT_ID, JANUA_OPERATOR_TOKEN } = process.env;
   const baseUrl = (options.baseUrl || JANUA_URL || 'http://localhost:3000').replace(/\/$/, '');
   // Only a trial has this path. The check keeps test users out of production, and sends no credential.
   const probe = await fetch(`${baseUrl}/console/trial`, { redirect: 'manual' }).catch((cause) => {
@@ -169,11 +169,12 @@ export async function connectTrial(options: ConnectOptions = {}): Promise<Trial>
   });
   await probe.body?.cancel();
   if (probe.status !== 303) throw new Error(`${baseUrl} is no trial. Start one with: janua serve --dev`);
+  const { auth } = new JanuaClient({ baseUrl, apiKey: JANUA_APP_KEY });
   return new Trial({
     ...options,
     baseUrl,
     appUrl: options.appUrl || JANUA_APP_URL || 'http://localhost:4000',
-    tenantId: options.tenantId || JANUA_TENANT_ID || 'default',
+    tenantId: options.tenantId || JANUA_TENANT_ID || (await auth.tenant()).id,
     operatorToken: options.operatorToken || (!options.dataDir && JANUA_OPERATOR_TOKEN) || (await readToken(options)),
   });
 }

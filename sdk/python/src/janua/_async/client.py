@@ -154,6 +154,8 @@ class AsyncJanuaClient:
         It refreshes the session when the access token has expired, and then calls `on_refresh` with the new tokens.
         The requests still contain the API key. A secret key allows methods for servers, such as `users.list`, no matter
         who the user is.
+
+        Raises `ValueError` for the `None` of an unfinished login.
         """
         if session is None:
             raise ValueError("there is no session: the login requires a second factor")
@@ -179,6 +181,8 @@ class AsyncJanuaClient:
         A token stays valid until it expires, even if its session was revoked. `users.me.get` detects revoked sessions.
         `client_id` accepts only tokens of that application. A user whom its access rule denies can still obtain others.
         With `allow_restricted`, serve a `restricted` token only data of its organization, and nothing personal.
+
+        It needs no scope. Raises `InvalidTokenError`, or another `JanuaError` if the keys cannot be loaded.
         """
         if not allow_restricted:
             reject_restricted(token)
@@ -193,6 +197,8 @@ class AsyncJanuaClient:
         `issuer` has the form `https://id.example.com/tenants/default`, or ends with the tenant's `issuerPath`.
         `audience` is the identifier of the server.
         Check `scopes` afterwards. A revoked token stays valid until it expires; introspection rejects it at once.
+
+        It needs no scope. Raises `InvalidTokenError`, or another `JanuaError` if the keys cannot be loaded.
         """
         path = re.search(r"/(tenants|(auth/)?realms)/[\w.~%-]+$", issuer)
         if not path or not audience:
@@ -207,7 +213,10 @@ class AsyncJanuaClient:
         return await self._issuer_keys[issuer].verify(token, OAuthToken, audience, issuer)
 
     async def access_token(self) -> str | None:
-        """Returns a valid access token of the session for requests to other servers, whatever the local clock shows."""
+        """Returns a valid access token of the session for requests to other servers, whatever the local clock shows.
+
+        Raises `APIError` with the codes of `auth.refresh`.
+        """
         session = self._transport.session
         if session is None:
             return self._transport.options.token

@@ -43,6 +43,7 @@ class AsyncWebSessions:
 
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
+        self._tenant_id = settings.tenant_id
         self._renewals: WeakValueDictionary[tuple[object, ...], Renewal] = WeakValueDictionary()
         self._cache = PerProcess(RightsCache)
         self._breaker = Breaker()
@@ -59,15 +60,22 @@ class AsyncWebSessions:
 
     def client_of(self, session: CookieSession | None, address: str | None) -> AsyncJanuaClient:
         """Returns a client with the rights and the rate limit of a visitor. The secret key only states the address."""
+        token = session.rights.access_token if session and session.rights else None
         return self.server._with_internal(
             api_key=None,
             application_key=self._settings.api_key,
             client_address=address,
-            token=session.rights.access_token if session and session.rights else None,
+            token=token,
+            tenant_id=claims_of(token)["tid"] if token else self._tenant_id,
             # Without it, Janua would select the only remaining organization of a removed member.
             organization_id=session.organization_id if session else None,
             opens_breaker=False,
         )
+
+    async def tenant_id(self) -> str:
+        """Returns the id of the key's tenant. A process requests it for its first login."""
+        self._tenant_id = self._tenant_id or (await self.server.auth.tenant()).id
+        return self._tenant_id
 
     async def verify_access_key(self, key: str, address: str | None) -> ValidAccessKey | None:
         """Returns `None` for an invalid key."""
@@ -79,13 +87,14 @@ class AsyncWebSessions:
             login = await self.server_for(address).auth.oauth.exchange(code=code, code_verifier=code_verifier)
         except InvalidTokenError:
             logging.getLogger("janua").warning(
-                "Janua has rejected a login. If that repeats, check that JANUA_SECRET_KEY is this application's key."
+                "Janua has rejected a login. If that repeats, check that JANUA_APP_KEY is this application's key."
             )
             raise
         tokens = login.session
         # The owner of another tenant chooses its addresses and permissions.
-        if tokens is None or claims_of(tokens.access_token).get("tid") != self._settings.tenant_id:
-            raise InvalidTokenError("The login is of another tenant. Set JANUA_TENANT_ID to the id, not the slug")
+        if tokens is None or claims_of(tokens.access_token).get("tid") != await self.tenant_id():
+            message = "The login is of another tenant. Remove JANUA_TENANT_ID, or set it to the id, not the slug"
+            raise InvalidTokenError(message)
         return await self.adopt(tokens, address)
 
     async def adopt(self, tokens: SessionTokens | DeviceSession, address: str | None) -> CookieSession:

@@ -119,7 +119,7 @@ class WebAuth:
         visitor = self.authenticate(request)
         if visitor.error:
             return failure(request, visitor.error)
-        view = visitor._view(self._sessions.server.auth.page_url("account", application=self._callback_url))
+        view = visitor._view(visitor.client.auth.page_url("account", application=self._callback_url))
         return Reply(200, {}, "", json.dumps(view), "application/json", visitor._cookies.changes())
 
     def _return_to(self, request: RequestHead) -> str:
@@ -131,13 +131,15 @@ class WebAuth:
         if not request.may_start_login:
             return reject_anonymous(request)
         self._complete_logout(request, cookies)
+        tenant = self._sessions.tenant_id()
         login = PendingLogin(return_to=self._return_to(request))
         cookies.add_login(login)
         page = request.parameter("page") if request.parameter("page") in ("sign-up", "continue") else "sign-in"
         query = login.query() | {
             name: value for name in ("organization", "prompt") if (value := request.parameter(name))
         }
-        return redirect(self._sessions.server.auth.page_url(page, redirect_uri=self._callback_url, **query))
+        url = self._sessions.server.auth.page_url(page, tenant=tenant, redirect_uri=self._callback_url, **query)
+        return redirect(url)
 
     def _callback(self, request: RequestHead, cookies: SessionCookies) -> Reply:
         # An impersonation link sends a code without `state`. Anybody could send one, so a new login follows.

@@ -20,6 +20,8 @@ M = TypeVar("M", bound=Model)
 
 SALT_BYTES = 16
 NONCE = bytes(12)
+RIGHTS = "rights"
+"""Name of the cookie with the result of the last check."""
 
 
 @dataclass(frozen=True)
@@ -98,5 +100,8 @@ class Cookies:
         any number of values. The derivation includes application and name, so a value is valid only in its own cookie.
         """
         settings = self._settings
-        info = f"janua python cookie 2 {settings.origin}{settings.base_path} {settings.tenant_id} {self._prefix}{name}"
+        info = f"janua python cookie 2 {settings.origin}{settings.base_path} {self._prefix}{name}"
+        if name == RIGHTS:
+            # Invariant: with another key, Janua checks the session again. That key may be of another tenant.
+            info += f" {settings.tenant_id} {settings.api_key}"
         return AESGCM(HKDF(SHA256(), 32, salt, info.encode()).derive(secret.encode()))

@@ -4,13 +4,12 @@ import hashlib
 import secrets
 from collections.abc import Iterable
 
-from .cookies import Cookie, Cookies
+from .cookies import RIGHTS, Cookie, Cookies
 from .settings import Settings
 from .values import LOGIN_LIFETIME, SESSION_LIFETIME, Choice, CookieSession, PendingLogin, Refresh, Rights
 
 SESSION = "session"
 REFRESH = "refresh-"
-RIGHTS = "rights"
 LOGINS = ("login-0", "login-1", "login-2")
 """Decision: the names are fixed, so even parallel logins cannot exceed a server's limit for headers."""
 

@@ -17,7 +17,7 @@ class AuthOptions(TypedDict, total=False):
     api_key: str
     """Secret key of the application. `JANUA_APP_KEY`, else `JANUA_SECRET_KEY`"""
     tenant_id: str
-    """Id of the tenant; `default` by default. `JANUA_TENANT_ID`"""
+    """Id of the tenant; by default that of the key. `JANUA_TENANT_ID`"""
     app_url: str
     """Origin of the application as browsers see it, such as `https://app.example.com`. `JANUA_APP_URL`"""
     cookie_secret: str | Sequence[str]
@@ -52,7 +52,7 @@ class Settings:
         # With a publishable key, Janua would accept the login codes of other applications.
         if self.api_key.startswith("jpk_"):
             raise ValueError("api_key must be a secret key (jsk_...), not a publishable one")
-        self.tenant_id = options.get("tenant_id") or os.environ.get("JANUA_TENANT_ID") or "default"
+        self.tenant_id = options.get("tenant_id") or os.environ.get("JANUA_TENANT_ID") or None
         self.secrets = _list(_required(options, "cookie_secret", "JANUA_COOKIE_SECRET"))
         if any(len(secret) < 32 for secret in self.secrets):
             raise ValueError("cookie_secret needs at least 32 characters. Create it with: openssl rand -base64 32")
