@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import test from 'node:test';
 
-test('events narrow, and passkey options, Express and React pass a strict type check', () => {
+test('events narrow, and passkey options, Express, Hono and React pass a strict type check', () => {
   const options = ['--strict', '--noEmit', '--skipLibCheck', '--target', 'es2022', '--module', 'nodenext'];
-  execFileSync('node_modules/.bin/tsc', [...options, 'test/types/usage.ts'], { stdio: 'inherit' });
+  const files = ['test/types/usage.ts', 'test/types/hono.ts'];
+  execFileSync('node_modules/.bin/tsc', [...options, ...files], { stdio: 'inherit' });
 });
