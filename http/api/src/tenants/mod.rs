@@ -77,6 +77,7 @@ fn endpoints() -> Vec<Endpoint> {
             .sends(StatusCode::OK, "application/json", key_set)
             .errors(&[Code::ResourceNotFound, Code::TenantSuspended]),
         get("/auth/tenant", Access::Public, Limit::Api, identify)
+            .counted_for(CountedFor::NobodyOnReload)
             .describes("Get the id of the tenant that the API key selects"),
         get("/admin/tenants", Access::OperatorOr(Role::Viewer), Limit::Api, list)
             .describes("List or search the tenants; an administrator sees those of the own roles"),
