@@ -100,7 +100,9 @@ export class Sessions {
 
   /** Returns the id of the key's tenant. A process requests it for its first login. */
   async tenantId(caller: Caller): Promise<string> {
-    this.#tenantId ??= (await this.#share('tenant', Infinity, () => this.server.auth.tenant(optionsOf(caller)))).id;
+    // With this header, the request does not count for the secret key.
+    const options = { ...optionsOf(caller), headers: { 'Cache-Control': 'no-cache' } };
+    this.#tenantId ??= (await this.#share('tenant', Infinity, () => this.server.auth.tenant(options))).id;
     return this.#tenantId;
   }
 

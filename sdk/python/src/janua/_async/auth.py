@@ -3,8 +3,9 @@
 from typing_extensions import Unpack
 
 from .. import models, params
+from .._requests import Request
 from .._wire import encode, segment
-from .resource import AsyncList, AsyncResource
+from .resource import AsyncList, AsyncResource, _data
 from .transport import AsyncTransport
 
 
@@ -157,7 +158,9 @@ class AsyncAuth(AsyncResource):
         `GET /auth/tenant` needs no key where there is a default tenant.
         Raises `APIError` with a common code.
         """
-        return await self._call(models.SelectedTenant, "GET", "/auth/tenant")
+        # With this header, the request does not count for a secret key.
+        request = Request("GET", "/auth/tenant", headers={"Cache-Control": "no-cache"})
+        return _data(models.SelectedTenant, await self._transport.send(request))
 
     def page_url(self, page: str, **query: str) -> str:
         """Get the address of a hosted page such as `sign-in`. It redirects to `redirect_uri` with a code."""
