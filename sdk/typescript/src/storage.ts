@@ -11,6 +11,7 @@ export type StoredSession = Pick<SessionTokens, 'accessToken'> &
 
 /** Storage of the session. On a server, it may read and write the cookie of the current request. */
 export interface SessionStorage {
+  /** Returns the stored session, or `undefined` if there is none. */
   get(): Awaitable<StoredSession | undefined>;
   /** Stores the session, or removes it if there is none. */
   set(session: StoredSession | undefined): Awaitable<void>;

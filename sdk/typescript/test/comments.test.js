@@ -48,5 +48,7 @@ async function publicMethods() {
     checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(entry))).forEach(follow);
   }
   const kinds = [ts.isFunctionDeclaration, ts.isMethodDeclaration, ts.isMethodSignature, ts.isGetAccessor];
-  return [...found].filter((node) => kinds.some((isKind) => isKind(node)) && !ts.isTypeLiteralNode(node.parent));
+  // A type without `export` describes an argument, such as the response of Express.
+  const isExported = (node) => ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Export;
+  return [...found].filter((node) => kinds.some((isKind) => isKind(node)) && [node, node.parent].some(isExported));
 }

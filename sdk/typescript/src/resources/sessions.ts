@@ -33,7 +33,13 @@ export class Sessions extends Resource {
     return this.request('GET /sessions/current', {}, options);
   }
 
-  /** Returns the present rights of a refresh token's session, and leaves that token valid. Requires a secret key. */
+  /**
+   * Returns the present rights of a refresh token's session, and leaves that token valid. Requires a secret key.
+   *
+   * `POST /sessions/check` needs no key where there is a default tenant.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found` or a common code.
+   */
   check(body: Body<'POST /sessions/check'>, options?: CallOptions) {
     return this.request('POST /sessions/check', { body }, options);
   }

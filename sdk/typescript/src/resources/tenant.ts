@@ -105,7 +105,7 @@ export class CurrentTenant extends Resource {
    * Uploads a logo. Set the returned `url` as `branding.logoUrl` or `branding.darkLogoUrl`.
    *
    * `PUT /tenant/logos/{scheme}` needs the permission `tenant:write`.
-   * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   uploadLogo(scheme: 'light' | 'dark' | 'favicon', body: Body<'PUT /tenant/logos/{scheme}'>, options?: CallOptions) {
     return this.request('PUT /tenant/logos/{scheme}', { path: { scheme }, body }, options);
@@ -115,7 +115,7 @@ export class CurrentTenant extends Resource {
    * Removes an uploaded logo.
    *
    * `DELETE /tenant/logos/{scheme}` needs the permission `tenant:write`.
-   * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   deleteLogo(scheme: 'light' | 'dark' | 'favicon', options?: CallOptions) {
     return this.request('DELETE /tenant/logos/{scheme}', { path: { scheme } }, options);

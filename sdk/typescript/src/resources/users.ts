@@ -319,7 +319,14 @@ export class Users extends Resource {
     return this.request('POST /users/{userId}/permissions/check', { path: { userId }, body: check }, options);
   }
 
-  /** Lists the permissions of a user in an organization, and the additional ones for up to 200 resources. */
+  /**
+   * Lists the permissions of a user in an organization, and the additional ones for up to 200 resources.
+   *
+   * `POST /users/{userId}/permissions/list` needs the access token of a session, or a secret key with the permission
+   * `users:read`.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
   listPermissions(userId: string, body: Body<'POST /users/{userId}/permissions/list'> = {}, options?: CallOptions) {
     return this.request('POST /users/{userId}/permissions/list', { path: { userId }, body }, options);
   }

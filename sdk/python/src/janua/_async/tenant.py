@@ -153,7 +153,7 @@ class AsyncCurrentTenant(AsyncResource):
         """Upload the image `light`, `dark` or `favicon`. Set the returned `url` in the settings of the branding.
 
         `PUT /tenant/logos/{scheme}` needs the permission `tenant:write`.
-        Raises `APIError` with `insufficient_permissions`, `resource_not_found` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
         """
         body = encode(params.UploadLogoRequest, fields)
         return await self._call(models.UploadedLogo, "PUT", f"/tenant/logos/{segment(scheme)}", body)
@@ -162,7 +162,7 @@ class AsyncCurrentTenant(AsyncResource):
         """Remove an uploaded logo.
 
         `DELETE /tenant/logos/{scheme}` needs the permission `tenant:write`.
-        Raises `APIError` with `insufficient_permissions`, `resource_not_found` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
         """
         await self._run("DELETE", f"/tenant/logos/{segment(scheme)}")
 

@@ -293,7 +293,13 @@ class AsyncUsers(AsyncResource):
     async def list_permissions(
         self, user_id: str, **fields: Unpack[params.ListPermissionsRequest]
     ) -> models.UserPermissions:
-        """List the permissions of the current user, or of another one with `users:read`."""
+        """List the permissions of the current user, or of another one with `users:read`.
+
+        `POST /users/{userId}/permissions/list` needs the access token of a session, or a secret key with the permission
+        `users:read`.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
         body = encode(params.ListPermissionsRequest, fields)
         return await self._call(models.UserPermissions, "POST", f"/users/{segment(user_id)}/permissions/list", body)
 

@@ -279,7 +279,12 @@ class Sessions(Resource):
         return self._call(models.CurrentSession, "GET", "/sessions/current")
 
     def check(self, **fields: Unpack[params.CheckSessionRequest]) -> models.SessionCheck:
-        """With a secret key, get the present rights of a refresh token's session; the token stays valid."""
+        """With a secret key, get the present rights of a refresh token's session; the token stays valid.
+
+        `POST /sessions/check` needs no key where there is a default tenant.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found` or a common code.
+        """
         body = encode(params.CheckSessionRequest, fields)
         return self._call(models.SessionCheck, "POST", "/sessions/check", body)
 

@@ -151,7 +151,7 @@ class CurrentTenant(Resource):
         """Upload the image `light`, `dark` or `favicon`. Set the returned `url` in the settings of the branding.
 
         `PUT /tenant/logos/{scheme}` needs the permission `tenant:write`.
-        Raises `APIError` with `insufficient_permissions`, `resource_not_found` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
         """
         body = encode(params.UploadLogoRequest, fields)
         return self._call(models.UploadedLogo, "PUT", f"/tenant/logos/{segment(scheme)}", body)
@@ -160,7 +160,7 @@ class CurrentTenant(Resource):
         """Remove an uploaded logo.
 
         `DELETE /tenant/logos/{scheme}` needs the permission `tenant:write`.
-        Raises `APIError` with `insufficient_permissions`, `resource_not_found` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
         """
         self._run("DELETE", f"/tenant/logos/{segment(scheme)}")
 
