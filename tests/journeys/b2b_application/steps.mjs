@@ -140,7 +140,7 @@ async function startTrellis(context) {
 async function signInToTrial(context) {
   const { publicUrl, operatorToken, secretKey, sampleAppKey, sampleEmail, samplePassword } = JSON.parse(TRIAL);
   const variables = { JANUA_URL: publicUrl, JANUA_OPERATOR_TOKEN: operatorToken, JANUA_WEBHOOK_SECRET: `whsec_${newSecret()}` };
-  const trellis = await startExample(context, 'b2b', { id: 'default' }, { ...variables, JANUA_SECRET_KEY: sampleAppKey });
+  const trellis = await startExample(context, 'b2b', { id: 'default' }, { ...variables, JANUA_APP_KEY: sampleAppKey });
   await new JanuaClient({ baseUrl: publicUrl, apiKey: secretKey }).clients.update('sample', { sdk: { origin: trellis.url } });
 
   const exportTenant = async () => JSON.parse(await deployment.runJanua(['export', '--json'], variables));
