@@ -92,7 +92,7 @@ class Transport:
                 delay = self.nodes.delay_after(error, node)
                 has_timed_out = has_timed_out or isinstance(error.__cause__, SERVER_TIMEOUTS)
                 # With a breaker, a visitor waits for the request. No node then gets a second attempt after the timeout.
-                is_late = has_timed_out or monotonic() - started_at >= self.options.timeout
+                is_late = has_timed_out or monotonic() + (delay or 0) - started_at >= self.options.timeout
                 is_last = attempt > self.options.max_retries or (breaker and is_late and attempt >= len(self.nodes))
                 if delay is None or is_last or not request.is_retried:
                     if breaker and has_timed_out and self.options.opens_breaker:
