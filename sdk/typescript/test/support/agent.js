@@ -22,16 +22,21 @@ export class Agent {
     return [...this.cookies.keys()].filter((name) => name.match(`janua-app[-\\d]*\\.${text}`));
   }
 
-  async request(url, { headers, ...init } = {}) {
-    const cookie = [...this.cookies].map((pair) => pair.join('=')).join('; ');
-    const all = { Accept: 'text/html', Cookie: cookie, ...headers };
-    const response = await this.send(new Request(url, { redirect: 'manual', headers: all, ...init }));
-    const cookies = response.headers.getSetCookie();
+  /** Applies the `Set-Cookie` lines of a response. */
+  store(cookies) {
     for (const line of cookies) {
       const [, name, value] = line.match(/^([^=]+)=([^;]*)/);
       if (/Max-Age=0\b/i.test(line)) this.cookies.delete(name);
       else this.cookies.set(name, value);
     }
+  }
+
+  async request(url, { headers, ...init } = {}) {
+    const cookie = [...this.cookies].map((pair) => pair.join('=')).join('; ');
+    const all = { Accept: 'text/html', Cookie: cookie, ...headers };
+    const response = await this.send(new Request(url, { redirect: 'manual', headers: all, ...init }));
+    const cookies = response.headers.getSetCookie();
+    this.store(cookies);
     const { status } = response;
     return {
       status,

@@ -2,7 +2,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import net from 'node:net';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -31,6 +31,9 @@ uvicorn.run(app, port=int(sys.argv[1]))`;
 
 export const newSecret = () => randomBytes(32).toString('base64');
 
+/** The examples that run in a copy beside their frameworks. */
+const COPIED = ['react', 'nextjs', 'express', 'b2b'];
+
 /** The commands of each example. All listen at the port in `PORT`. */
 const EXAMPLES = {
   react: { build: [VITE, 'build'], start: (port) => ['node', VITE, 'preview', '--host', '127.0.0.1', '--port', port] },
@@ -44,6 +47,10 @@ const EXAMPLES = {
   'webhooks.js': { start: () => ['node', resolve('examples/webhooks.js')] },
   'webhooks.py': { start: (port) => [PYTHON, '-m', 'uvicorn', 'webhooks:app', '--port', port] },
 };
+for (const name of ['express', 'nextjs', 'fastapi', 'django']) {
+  const source = `test/support/situations/${COPIED.includes(name) ? name : 'python'}`;
+  EXAMPLES[`${name} for situations`] = { ...EXAMPLES[name], source };
+}
 
 /**
  * Starts an example for a tenant, as a new application unless `variables` has a key. It ends with the test.
@@ -51,13 +58,11 @@ const EXAMPLES = {
  */
 export async function startExample(context, name, tenant, variables = {}, proxy = undefined) {
   const port = proxy?.port ?? (await freePort());
-  const directUrl = `http://localhost:${port}`;
-  const url = proxy?.url ?? directUrl;
+  const url = proxy?.url ?? `http://localhost:${port}`;
   const env = {
     ...process.env,
     PORT: port,
-    JANUA_SECRET_KEY: variables.JANUA_SECRET_KEY ?? (await createApplication(tenant, url)).secretKey,
-    JANUA_TENANT_ID: tenant.id,
+    JANUA_APP_KEY: variables.JANUA_APP_KEY ?? (await createApplication(tenant, url)).secretKey,
     JANUA_APP_URL: url,
     JANUA_COOKIE_SECRET: newSecret(),
     VITE_JANUA_URL: baseUrl,
@@ -68,36 +73,47 @@ export async function startExample(context, name, tenant, variables = {}, proxy 
     PYTHONUNBUFFERED: '1',
     ...variables,
   };
-  const { build, start } = EXAMPLES[name];
-  const [program, ...parameters] = start(port);
-  const isCopied = ['react', 'nextjs', 'express', 'b2b'].includes(name);
-  const cwd = isCopied ? await mkdtemp(join(FRAMEWORKS, `${name}-`)) : '../python/examples';
-  let child;
+  const { build, start, source } = EXAMPLES[name];
+  const [framework] = name.split(' ');
+  const isCopied = COPIED.includes(framework);
+  const cwd = isCopied ? await mkdtemp(join(FRAMEWORKS, `${framework}-`)) : (source ?? '../python/examples');
+  const children = [];
   context.after(async () => {
-    if (child?.kill('SIGKILL')) await once(child, 'exit');
+    for (const child of children) if (child.kill('SIGKILL')) await once(child, 'exit');
     if (isCopied) await rm(cwd, { recursive: true, maxRetries: 5 });
   });
   if (isCopied) {
     // The copy has the SDK as an installed package, and finds the frameworks in its parent directory.
-    await copyExample(name, cwd);
+    await (source ? cp(source, cwd, { recursive: true }) : copyExample(name, cwd));
     for (const part of ['package.json', 'dist']) {
       await cp(part, join(cwd, 'node_modules/@janua/sdk', part), { recursive: true });
     }
   }
-  if (proxy && ['express', 'b2b'].includes(name)) await trustProxy(join(cwd, 'server.js'));
   if (build) await promisify(execFile)('node', build, { cwd, env });
 
-  child = spawn(program, parameters, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
-  const application = { url, directory: cwd, output: '' };
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (application.output += text));
-  await until(() => {
-    if (child.exitCode !== null) throw new Error(`${name} has ended: ${application.output}`);
-    return fetch(directUrl).then(
-      (response) => response.arrayBuffer(),
-      () => false,
-    );
-  });
-  return application;
+  async function startProcess(url, env) {
+    const [program, ...parameters] = start(env.PORT);
+    const child = spawn(program, parameters, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
+    children.push(child);
+    const application = { url, directory: cwd, output: '', startAnother };
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (application.output += text));
+    await until(() => {
+      if (child.exitCode !== null) throw new Error(`${name} has ended: ${application.output}`);
+      return fetch(`http://localhost:${env.PORT}`).then(
+        (response) => response.arrayBuffer(),
+        () => false,
+      );
+    });
+    return application;
+  }
+
+  /** Starts another process of the same build. */
+  async function startAnother(changes) {
+    const PORT = await freePort();
+    return startProcess(`http://localhost:${PORT}`, { ...env, ...changes, PORT });
+  }
+
+  return startProcess(url, env);
 }
 
 /** Copies an example. Next.js receives JavaScript, because its type check is slow; `tests/long/guides` runs that check. */
@@ -108,13 +124,6 @@ async function copyExample(name, outdir) {
   await cp('examples/nextjs/app/globals.css', join(outdir, 'app/globals.css'));
   await mkdir(join(outdir, 'app/billing/organization'));
   await writeFile(join(outdir, 'app/billing/organization/route.js'), NEXT_ROUTE);
-}
-
-/** Sets `trust proxy`, as the guide for Express requires. Uvicorn trusts 127.0.0.1 by default. */
-async function trustProxy(file) {
-  const [code, line] = [await readFile(file, 'utf8'), 'const app = express();'];
-  if (!code.includes(line)) throw new Error(`${file} lacks ${line}`);
-  await writeFile(file, code.replace(line, `${line} app.set('trust proxy', '127.0.0.1');`));
 }
 
 export async function launchBrowser(args = []) {

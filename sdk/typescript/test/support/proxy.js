@@ -4,13 +4,14 @@ import { baseUrl } from './node.js';
 
 /**
  * Starts a proxy before the node, which can lose responses. `intercept(request, number)` returns `'lose'` to break the
- * connection after the node has answered, or a response that replaces that of the node.
+ * connection after the node has answered, `'hang'` to never answer, or a response that replaces that of the node.
  */
 export async function startProxy(intercept) {
   const requests = [];
   const proxy = http.createServer(async (request, response) => {
     requests.push(request);
     const action = intercept(request, requests.length);
+    if (action === 'hang') return;
     if (typeof action === 'object') {
       response.writeHead(action.status, action.headers).end(JSON.stringify(action.body));
       return;
