@@ -79,6 +79,22 @@ impl ImportLine {
         self.suspend_for.get_or_insert_default().insert(name.into());
     }
 
+    /// The line for a rejected user with a cause of a suspension. It fails, but suspends the account of an earlier import.
+    pub fn suspension(&self) -> Option<Value> {
+        let has_cause = self.suspended == true
+            || self.totp_secret.is_some()
+            || self.suspend_for.as_ref().is_some_and(|causes| !causes.is_empty());
+        has_cause.then(|| {
+            serde_json::json!({
+                "externalId": self.external_id,
+                "suspended": self.suspended,
+                "suspendOnce": self.suspend_once,
+                "suspendFor": self.suspend_for,
+                "totpSecret": self.totp_secret,
+            })
+        })
+    }
+
     /// Converts the causes to a suspension, for a cluster with data version 1.
     pub fn convert_to_v1(&mut self, allows_lost_factors: bool) {
         let Some(causes) = self.suspend_for.take().filter(|all| !all.is_empty()) else { return };

@@ -473,6 +473,23 @@ async fn a_required_action_of_keycloak_suspends_unless_janua_asks_for_it() {
 }
 
 #[tokio::test]
+async fn a_user_whom_the_command_rejects_is_still_suspended() {
+    let node = Node::start().await;
+    for (email, is_enabled, status) in
+        [("bob@example.com", true, "active"), ("ada@example.com", false, "suspended")]
+    {
+        let users = json!([
+            { "id": "1", "username": "ada", "email": "ada@example.com", "enabled": true },
+            { "id": "2", "username": "bob", "email": email, "enabled": is_enabled },
+        ]);
+        let file = node.directory().join("realm.json");
+        fs::write(&file, json!({ "realm": "shop", "users": users }).to_string()).unwrap();
+        import(&node, "keycloak", &file).run().await;
+        assert_eq!(user(&node, "bob").await["status"], status);
+    }
+}
+
+#[tokio::test]
 async fn an_import_continues_one_of_data_version_1() {
     let node = Node::with("cluster.max_data_version", 1).start().await;
     let run = async |with_factor: &[&str]| {

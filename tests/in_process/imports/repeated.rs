@@ -195,3 +195,14 @@ async fn a_group_follows_the_source_after_a_login_unless_janua_has_removed_it() 
     let late = bo.import(with_groups(json!([group]))).await;
     assert_eq!([&late["result"], &late["errors"][0]["code"]], ["unchanged", "kept"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invalid_line_fails_and_still_suspends() {
+    for mut line in [json!({ "suspended": true }), json!({ "totpSecret": SECRET })] {
+        let bo = Move::of(json!({})).await;
+        assert!(!bo.suspends(json!({ "email": "a%x@example.com" })).await);
+        line["email"] = "a%x@example.com".into();
+        assert_eq!(bo.import(line).await["result"], "failed");
+        assert_eq!(bo.user().await["status"], "suspended");
+    }
+}

@@ -22,7 +22,6 @@ use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::upstream_account::Account;
 use janua_state::features::accounts::{Import, ImportOutcome, ImportResult, ImportedUser};
-use janua_state::frame::command::Rejection;
 
 use super::Users;
 use crate::mfa::{Mfa, Seed};
@@ -104,6 +103,11 @@ impl Users<'_> {
 }
 
 impl RunningImport {
+    /// True if a batch may have the suspensions of invalid lines. Data version 1 would create accounts for them.
+    pub fn accepts_suspensions(&self) -> bool {
+        self.tenant.node().agreed_version() >= 2
+    }
+
     /// Imports a batch of users, and returns the outcome of each.
     pub async fn import_batch(
         &mut self,
@@ -199,8 +203,7 @@ impl RunningImport {
                 None => unknown.push(provider),
             }
         }
-        let name =
-            account.email.as_ref().or(account.username.as_ref()).ok_or(Rejection::InvalidInput)?;
+        let name = account.email.as_deref().or(account.username.as_deref()).unwrap_or_default();
         if let Some(seed) = &user.totp_seed {
             account.totp_seed =
                 Some(Mfa::of(&self.tenant).encrypt_imported_seed(name, seed).await?);

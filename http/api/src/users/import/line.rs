@@ -16,7 +16,7 @@ use janua_identity::mfa::Seed;
 use janua_identity::passkeys::ForeignPasskey;
 use janua_identity::users::ForeignUser;
 use janua_services::hashing;
-use janua_state::features::accounts::ImportedUser;
+use janua_state::features::accounts::{ImportedUser, SuspensionCause};
 use janua_state::identity::groups::{GroupId, MAX_GROUPS_OF_USER};
 use janua_state::identity::users::{Changes, MAX_PASSKEYS, RequiredAction, User};
 use serde::Deserialize;
@@ -47,6 +47,10 @@ const ESSENTIAL_FIELDS: [&str; 8] = [
     "totpSecret",
 ];
 
+/// Fields that identify the user of an invalid line, or suspend that user.
+const SUSPENSION_FIELDS: [&str; 7] =
+    ["externalId", "formerId", "id", "requiredActions", "suspendFor", "suspendOnce", "suspended"];
+
 /// Parses the user on a line. Invalid fields are left out and returned, unless they are essential.
 pub fn read(line: &Line) -> Result<(ForeignUser, Vec<Detail>), Error> {
     let mut fields: Map<String, Value> = json::decode_fields(line.content()?)?;
@@ -72,6 +76,30 @@ pub fn read(line: &Line) -> Result<(ForeignUser, Vec<Detail>), Error> {
             return Err(error);
         }
     }
+}
+
+/// Reads the ids and the causes of a suspension from an invalid line, if it has a cause.
+pub fn read_suspension(line: &Line) -> Option<ForeignUser> {
+    let mut fields = json::decode_fields(line.content().ok()?).ok()?;
+    convert_numeric_ids(&mut fields);
+    let has_app = fields.get("totpSecret").is_some_and(|secret| !secret.is_null());
+    let parse_part = |mut part: Map<String, Value>| {
+        part.insert("email".into(), "placeholder@example.com".into());
+        parse(line.number(), part).ok()
+    };
+    fields.retain(|name, value| {
+        SUSPENSION_FIELDS.contains(&name.as_str())
+            && parse_part(Map::from_iter([(name.clone(), value.clone())])).is_some()
+    });
+    let mut user = parse_part(fields)?;
+    let account = &mut user.account;
+    account.email = None;
+    if has_app {
+        account.causes.get_or_insert_default().insert(SuspensionCause::SecondFactor);
+    }
+    let has_cause = account.suspended == Some(true)
+        || account.causes.as_ref().is_some_and(|causes| !causes.is_empty());
+    has_cause.then_some(user)
 }
 
 /// Rejects a line with unknown fields, and names the first ones. A field such as `blocked` must not be ignored.

@@ -113,12 +113,16 @@ async fn import_lines(
                 .count_failure(line.number(), &Error::invalid(vec![Detail::new("line", message)]));
             continue;
         }
-        match line::read(&line) {
-            Ok((mut user, losses)) => {
-                user.account.allows_lost_factor = query.allow_lost_factors;
-                batch.push((user, losses));
+        let (user, losses) = match line::read(&line) {
+            Ok((user, losses)) => (Some(user), Some(losses)),
+            Err(error) => {
+                summary.add_failure(line.number(), &error);
+                (line::read_suspension(&line).filter(|_| import.accepts_suspensions()), None)
             }
-            Err(error) => summary.add_failure(line.number(), &error),
+        };
+        if let Some(mut user) = user {
+            user.account.allows_lost_factor = query.allow_lost_factors;
+            batch.push((user, losses));
         }
         if batch.len() >= BATCH {
             import_batch(context, &mut import, std::mem::take(&mut batch), &mut summary).await?;
@@ -133,18 +137,20 @@ async fn import_lines(
     Ok(record.summary)
 }
 
-/// Imports users, each with the fields that were left out.
+/// Imports users, each with the fields that were left out. `None` marks a line that the summary already has as failed.
 async fn import_batch(
     context: &Context,
     import: &mut RunningImport,
-    batch: Vec<(ForeignUser, Vec<Detail>)>,
+    batch: Vec<(ForeignUser, Option<Vec<Detail>>)>,
     summary: &mut Imported,
 ) -> Result<(), Error> {
     let (users, losses): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
     let lines: Vec<u64> = users.iter().map(|user| user.line).collect();
     let outcomes = import.import_batch(context, users).await?;
     for ((line, losses), outcome) in lines.into_iter().zip(losses).zip(outcomes) {
-        summary.add_outcome(line, outcome, losses);
+        if let Some(losses) = losses {
+            summary.add_outcome(line, outcome, losses);
+        }
     }
     Ok(())
 }

@@ -47,6 +47,8 @@ pub struct Import {
 }
 
 /// An account of another system. An absent value removes nothing.
+///
+/// Without an address and a username, it stands for an invalid line, and can only suspend an existing account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportedUser {
     /// Id of a new account.
@@ -113,7 +115,7 @@ pub enum ImportResult {
     Deleted,
     /// Another account has the username. At most a suspension has begun.
     UsernameTaken,
-    /// The tenant allows no account without an address. Nothing has changed.
+    /// The tenant allows no account without an address. At most a suspension has begun.
     EmailRequired,
     /// Another account waits for the LDAP entry. Nothing has changed.
     EntryTaken,
@@ -248,8 +250,14 @@ impl ImportedUser {
     fn import(self, context: &mut ApplyContext<'_, '_>) -> Result<ImportOutcome, ApplyError> {
         let view = context.view();
         let holders = Holders::find(&view, &self)?;
-        let Some(user) = self.find(&view, holders.email.as_ref().or(holders.username.as_ref()))?
-        else {
+        let found = self.find(&view, holders.email.as_ref().or(holders.username.as_ref()))?;
+        if self.email.is_none() && self.username.is_none() && context.version()? >= 2 {
+            if let Some(user) = found {
+                update::suspend_only(context, &self, user)?;
+            }
+            return Ok(ImportOutcome::new(ImportResult::EmailRequired, None));
+        }
+        let Some(user) = found else {
             let marker =
                 self.former_id.as_deref().or(self.external_id.as_deref()).map(SecretHash::of);
             if marker.map_or(Ok(false), |key| context.contains::<DeletedImport>(key))? {

@@ -58,11 +58,7 @@ pub fn existing_account(
             .kept
             .extend(parts.credentials.changed_fields(&credentials, &line.credential_values()?));
     } else if let Some(taken) = holders.conflict(Some(id)) {
-        // Decision: a failed line still suspends. A user could otherwise evade a ban by choosing a taken address.
-        if !needs_release(&update.user) {
-            update.causes.apply(context, line, &mut update.user)?;
-        }
-        update.save(context, Some(parts))?;
+        update.fail(context, Some(parts))?;
         return Ok(taken);
     } else {
         update.follow_credentials(context, &mut parts.credentials)?;
@@ -70,6 +66,16 @@ pub fn existing_account(
     }
     update.follow_profile(context, &mut parts.profile)?;
     update.finish(context, Some(parts))
+}
+
+/// Applies only the causes of a suspension, for an invalid line.
+pub fn suspend_only(
+    context: &mut ApplyContext<'_, '_>,
+    line: &ImportedUser,
+    mut user: User,
+) -> Result<(), ApplyError> {
+    let ImportedAccount { parts, causes } = ImportedAccount::load(context, &mut user)?;
+    LineUpdate::new(line, user, causes, ImportResult::Unchanged).fail(context, parts)
 }
 
 /// State of one line while it is applied.
@@ -168,6 +174,18 @@ impl<'a> LineUpdate<'a> {
         self.outcome.is_suspended = self.user.status == Status::Suspended;
         self.outcome.has_app = self.user.profile.mfa_enabled;
         self.save(context, parts)
+    }
+
+    /// Decision: a failed line still suspends. A user could otherwise evade a ban with a taken or invalid address.
+    fn fail(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+        parts: Option<AccountParts>,
+    ) -> Result<(), ApplyError> {
+        if !needs_release(&self.user) {
+            self.causes.apply(context, self.line, &mut self.user)?;
+        }
+        self.save(context, parts).map(drop)
     }
 
     fn save(

@@ -110,7 +110,12 @@ impl Upload {
                     );
                 }
             }
-            // An empty line for a rejected user keeps the line numbers equal to the positions.
+            if user.is_rejected()
+                && let Some(line) = user.line.suspension()
+            {
+                body.extend(line.to_string().into_bytes());
+            }
+            // A line for each user, even an empty one, keeps the line numbers equal to the positions.
             body.push(b'\n');
             batch.push(user);
             if batch.len() == BATCH_USERS || body.len() >= BATCH_BYTES || done == export.total {
@@ -283,13 +288,13 @@ impl Upload {
         let response = self.send(Method::POST, &path, with_body).await;
         let response = response
             .map_err(|failure| explain(failure, "Repeat the command to complete the import"))?;
-        let mut results = elements(&response["results"]).iter();
-        for mut user in users {
+        let mut results = elements(&response["results"]).iter().peekable();
+        for (line, mut user) in (1_u64..).zip(users) {
+            let result = results.next_if(|result| result["line"] == line).unwrap_or(&Value::Null);
             if user.is_rejected() {
                 summary.add(user, None, Outcome::Failed)?;
                 continue;
             }
-            let result = results.next().unwrap_or(&Value::Null);
             let outcome = serde_json::from_value(result["result"].clone()).map_err(|_| {
                 failed("the node returned no result for a user; it may be an older version")
             })?;
@@ -328,7 +333,7 @@ fn encode(line: &mut ImportLine, needs_placeholder: bool) -> Result<Vec<u8>, Fai
     encoded
 }
 
-/// Finds the problems for which a user is not sent to the node.
+/// Finds the problems for which at most the suspension of a user is sent to the node.
 fn check(user: &mut ExportedUser, claims: &mut Claims, is_email_optional: bool) {
     match (&user.line.email, &user.line.username) {
         (None, None) => user.add_problem(Code::NoEmail, "The user has no email address"),
