@@ -37,6 +37,9 @@ pub struct Account {
     /// The OAuth client that has received the subject.
     #[serde(with = "Since::<2>")]
     pub client_id: Option<String>,
+    /// True if the provider has sent no claim with groups. The user can cause that, by editing `scope`.
+    #[serde(with = "Since::<2>")]
+    pub lacks_groups_claim: bool,
 }
 
 impl Account {

@@ -131,6 +131,9 @@ async fn a_login_reads_the_groups_from_the_claim_of_the_connection() {
         (None, json!({ "_claim_names": { "groups": "src1" } }), "admin"),
         (None, json!({ "hasgroups": true, "roles": ["Visitors"] }), "admin"),
         (None, json!({}), "member"),
+        (None, json!({ "groups": ["Visitors"] }), "viewer"),
+        (None, json!({}), "viewer"),
+        (None, json!({ "groups": [] }), "member"),
         (
             Some("cognito:groups"),
             json!({ "cognito:groups": ["Visitors"], "groups": ["IT"] }),

@@ -120,6 +120,8 @@ impl UpstreamLogins<'_> {
         let (mut account, tokens) = upstream.account(payer, provider, callback).await?;
         if self.tenant.node().agreed_version() >= 2 {
             account.client_id = Some(provider.client_id.clone());
+        } else {
+            account.lacks_groups_claim = false;
         }
         let tokens = self.encrypt_tokens(&key, provider, tokens, &flow.scope)?;
         let is_plain_login = flow.is_plain_login;

@@ -306,6 +306,7 @@ fn verified(connection: &Connection, assertion: Assertion) -> VerifiedLogin {
         has_more_groups: profile.has_more_groups,
         auth_time: assertion.authenticated_at,
         client_id: None,
+        lacks_groups_claim: false,
     };
     VerifiedLogin {
         assertion: AssertionId { id, expires },

@@ -192,3 +192,24 @@ fn a_rename_of_a_custom_role_changes_no_group() {
         assert_eq!(roles_of(&world, 5).contains(&RoleId::Custom(id)), has_role, "{group}");
     }
 }
+
+#[test]
+fn an_omitted_claim_raises_no_role_and_ends_no_demotion() {
+    let (mut world, manager, _) = with_roles();
+    let omitted = Account { lacks_groups_claim: true, ..alice(&[]) };
+    world.map(&[("IT", ADMIN), ("managers", manager), ("guests", VIEWER)]);
+    for (group, role) in [("IT", MEMBER), ("managers", VIEWER), ("guests", VIEWER)] {
+        world.role_after_login(alice(&[group]));
+        for _ in 0..2 {
+            world.role_after_login(omitted.clone());
+            assert_eq!(roles_of(&world, 5), [role], "{group}");
+        }
+    }
+    assert_eq!(world.role_after_login(alice(&[])), Some(MEMBER));
+    world.role_after_login(alice(&["IT"]));
+    world.set_by_hand(VIEWER);
+    for (between, role) in [(omitted, VIEWER), (alice(&[]), ADMIN)] {
+        world.role_after_login(between);
+        assert_eq!(world.role_after_login(alice(&["IT"])), Some(role));
+    }
+}

@@ -3,9 +3,15 @@
 //! Invariant: each writer changes only its own source, and [`Member::with_fallback`] alone computes the roles. A login
 //! therefore takes no role away that a directory or a person has given.
 
+use std::collections::BTreeSet;
+
+use janua_base::error::StorageError;
+use janua_base::ids::ConnectionId;
+
 use super::{Member, RoleSources};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
+use crate::frame::view::View;
 use crate::identity::roles::{RoleId, SystemRole};
 
 impl RoleSources {
@@ -107,6 +113,41 @@ impl Member {
             sources.by_hand = Some(RoleId::VIEWER);
         }
         self.with_fallback(Some(self.role), sources)
+    }
+
+    /// Removes the roles of a connection's groups, after a login without the claim.
+    ///
+    /// Invariant: this ends no demotion. If the default role would be a promotion, `viewer` replaces it.
+    pub(crate) fn drop_login_groups(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        connection: ConnectionId,
+        default: RoleId,
+    ) -> Result<(), ApplyError> {
+        let is_promotion = !self.has_at_least(&context.view(), default)?;
+        let mut sources = self.sources.clone();
+        sources.logins.retain(|group| {
+            group.connection != connection
+                || self.sources.overruled.contains(&group.role)
+                || (is_promotion && group.role == RoleId::VIEWER)
+        });
+        self.set_group_roles(
+            context,
+            sources,
+            Some(if is_promotion { RoleId::VIEWER } else { default }),
+        )
+    }
+
+    /// True if a role is no promotion for the member. Custom roles have no order, so their permissions decide.
+    fn has_at_least(&self, view: &View<'_>, role: RoleId) -> Result<bool, StorageError> {
+        if self.role.is_system() && rank(self.role) >= rank(role) {
+            return Ok(true);
+        }
+        let known = view.known_permissions()?;
+        let holder = Self::new(self.organization, self.user, role, self.joined);
+        let held = BTreeSet::from_iter(view.grants(self)?.expand(&known));
+        let given = BTreeSet::from_iter(view.grants(&holder)?.expand(&known));
+        Ok(given.is_subset(&held))
     }
 
     /// Stores other roles of groups. `default` is the present default role, if there is one.

@@ -137,15 +137,18 @@ impl Connection {
     ) -> Result<(), ApplyError> {
         let organization = organizations::find(context, self.organization)?;
         let (view, profile) = (context.view(), &user.profile);
-        let default = Some(self.existing_default_role(context)?);
+        let default = self.existing_default_role(context)?;
         if let Some(member) = view.get::<Member>((organization.id, profile.id))? {
             if account.has_more_groups && self.saml().is_some() {
                 return Ok(());
             }
+            if account.lacks_groups_claim && !account.has_more_groups {
+                return member.drop_login_groups(context, self.id, default);
+            }
             let sources = self.sources_after(context, member.sources.clone(), account)?;
-            return member.set_group_roles(context, sources, default);
+            return member.set_group_roles(context, sources, Some(default));
         }
-        let sources = RoleSources { default, ..RoleSources::default() };
+        let sources = RoleSources { default: Some(default), ..RoleSources::default() };
         let sources = self.sources_after(context, sources, account)?;
         if let Some(invitation) = view.invitation_for(user, organization.id, context.now)? {
             return invitation.accept_at_login(context, profile, sources);
