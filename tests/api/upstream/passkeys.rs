@@ -121,3 +121,31 @@ async fn the_action_to_enroll_needs_the_passkey_once() {
     let login = scene.user.guess(&scene.user.password).await;
     assert_eq!(login.data()["requiresAction"], json!(["enroll_mfa"]));
 }
+
+#[tokio::test]
+async fn a_remembered_device_does_not_end_the_demand_for_the_passkey() {
+    let mut scene = Scene::start(false).await;
+    let rule = json!({ "mfaGroupIds": [scene.group], "rememberMfaDays": 30 });
+    scene.node.configure(json!({ "login": rule })).await;
+    let token = scene.sign_in(true).await.text_of("tempToken");
+    let api = &scene.node.api;
+    let signed = scene.passkey.sign(&api.begin_passkey_login(json!({ "tempToken": token })).await);
+    let factor = json!({ "tempToken": token, "method": "passkey", "credential": signed, "rememberDevice": true });
+    let first = api.post("/auth/login/mfa", factor).await.expect_ok(200);
+    let sign_in_after = async |last: &Response, groups: Value| {
+        let mut browser = Browser::new(api);
+        let claims = json!({ "sub": "ann-1", "email": scene.user.email, "groups": groups });
+        let back = scene.issuer.approve(&start_login(&mut browser).await, &claims);
+        let callback = format!("{}?{}", back.path(), back.query().expect("a query"));
+        let page = location(&browser.visit(&callback).await);
+        let code =
+            json!({ "code": parameter(&page, "code"), "deviceToken": last.text_of("deviceToken") });
+        api.post("/auth/oauth/exchange", code).await.expect_ok(200)
+    };
+    let remembered = sign_in_after(&first, json!(["it"])).await;
+    let session = Session::of(api, remembered.data());
+    session.delete("/users/me/identities/acme").await.expect_error(403, "mfa_required");
+    let leaving = sign_in_after(&remembered, json!([])).await;
+    assert_eq!(leaving.data()["mfaMethods"], json!(["passkey"]));
+    scene.expect_links_and_members(1, 1).await;
+}

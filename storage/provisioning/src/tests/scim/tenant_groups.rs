@@ -1,9 +1,12 @@
 //! Groups of the tenant.
 
-use janua_state::features::upstream::{CompleteProviderLogin, NextStep};
+use janua_base::pkce::Proof;
+use janua_base::upstream_account::Account;
+use janua_state::features::upstream::{CompleteProviderLogin, NextStep, RedeemCode};
 use janua_state::frame::job::StoredJob;
 use janua_state::identity::groups::{Counter, MAX_GROUPS, Scope};
-use janua_state::testing::fixtures::accounts::provider_login;
+use janua_state::identity::linked_accounts::Identity;
+use janua_state::testing::fixtures::accounts::{account_of_owner, provider_login, update_account};
 
 use super::*;
 use crate::scim::{AddGroupMember, DeleteGroup, RemoveGroupMember, SaveGroup};
@@ -78,13 +81,87 @@ fn the_review_of_a_lost_group_takes_steps_and_ends() {
 fn a_login_at_a_provider_joins_and_leaves_a_mapped_group() {
     let mut world = new_world();
     world.must(request(Principal::Operator, &new_group(1)));
+    world.store_group_mapping(&[("staff", group(1))]);
     for (session, claimed, members) in [(1, "staff", 1), (2, "other", 0)] {
-        let mut login = CompleteProviderLogin {
-            group_mapping: vec![("staff".into(), group(1))],
-            ..provider_login(NextStep::LogIn(new_login(session, temporary(session))))
-        };
+        let mut login = provider_login(NextStep::LogIn(new_login(session, temporary(session))));
         login.account.groups = vec![claimed.into()];
         world.propose_as(Principal::Anonymous, login).expect("a login");
         assert_eq!(count(&world, Counter::MembersOf(group(1))), members);
     }
+}
+
+/// An account in the group `staff`, whose subject is the address of user 1.
+fn staff(client: &str) -> Account {
+    Account {
+        subject: email(1),
+        groups: vec!["staff".into()],
+        client_id: Some(client.into()),
+        ..account_of_owner()
+    }
+}
+
+/// Begins a login, which may register the user with this number. Returns the command that finishes it.
+fn begin_login(world: &mut World, number: u8, account: Account) -> RedeemCode {
+    let code = temporary(number + 10);
+    let next = NextStep::IssueCode { code, challenge: None };
+    let login = CompleteProviderLogin { account, new_user: user(number), ..provider_login(next) };
+    world.propose_as(Principal::Anonymous, login).expect("a code");
+    RedeemCode { code, proof: Proof::None, new: new_login(number, temporary(number)) }
+}
+
+/// User 1 has group 1 from the provider.
+fn with_mapped_member() -> World {
+    let mut world = new_world();
+    world.must(request(Principal::Operator, &new_group(1)));
+    world.store_group_mapping(&[("staff", group(1))]);
+    let finish = begin_login(&mut world, 1, staff("old"));
+    world.propose_as(Principal::Anonymous, finish).expect("a session");
+    world
+}
+
+/// The same, and the group demands the user's passkey.
+fn with_demanded_passkey() -> World {
+    let mut world = with_mapped_member();
+    world.store_passkey(1);
+    let mut policy = world.view().login_policy().expect("no fault");
+    policy.login.mfa_group_ids.push(group(1).to_string());
+    world.change(|context| Ok(context.put((), &policy)?));
+    world
+}
+
+fn expect_demand_without_group(world: &World) {
+    let (view, holder) = (world.view(), world.get::<User>(user(1)).expect("a user"));
+    assert_eq!(count(world, Counter::MembersOf(group(1))), 0);
+    assert!(view.login_policy().unwrap().requires_mfa(&view, &holder).unwrap());
+}
+
+#[test]
+fn a_rename_that_ends_a_link_keeps_the_demand_for_the_passkey() {
+    let mut world = with_demanded_passkey();
+    world.must(update_account(|update| update.email = Some(Some(email(2)))));
+    expect_demand_without_group(&world);
+}
+
+#[test]
+fn a_link_passes_to_a_new_user_only_with_a_session_and_its_demand_remains() {
+    let mut world = with_demanded_passkey();
+    let holders = |world: &World| {
+        [1, 2].map(|number| world.get::<Identity>((user(number), "acme")).is_some())
+    };
+    let other = Account { email: Some(email(2)), groups: Vec::new(), ..staff("new") };
+    let finish = begin_login(&mut world, 2, other);
+    assert_eq!((holders(&world), count(&world, Counter::MembersOf(group(1)))), ([true, false], 1));
+    world.propose_as(Principal::Anonymous, finish).expect("a session");
+    assert_eq!(holders(&world), [false, true]);
+    expect_demand_without_group(&world);
+}
+
+#[test]
+fn a_pending_login_applies_no_deleted_mapping() {
+    let mut world = with_mapped_member();
+    let finish = begin_login(&mut world, 2, staff("old"));
+    world.store_group_mapping(&[]);
+    world.must(request(Principal::Operator, &RemoveGroupMember { group: group(1), user: user(1) }));
+    world.propose_as(Principal::Anonymous, finish).expect("a session");
+    assert_eq!(count(&world, Counter::MembersOf(group(1))), 0);
 }

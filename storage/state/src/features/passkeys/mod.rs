@@ -220,7 +220,7 @@ impl Passkey {
         Ok(self)
     }
 
-    fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub(crate) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>((self.user, self.id), self)
     }
 

@@ -108,7 +108,7 @@ fn link(
     tokens: Option<ProviderTokens>,
 ) -> Result<FlowOutcome, ApplyError> {
     context.view().require_provider(&account.provider)?;
-    let mut user = context.user()?;
+    let user = context.user()?;
     user.require_local()?;
     let mut trusts_mfa = context.view().login_policy()?.mfa_providers.contains(&account.provider);
     if let Some(connection) = single_sign_on::enabled_connection(context, &mut account)? {
@@ -134,6 +134,8 @@ fn link(
     if trusts_mfa && present.is_none() && !is_v1 {
         require_own_factor(context)?;
     }
+    // The search may have ended a link of this user.
+    let mut user = context.user()?;
     adopt_verification(context, &mut user, &account);
     let identity = match present {
         Some(unchanged) => unchanged,
@@ -167,13 +169,31 @@ impl Command for Unlink {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.user()?;
-        // The user leaves the mapped groups, which may be the ones that demand a factor.
-        if context.version()? >= 2 {
-            context.session()?.require_mfa_rule(&context.view())?;
+        if context.version()? < 2 {
+            unlink(context, &user, &self.provider)?;
+        } else {
+            unlink_own(context, &user, &self.provider)?;
         }
-        unlink(context, &user, &self.provider)?;
         user.require_other_login_method(context, LoginMethod::of_provider(&self.provider))
     }
+}
+
+/// Unlinks an account of the current user, who leaves the mapped groups. They may be the ones that demand a factor.
+fn unlink_own(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+    provider: &str,
+) -> Result<(), ApplyError> {
+    let (session, policy) = (context.session()?, context.view().login_policy()?);
+    session.require_mfa_rule(&context.view())?;
+    let has_skipped_passkey = !user.profile.mfa_enabled
+        && session.methods.contains(&Method::RememberedDevice)
+        && policy.requires_mfa(&context.view(), user)?;
+    unlink(context, user, provider)?;
+    if has_skipped_passkey && !policy.requires_mfa(&context.view(), user)? {
+        return Err(Rejection::MfaRequired.into());
+    }
+    Ok(())
 }
 
 /// Unlinks the account at a provider.

@@ -9,7 +9,8 @@
 //! An organization that has verified a domain decides about its addresses. Its connection therefore also logs in to an
 //! account whose address was not verified yet, and makes each user a member.
 //!
-//! A new user is linked at once. For an existing one, the login carries a [`PendingAccount`] until its session starts.
+//! A new user is linked at once, unless that ends the link of another user. Every other login carries a
+//! [`PendingAccount`] until its session starts.
 
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
@@ -43,7 +44,7 @@ pub struct CompleteProviderLogin {
     /// True if an address that the provider has not verified is ignored. If the tenant hides
     /// accounts, it would reveal whether the address has one.
     pub needs_verified_email: bool,
-    /// The names of groups at the provider, each with a group of the tenant.
+    /// The names of groups at the provider, each with a group of the tenant. Only data version 1 reads them.
     pub group_mapping: Vec<(String, GroupId)>,
     /// Reports to the owner of the address what their first login has removed.
     pub notice: OutgoingMessage,
@@ -62,6 +63,7 @@ impl Command for CompleteProviderLogin {
         if context.version()? < 2 {
             return login_v1::apply(self, context);
         }
+        let was_linked = IdentityOwner::exists(&context.view(), &self.account)?;
         let (savepoint, mut account) = (context.savepoint(), self.account.clone());
         let (connection, found) = identify(context, &mut account, self.needs_verified_email)?;
         let mut login = CompletedLogin {
@@ -74,10 +76,10 @@ impl Command for CompleteProviderLogin {
         };
         let pending = PendingAccount {
             account: self.account,
-            group_mapping: self.group_mapping,
             is_new_link: found.as_ref().is_none_or(|found| found.is_new_link),
             received: context.now,
         };
+        let waits_for_session = found.is_some() || was_linked;
         let mut user = match found {
             Some(found) => {
                 context.roll_back(savepoint);
@@ -88,27 +90,38 @@ impl Command for CompleteProviderLogin {
                     claim(context, &mut user, &account, self.notice)?;
                     user.save(context)?;
                 }
-                // A dry run, so that the callback reports a rejection instead of issuing a code.
-                if matches!(self.next, NextStep::IssueCode { .. }) {
-                    let savepoint = context.savepoint();
-                    pending.apply(context, user.profile.id)?;
-                    context.roll_back(savepoint);
+                user
+            }
+            None if !self.may_register => return Err(Rejection::InsufficientPermissions.into()),
+            None if was_linked => {
+                // Until the session starts, only the address leads to the new user.
+                if !account.email_verified {
+                    return Err(Rejection::IdentityAlreadyLinked.into());
                 }
-                let account = account.digest();
-                login.provider_tokens =
-                    self.tokens.map(|tokens| Box::new(PendingTokens { account, tokens }));
-                login.account = Some(Box::new(pending));
-                user
-            }
-            None if self.may_register => {
+                context.roll_back(savepoint);
                 let user = register(context, &account, self.new_user)?;
-                let (user, identity) = pending.write(context, connection, user, account)?;
-                // A new account may wait for approval, and some providers send a refresh token only once.
-                identity.store_tokens(context, self.tokens)?;
+                user.save(context)?;
                 user
             }
-            None => return Err(Rejection::InsufficientPermissions.into()),
+            None => register(context, &account, self.new_user)?,
         };
+        if waits_for_session {
+            // A dry run, so that the callback reports a rejection instead of issuing a code.
+            if matches!(self.next, NextStep::IssueCode { .. }) {
+                let savepoint = context.savepoint();
+                pending.apply(context, user.profile.id)?;
+                context.roll_back(savepoint);
+            }
+            let account = account.digest();
+            login.provider_tokens =
+                self.tokens.map(|tokens| Box::new(PendingTokens { account, tokens }));
+            login.account = Some(Box::new(pending));
+        } else {
+            let (linked, identity) = pending.write(context, connection, user, account)?;
+            // A new account may wait for approval, and some providers send a refresh token only once.
+            identity.store_tokens(context, self.tokens)?;
+            user = linked;
+        }
         let outcome = self.next.run(context, &mut user, login)?;
         user.save(context)?;
         Ok(outcome)
@@ -164,9 +177,11 @@ impl PendingAccount {
         mut user: User,
         account: Account,
     ) -> Result<(User, Identity), ApplyError> {
-        match connection {
-            Some(connection) => user = join(context, &connection, user, &account)?,
-            None => groups::apply_mapping(context, &user, &account, &self.group_mapping)?,
+        if let Some(connection) = connection {
+            user = join(context, &connection, user, &account)?;
+        } else {
+            let mapping = context.view().group_mapping(&account.provider)?;
+            groups::apply_mapping(context, &user, &account, &mapping)?;
         }
         let identity = Identity::save(context, &user.profile, account, self.received)?;
         Ok((user, identity))

@@ -141,18 +141,36 @@ pub(crate) fn leave_mapped(
     if account.connection().is_some() {
         return Ok(());
     }
-    let Some(tenant) = context.get::<Tenant>(())? else { return Ok(()) };
-    let settings: Value = serde_json::from_str(&tenant.settings).unwrap_or_default();
-    for group in mapped_by(&settings["oauth"][account.provider.as_str()]) {
+    for (_, group) in context.view().group_mapping(&account.provider)? {
         set_mapped(context, group, user, false)?;
     }
     Ok(())
 }
 
-/// The groups in the `groupMapping` of a provider's settings.
-fn mapped_by(provider: &Value) -> impl Iterator<Item = GroupId> {
+/// Calls [`leave_mapped`] for a link that ends as a side effect. The caller saves the user.
+///
+/// Invariant: if that ends the demand for a second factor, the next login still needs one.
+pub(crate) fn leave_mapped_keeping_factor(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    account: &Account,
+) -> Result<(), StorageError> {
+    let policy = context.view().login_policy()?;
+    let was_required = policy.requires_mfa(&context.view(), user)?;
+    leave_mapped(context, user.profile.id, account)?;
+    let view = context.view();
+    if context.version()? >= 2 && was_required && !policy.requires_mfa(&view, user)? {
+        user.needs_kept_factor = user.count_factors(&view)? > 0;
+    }
+    Ok(())
+}
+
+/// The entries of the `groupMapping` in a provider's settings.
+fn mapped_by(provider: &Value) -> impl Iterator<Item = (String, GroupId)> {
     let entries = provider["groupMapping"].as_array().into_iter().flatten();
-    entries.filter_map(|entry| entry["groupId"].as_str()?.parse().ok())
+    entries.filter_map(|entry| {
+        Some((entry["group"].as_str()?.to_owned(), entry["groupId"].as_str()?.parse().ok()?))
+    })
 }
 
 impl User {
@@ -163,13 +181,23 @@ impl User {
 }
 
 impl View<'_> {
+    /// The names of groups at a provider, each with a group of the tenant.
+    pub(crate) fn group_mapping(
+        &self,
+        provider: &str,
+    ) -> Result<Vec<(String, GroupId)>, StorageError> {
+        let settings =
+            self.get::<Tenant>(())?.map(|tenant| tenant.own_settings()).unwrap_or_default();
+        Ok(mapped_by(&settings["oauth"][provider]).collect())
+    }
+
     /// The records as the rules would read them if a user had every group of every `groupMapping`.
     pub(crate) fn with_mapped_groups(&self, user: UserId) -> Result<Transaction<'_>, StorageError> {
         let settings =
             self.get::<Tenant>(())?.map(|tenant| tenant.own_settings()).unwrap_or_default();
         let mut ids = BTreeSet::from_iter(TenantGroupIds::read(self, user)?);
         for (_, provider) in settings["oauth"].as_object().into_iter().flatten() {
-            ids.extend(mapped_by(provider));
+            ids.extend(mapped_by(provider).map(|(_, id)| id));
         }
         let mut records = Transaction::new(self.records);
         let key = record::key::<TenantGroupIds>(self.tenant, user);

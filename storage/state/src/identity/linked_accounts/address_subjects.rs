@@ -8,23 +8,24 @@ use janua_base::upstream_account::Account;
 use crate::frame::context::ApplyContext;
 use crate::identity::groups;
 use crate::identity::linked_accounts::{Identity, IdentityOwner};
-use crate::identity::users::Profile;
+use crate::identity::users::{Profile, User};
 
-/// Ends the links that depend on the email address which a user is about to leave for `new`.
+/// Ends the links that depend on the email address which a user is about to leave for `new`. The caller saves the user.
 ///
 /// The subject of a managed member may be a login name in the form of another address. Directories rename both together.
 pub(crate) fn unlink_address(
     context: &mut ApplyContext<'_, '_>,
-    profile: &Profile,
+    user: &mut User,
     new: Option<&str>,
 ) -> Result<(), StorageError> {
-    for identity in context.list::<Identity>(profile.id)? {
+    for identity in context.list::<Identity>(user.profile.id)? {
+        let profile = &user.profile;
         let Some(subject) = identity.account.subject_address() else { continue };
         let is_login_name = identity.depends_on_domain
             && identity.account.email.as_ref().is_some_and(|email| profile.has_email(email));
         if profile.has_email(&subject) || (is_login_name && Some(subject.as_str()) != new) {
             identity.unlink(context);
-            groups::leave_mapped(context, identity.user, &identity.account)?;
+            groups::leave_mapped_keeping_factor(context, user, &identity.account)?;
         }
     }
     Ok(())

@@ -80,6 +80,12 @@ impl IdentityOwner {
         context.put::<Self>(account.digest(), &self)
     }
 
+    /// True if an account has a link, even an imported one or one that has ended.
+    pub(crate) fn exists(view: &View<'_>, account: &Account) -> Result<bool, StorageError> {
+        let imported = Account { issuer: String::new(), ..account.clone() };
+        Ok(view.contains::<Self>(account.digest())? || view.contains::<Self>(imported.digest())?)
+    }
+
     /// Finds the user to whom an account is linked. A link that has ended is removed.
     pub(crate) fn find(
         context: &mut ApplyContext<'_, '_>,
@@ -90,12 +96,16 @@ impl IdentityOwner {
             Identity::adopt_issuer(context, account)?;
         }
         let Some(Self(user)) = context.get(digest)? else { return Ok(None) };
-        let Some(owner) = context.get::<User>(user)? else { return Ok(None) };
+        let Some(mut owner) = context.get::<User>(user)? else { return Ok(None) };
         if let Some(identity) = context.get::<Identity>((user, &account.provider))?
             && (identity.has_new_holder(account, &owner.profile)
                 || identity.may_be_another_person(&context.view(), account)?)
         {
             identity.unlink(context);
+            if context.version()? >= 2 {
+                groups::leave_mapped_keeping_factor(context, &mut owner, account)?;
+                owner.save(context)?;
+            }
         }
         unlink_former_organizations(context, &owner.profile)?;
         Ok(context.contains::<Self>(digest)?.then_some(user))

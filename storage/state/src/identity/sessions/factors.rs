@@ -13,8 +13,9 @@ impl View<'_> {
     /// True if a login must not change the user's factors, because it lacks the passkey by which the user meets a rule.
     /// The thief of a first factor could otherwise meet that rule with a new factor.
     ///
-    /// Invariant: every group of a `groupMapping` counts. A first factor is enough to leave one, until the next login.
-    pub(super) fn lacks_protecting_passkey(
+    /// Invariant: every group of a `groupMapping` counts, and so does the organization that a single sign-on would join.
+    /// A first factor is enough to leave one, until the next login.
+    pub(crate) fn lacks_protecting_passkey(
         &self,
         user: &User,
         login: Authentication<'_>,
@@ -24,7 +25,8 @@ impl View<'_> {
         {
             return Ok(false);
         }
-        let records = self.with_mapped_groups(login.user)?;
+        let mut records = self.with_mapped_groups(login.user)?;
+        self.presume_membership(&mut records, login.user)?;
         let view = View::new(&records, self.tenant);
         // A phished code must not replace the passkey that an application requires.
         let app = user.profile.mfa_enabled.then_some(Method::Totp);

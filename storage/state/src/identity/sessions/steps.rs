@@ -292,7 +292,7 @@ impl LoginPolicy {
         self.login.mfa_group_ids.iter().filter_map(|id| id.parse().ok()).collect()
     }
 
-    /// True if `login.mfa` or `login.mfaGroupIds` applies to the user, or a reset has kept a factor for the next login.
+    /// True if `login.mfa` or `login.mfaGroupIds` applies to the user, or a factor was kept for the next login.
     ///
     /// Invariant: a group that has vanished from its directory has unknown members, so its rule applies to all users there.
     pub fn requires_mfa(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use super::Login;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::{ApplyContext, Savepoint};
-use crate::identity::groups::GroupId;
 use crate::identity::login_policy::LoginPolicy;
 use crate::identity::organizations::access::Authentication;
 use crate::identity::users::{RequiredAction, User};
@@ -19,7 +18,6 @@ use crate::identity::users::{RequiredAction, User};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PendingAccount {
     pub(crate) account: Account,
-    pub(crate) group_mapping: Vec<(String, GroupId)>,
     /// True if only its email address has led to the user.
     pub(crate) is_new_link: bool,
     /// Time of the first factor.
@@ -54,6 +52,9 @@ impl TentativeChanges {
         let must_enroll = user.required_actions.contains(&RequiredAction::EnrollMfa);
         let must_present = must_enroll && user.count_factors(&context.view())? > 0;
         login.demand = if must_present { FactorDemand::Rule } else { FactorDemand::None };
+        // A remembered device must not end the demand for a passkey. An app is demanded without any rule.
+        let has_app = user.profile.mfa_enabled;
+        login.allows_remembered_device &= has_app || !user.needs_kept_factor;
         if login.account.is_none() && user.ldap.is_none() {
             return Ok(Self(None));
         }
@@ -62,7 +63,10 @@ impl TentativeChanges {
         context.apply_login(login, user)?;
         let view = context.view();
         let before = std::mem::replace(user, view.get(login.user)?.ok_or(Rejection::NotFound)?);
-        if was_required != policy.requires_mfa(&view, user)? {
+        let is_required = policy.requires_mfa(&view, user)?;
+        let ends_demand = user.needs_kept_factor || (was_required && !is_required);
+        login.allows_remembered_device &= has_app || !ends_demand;
+        if was_required != is_required {
             login.demand = FactorDemand::Rule;
         }
         let is_new_link = login.account.as_ref().is_some_and(|pending| pending.is_new_link);

@@ -201,7 +201,7 @@ pub(crate) fn change_email(
         groups::leave_all(context, groups::Scope::Tenant, user.profile.id, defaults)?;
     }
     erasure::give_up_address(context, user)?;
-    linked_accounts::unlink_address(context, &user.profile, email.as_deref())?;
+    linked_accounts::unlink_address(context, user, email.as_deref())?;
     proofs::revoke_tokens(context, user)?;
     user.profile.email = email;
     user.profile.email_verified = false;

@@ -127,7 +127,7 @@ pub struct User {
     pub is_self_registered: bool,
     /// True from a login that has missed an MFA group in the directory until the next run. The whole group may be gone.
     pub has_left_mfa_group: bool,
-    /// True from a reset by mail under the tenant's rule for second factors, until the next login.
+    /// True until the next login, after a reset by mail or the loss of a link under the tenant's rule for second factors.
     pub needs_kept_factor: bool,
     /// True from the removal of the password by a reset until a login has reported it.
     pub password_removed: bool,

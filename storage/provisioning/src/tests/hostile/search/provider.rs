@@ -1,15 +1,12 @@
 //! Actions at a provider of the tenant. The person and the stranger each have an account there, with the person's address.
 
-use janua_base::ids::TenantId;
 use janua_base::upstream_account::Account;
 use janua_state::features::upstream::{
     CompleteProviderLogin, FlowOutcome, LinkIdentity, NextStep, Unlink,
 };
 use janua_state::identity::groups::GroupId;
-use janua_state::identity::tenants::Tenant;
 use janua_state::testing::application_group;
 use janua_state::testing::fixtures::accounts::{account, provider_login};
-use serde_json::json;
 
 use super::backend::mfa_group;
 use super::directory::group;
@@ -50,19 +47,7 @@ impl State {
                 SaveGroup { id, expected: None, data: group(), description: None, member_of: None },
             )?;
         }
-        let mapping = json!([{ "group": GROUP_NAME, "groupId": id.to_string() }]);
-        let tenant = Tenant {
-            id: TenantId::default_tenant(),
-            number: TENANT,
-            name: "Acme".into(),
-            slug: "acme".into(),
-            created: START,
-            settings: json!({ "oauth": { PROVIDER: { "groupMapping": mapping } } }).to_string(),
-            revision: 1,
-            key: encrypted(b"key"),
-            signing_key: 1,
-        };
-        self.world.change(|context| Ok(context.put((), &tenant)?));
+        self.world.store_group_mapping(&[(GROUP_NAME, id)]);
         self.model.provider.mapped_group = Some(mapped);
         Some(())
     }
