@@ -347,6 +347,8 @@ class ConfigurationDocument(Model):
         extra="allow",
     )
     __pydantic_extra__: dict[str, Any]
+    deleted_permissions: list[str] | None = Field(None, alias="deletedPermissions")
+    """Built-in permissions that the tenant does not need. Their deletion is permanent."""
     revision: int | None = None
     """It must not be lower than the last one of the source."""
     source: str | None = None
@@ -901,7 +903,7 @@ class ImportError(Model):
     """A line, or a field of it, that was not imported."""
 
     code: str
-    """Error code, as in the error responses of the API."""
+    """Error code, as in the error responses of the API, or `kept` for values that stay as they are in Janua."""
     line: int
     """Line number, starting at 1."""
     message: str
@@ -917,8 +919,12 @@ class ImportedLine(Model):
     """Id of the user. It is null for a failed line, and for a user whom a dry run would create."""
     line: int
     """Line number, starting at 1."""
+    mfa_enabled: bool | None = Field(None, alias="mfaEnabled")
+    """True if the account has an authenticator app after the line; otherwise absent."""
     result: Literal["created", "updated", "unchanged", "failed"] | str
     """Effect of a line on its user: `created`, `updated`, `unchanged`, or `failed` if not imported."""
+    suspended: bool | None = None
+    """True if the account is suspended after the line; otherwise absent."""
 
 
 class InvalidAccessKey(Model):
@@ -1212,6 +1218,8 @@ class Member(Model):
     """Every permission that a role grants or that was granted directly."""
     role: str
     """Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
+    roles: list[str]
+    """Every role of the member: the main role, and then the additional ones."""
     status: Literal["active", "suspended", "pending"] | str
     """Status of an account."""
     username: str | None = None
@@ -1639,6 +1647,13 @@ class ScimState(Model):
     """Number of members that were provisioned by SCIM."""
 
 
+class SelectedTenant(Model):
+    """The tenant of a request."""
+
+    id: str
+    """Id of the tenant, as in the claim `tid` and in the parameter `tenant` of hosted pages."""
+
+
 class SentEmailCode(Model):
     """A requested code. The response is the same if no mail was sent."""
 
@@ -1728,12 +1743,6 @@ class SessionOrganization(Model):
     """Display name of the organization."""
     slug: str
     """Name of the organization in URLs."""
-
-
-class SelectedTenant(Model):
-    """The tenant of a request."""
-
-    id: str
 
 
 class SessionTokens(Refreshable):
@@ -2269,7 +2278,7 @@ class UploadedLogo(Model):
     """An uploaded logo."""
 
     url: str
-    """Public address of the image. Set it as `branding.logoUrl` or `branding.darkLogoUrl`."""
+    """Public address of the image. Set it as `logoUrl`, `darkLogoUrl` or `faviconUrl` of `branding`."""
 
 
 class UserApplication(Model):
@@ -2309,6 +2318,15 @@ class UserGroups(PageInfo):
     Groups of the user on this page. `GET /users/me/groups` lists none while `effective` is
     false.
     """
+
+
+class UserPermissions(Model):
+    """The permissions of a user, without wildcards. A suspended user and a non-member have none."""
+
+    permissions: list[str]
+    """Permissions in the whole organization."""
+    resources: dict[str, list[str]]
+    """Further permissions by the id of a resource. A resource without a grant is absent."""
 
 
 class ValidAccessKey(Model):
@@ -2756,23 +2774,6 @@ class CreationOptions(Model):
     """The account that the passkey will belong to."""
 
 
-class SessionCheck(Model):
-    """A session with all its present rights in one organization."""
-
-    access_token: str = Field(..., alias="accessToken")
-    expires_at: AwareDatetime = Field(..., alias="expiresAt")
-    organization: SessionOrganization | None
-    permissions: list[str]
-    user: Profile
-
-
-class UserPermissions(Model):
-    """The permissions of a user, without wildcards. A suspended user and a non-member have none."""
-
-    permissions: list[str]
-    resources: dict[str, list[str]]
-
-
 class CurrentSession(Model):
     """The current session with its present rights."""
 
@@ -3180,6 +3181,8 @@ class OrganizationSummary(ServerFields):
     """Every permission of that user in the organization. `null` without a user."""
     user_role: str | None = Field(..., alias="userRole")
     """Role of the current user or of `userId`: a system role, or the id of a custom role. `null` without a user."""
+    user_roles: list[str] | None = Field(..., alias="userRoles")
+    """Every role of that user: the main role, and then the additional ones. `null` without a user."""
 
 
 class Organizations(PageInfo):
@@ -3266,6 +3269,20 @@ class SecondFactorStatus(Model):
     """Number of passkeys that the user has registered."""
     totp: TotpStatus
     """State of the user's authenticator app."""
+
+
+class SessionCheck(Model):
+    """A session with all its present rights in one organization."""
+
+    access_token: str = Field(..., alias="accessToken")
+    """New access token with the present claims."""
+    expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Expiry time of the access token."""
+    organization: SessionOrganization | None = Field(...)
+    permissions: list[str]
+    """All permissions of the user in that organization, also if they are too long for the token."""
+    user: Profile
+    """Profile of the user."""
 
 
 class Sessions(PageInfo, OwnSessions):

@@ -23,6 +23,8 @@ class DefinedPermission(TypedDict):
 
 
 class Member(TypedDict):
+    """A member of an organization."""
+
     avatar: str | None
     """URL of the profile picture; `null` if none is set."""
     email: str | None
@@ -41,12 +43,13 @@ class Member(TypedDict):
     """Every permission that a role grants or that was granted directly."""
     role: str
     """Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
+    roles: list[str]
+    """Every role of the member: the main role, and then the additional ones."""
     status: Literal["active", "suspended", "pending"] | str
     """Status of an account."""
     username: NotRequired[str]
     """Username, unique in the tenant. Absent if the user has none."""
     previousRole: NotRequired[str]
-    roles: list[str]
     directPermissions: list[str]
 
 

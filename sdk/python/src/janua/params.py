@@ -218,6 +218,15 @@ class CheckPermissionsRequest(TypedDict):
     """Permissions to check, such as `members:write`."""
 
 
+class CheckSessionRequest(TypedDict):
+    """Request to check the session of a refresh token."""
+
+    organization_id: NotRequired[str | None]
+    """The organization to act in; by default that of the session. The response never names another one."""
+    refresh_token: str
+    """Latest refresh token of the session."""
+
+
 class ClaimFailure(TypedDict):
     """The last error that has omitted a claim. Requests do not change it."""
 
@@ -323,6 +332,8 @@ class CodeRequest(TypedDict):
 class ConfigurationDocument(TypedDict):
     """A tenant's configuration. `/configuration.schema.json` describes its sections."""
 
+    deleted_permissions: NotRequired[list[str] | None]
+    """Built-in permissions that the tenant does not need. Their deletion is permanent."""
     revision: NotRequired[int | None]
     """It must not be lower than the last one of the source."""
     source: NotRequired[str | None]
@@ -998,6 +1009,15 @@ class LinkProviderRequest(TypedDict):
     """
 
 
+class ListPermissionsRequest(TypedDict):
+    """Request to list the permissions of a user."""
+
+    organization_id: NotRequired[str | None]
+    """The organization. The default is `X-Organization-ID`, then the organization of the session."""
+    resource_ids: NotRequired[list[str] | None]
+    """Resources of the application whose grants are listed too."""
+
+
 class LogInRequest(TypedDict):
     """Request to log in with a password."""
 
@@ -1015,20 +1035,11 @@ class LogInRequest(TypedDict):
     """Username of the account. Send either this or `email`."""
 
 
-class CheckSessionRequest(TypedDict):
-    organization_id: NotRequired[str | None]
-    refresh_token: str
-
-
-class ListPermissionsRequest(TypedDict):
-    organization_id: NotRequired[str | None]
-    resource_ids: NotRequired[list[str] | None]
-
-
 class LogOutRequest(TypedDict):
-    refresh_key: NotRequired[str | None]
     """Request to log out. Without a refresh token, the session of the access token ends."""
 
+    refresh_key: NotRequired[str | None]
+    """The `Idempotency-Key` with which you refresh that token. The logout then also works after a lost response to the refresh."""
     refresh_token: NotRequired[str | None]
     """Refresh token of the session to end. Without it, the session of the access token ends."""
 
@@ -1046,7 +1057,10 @@ class MemberRoleRequest(TypedDict):
     permissions: NotRequired[list[str] | None]
     """Permissions that no role grants. They replace the previous ones."""
     role: NotRequired[str | None]
-    """Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
+    """
+    Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role. It overrules all roles that groups
+    give now.
+    """
 
 
 class MoveTenantRequest(TypedDict):
@@ -2708,6 +2722,8 @@ class UsersQuery(TypedDict):
 class ImportQuery(TypedDict):
     """Parameters of `POST /users/import`."""
 
+    allow_lost_factors: NotRequired[bool]
+    """Suspends no user for the loss of a second factor. The password alone then sets up a new one."""
     dry_run: NotRequired[bool]
     """Returns the result of the import, and writes nothing."""
     report: NotRequired[bool]
@@ -3006,13 +3022,18 @@ class ImportLine(TypedDict):
     """True if the former system has verified the phone number."""
     required_actions: NotRequired[list[str] | None]
     """Steps of the user's next login: `enroll_mfa` and `set_password`."""
+    suspend_for: NotRequired[list[str] | None]
+    """
+    All protections that the user has in the former system, and may lack in Janua. Each suspends the user until you
+    reactivate them. `second_factor` does so only while the account has none. You can choose any other name.
+    """
     suspend_once: NotRequired[bool | None]
     """
     True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
     suspend a user whom you have reactivated.
     """
     suspended: NotRequired[bool | None]
-    """True if the user cannot sign in."""
+    """True if the former system has banned the user. False lifts the suspension of an earlier import."""
     totp_secret: NotRequired[str | None]
     """
     Secret of an authenticator app (RFC 6238): Base32 of at least 80 bits, for SHA-1, 6 digits and 30 seconds.

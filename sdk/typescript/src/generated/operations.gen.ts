@@ -83,9 +83,7 @@ export interface Operations {
   'GET /auth/oauth/{provider}/callback': { input: types.GetAuthOauthProviderCallbackData; output: void };
   'GET /auth/saml/{tenantId}/{connectionId}/metadata': { input: types.GetAuthSamlTenantIdConnectionIdMetadataData; output: types.GetAuthSamlTenantIdConnectionIdMetadataResponse };
   'GET /auth/sso/{connectionId}': { input: types.GetAuthSsoConnectionIdData; output: void };
-  'GET /auth/tenant': { input: types.GetAuthOauthProvidersData; output: { success: boolean; data: { id: string } } };
-  'POST /sessions/check': { input: { path?: never; query?: never; body: { refreshToken: string; organizationId?: string } }; output: { success: boolean; data: { user: types.Profile; organization: { id: string; name: string; slug: string } | null; permissions: string[]; accessToken: string; expiresAt: string } } };
-  'POST /users/{userId}/permissions/list': { input: { path: { userId: string }; query?: never; body: { organizationId?: string; resourceIds?: string[] } }; output: { success: boolean; data: { permissions: string[]; resources: Record<string, string[]> } } };
+  'GET /auth/tenant': { input: types.GetAuthTenantData; output: types.GetAuthTenantResponse };
   'GET /clients': { input: types.GetClientsData; output: types.GetClientsResponse };
   'GET /clients/{clientId}': { input: types.GetClientsClientIdData; output: types.GetClientsClientIdResponse };
   'GET /clients/{clientId}/grants': { input: types.GetClientsClientIdGrantsData; output: types.GetClientsClientIdGrantsResponse };
@@ -231,7 +229,7 @@ export interface Operations {
   'POST /auth/login/mfa/enroll': { input: types.PostAuthLoginMfaEnrollData; output: types.PostAuthLoginMfaEnrollResponse };
   'POST /auth/login/password': { input: types.PostAuthLoginPasswordData; output: types.PostAuthLoginPasswordResponse };
   'POST /auth/login/terms': { input: types.PostAuthLoginTermsData; output: types.PostAuthLoginTermsResponse };
-  'POST /auth/logout': { input: types.PostAuthLogoutData & { body?: { refreshKey?: string } }; output: types.PostAuthLogoutResponse };
+  'POST /auth/logout': { input: types.PostAuthLogoutData; output: types.PostAuthLogoutResponse };
   'POST /auth/magic-link/send': { input: types.PostAuthMagicLinkSendData; output: types.PostAuthMagicLinkSendResponse };
   'POST /auth/magic-link/verify': { input: types.PostAuthMagicLinkVerifyData; output: types.PostAuthMagicLinkVerifyResponse };
   'POST /auth/oauth/exchange': { input: types.PostAuthOauthExchangeData; output: types.PostAuthOauthExchangeResponse };
@@ -285,6 +283,7 @@ export interface Operations {
   'POST /scim/v2/Groups/.search': { input: types.PostScimV2GroupsSearchData; output: types.PostScimV2GroupsSearchResponse };
   'POST /scim/v2/Users': { input: types.PostScimV2UsersData; output: types.PostScimV2UsersResponse };
   'POST /scim/v2/Users/.search': { input: types.PostScimV2UsersSearchData; output: types.PostScimV2UsersSearchResponse };
+  'POST /sessions/check': { input: types.PostSessionsCheckData; output: types.PostSessionsCheckResponse };
   'POST /tenant/mail/test': { input: types.PostTenantMailTestData; output: types.PostTenantMailTestResponse };
   'POST /tenant/roles': { input: types.PostTenantRolesData; output: types.PostTenantRolesResponse };
   'POST /tenant/saml/certificates': { input: types.PostTenantSamlCertificatesData; output: types.PostTenantSamlCertificatesResponse };
@@ -310,6 +309,7 @@ export interface Operations {
   'POST /users/{userId}/mails': { input: types.PostUsersUserIdMailsData; output: types.PostUsersUserIdMailsResponse };
   'POST /users/{userId}/password-link': { input: types.PostUsersUserIdPasswordLinkData; output: types.PostUsersUserIdPasswordLinkResponse };
   'POST /users/{userId}/permissions/check': { input: types.PostUsersUserIdPermissionsCheckData; output: types.PostUsersUserIdPermissionsCheckResponse };
+  'POST /users/{userId}/permissions/list': { input: types.PostUsersUserIdPermissionsListData; output: types.PostUsersUserIdPermissionsListResponse };
   'POST /users/{userId}/reactivate': { input: types.PostUsersUserIdReactivateData; output: types.PostUsersUserIdReactivateResponse };
   'POST /users/{userId}/reset': { input: types.PostUsersUserIdResetData; output: types.PostUsersUserIdResetResponse };
   'POST /users/{userId}/suspend': { input: types.PostUsersUserIdSuspendData; output: types.PostUsersUserIdSuspendResponse };

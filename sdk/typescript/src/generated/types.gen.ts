@@ -897,6 +897,20 @@ export type CheckPermissionsRequest = {
 };
 
 /**
+ * Request to check the session of a refresh token.
+ */
+export type CheckSessionRequest = {
+    /**
+     * The organization to act in; by default that of the session. The response never names another one.
+     */
+    organizationId?: string | null;
+    /**
+     * Latest refresh token of the session.
+     */
+    refreshToken: string;
+};
+
+/**
  * Result for one permission.
  */
 export type CheckedPermission = {
@@ -2005,6 +2019,10 @@ export type ConfigurationChange = {
  * A tenant's configuration. `/configuration.schema.json` describes its sections.
  */
 export type ConfigurationDocument = {
+    /**
+     * Built-in permissions that the tenant does not need. Their deletion is permanent.
+     */
+    deletedPermissions?: Array<string> | null;
     /**
      * It must not be lower than the last one of the source.
      */
@@ -5366,7 +5384,7 @@ export type ImpersonationRequest = {
  */
 export type ImportError = {
     /**
-     * Error code, as in the error responses of the API.
+     * Error code, as in the error responses of the API, or `kept` for values that stay as they are in Janua.
      */
     code: string;
     /**
@@ -5478,12 +5496,17 @@ export type ImportLine = {
      */
     requiredActions?: Array<string> | null;
     /**
+     * All protections that the user has in the former system, and may lack in Janua. Each suspends the user until you
+     * reactivate them. `second_factor` does so only while the account has none. You can choose any other name.
+     */
+    suspendFor?: Array<string> | null;
+    /**
      * True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
      * suspend a user whom you have reactivated.
      */
     suspendOnce?: boolean | null;
     /**
-     * True if the user cannot sign in.
+     * True if the former system has banned the user. False lifts the suspension of an earlier import.
      */
     suspended?: boolean | null;
     /**
@@ -5552,9 +5575,17 @@ export type ImportedLine = {
      */
     line: number;
     /**
+     * True if the account has an authenticator app after the line; otherwise absent.
+     */
+    mfaEnabled?: boolean;
+    /**
      * Effect of a line on its user: `created`, `updated`, `unchanged`, or `failed` if not imported.
      */
     result: 'created' | 'updated' | 'unchanged' | 'failed';
+    /**
+     * True if the account is suspended after the line; otherwise absent.
+     */
+    suspended?: boolean;
 };
 
 /**
@@ -6306,6 +6337,20 @@ export type LinkedIdentity = {
 };
 
 /**
+ * Request to list the permissions of a user.
+ */
+export type ListPermissionsRequest = {
+    /**
+     * The organization. The default is `X-Organization-ID`, then the organization of the session.
+     */
+    organizationId?: string | null;
+    /**
+     * Resources of the application whose grants are listed too.
+     */
+    resourceIds?: Array<string> | null;
+};
+
+/**
  * An identity provider that a login page can offer.
  */
 export type ListedProvider = {
@@ -6403,6 +6448,10 @@ export type LogInRequest = {
  * Request to log out. Without a refresh token, the session of the access token ends.
  */
 export type LogOutRequest = {
+    /**
+     * The `Idempotency-Key` with which you refresh that token. The logout then also works after a lost response to the refresh.
+     */
+    refreshKey?: string | null;
     /**
      * Refresh token of the session to end. Without it, the session of the access token ends.
      */
@@ -6650,6 +6699,10 @@ export type Member = {
      */
     role: string;
     /**
+     * Every role of the member: the main role, and then the additional ones.
+     */
+    roles: Array<string>;
+    /**
      * Status of an account.
      */
     status: 'active' | 'suspended' | 'pending';
@@ -6668,7 +6721,8 @@ export type MemberRoleRequest = {
      */
     permissions?: Array<string> | null;
     /**
-     * Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
+     * Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role. It overrules all roles that groups
+     * give now.
      */
     role?: string | null;
 };
@@ -7197,6 +7251,10 @@ export type OrganizationSummary = ServerFields & {
      * Role of the current user or of `userId`: a system role, or the id of a custom role. `null` without a user.
      */
     userRole: string | null;
+    /**
+     * Every role of that user: the main role, and then the additional ones. `null` without a user.
+     */
+    userRoles: Array<string> | null;
 };
 
 /**
@@ -8668,6 +8726,16 @@ export type SecondFactorStatus = {
 };
 
 /**
+ * The tenant of a request.
+ */
+export type SelectedTenant = {
+    /**
+     * Id of the tenant, as in the claim `tid` and in the parameter `tenant` of hosted pages.
+     */
+    id: string;
+};
+
+/**
  * Requirements for the authenticator that creates the passkey.
  */
 export type Selection = {
@@ -8889,6 +8957,45 @@ export type Session = {
      * User agent of the login; `null` if it is unknown.
      */
     userAgent: string | null;
+};
+
+/**
+ * A session with all its present rights in one organization.
+ */
+export type SessionCheck = {
+    /**
+     * New access token with the present claims.
+     */
+    accessToken: string;
+    /**
+     * Expiry time of the access token.
+     */
+    expiresAt: string;
+    /**
+     * Organization in which the session acts; `null` if there is none, or if it does not admit the session.
+     */
+    organization: {
+        /**
+         * Unique id of the organization.
+         */
+        id: string;
+        /**
+         * Display name of the organization.
+         */
+        name: string;
+        /**
+         * Name of the organization in URLs.
+         */
+        slug: string;
+    } | null;
+    /**
+     * All permissions of the user in that organization, also if they are too long for the token.
+     */
+    permissions: Array<string>;
+    /**
+     * Profile of the user.
+     */
+    user: Profile;
 };
 
 /**
@@ -10903,7 +11010,7 @@ export type UploadLogoRequest = {
  */
 export type UploadedLogo = {
     /**
-     * Public address of the image. Set it as `branding.logoUrl` or `branding.darkLogoUrl`.
+     * Public address of the image. Set it as `logoUrl`, `darkLogoUrl` or `faviconUrl` of `branding`.
      */
     url: string;
 };
@@ -11018,6 +11125,22 @@ export type UserOverview = {
      * The account, as `GET /users/{userId}` returns it.
      */
     user: ManagedUser;
+};
+
+/**
+ * The permissions of a user, without wildcards. A suspended user and a non-member have none.
+ */
+export type UserPermissions = {
+    /**
+     * Permissions in the whole organization.
+     */
+    permissions: Array<string>;
+    /**
+     * Further permissions by the id of a resource. A resource without a grant is absent.
+     */
+    resources: {
+        [key: string]: Array<string>;
+    };
 };
 
 /**
@@ -14451,6 +14574,28 @@ export type GetAuthSsoConnectionIdData = {
     url: '/auth/sso/{connectionId}';
 };
 
+export type GetAuthTenantData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/auth/tenant';
+};
+
+export type GetAuthTenantResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: SelectedTenant;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type GetAuthTenantResponse = GetAuthTenantResponses[keyof GetAuthTenantResponses];
+
 export type PostAuthVerifyEmailData = {
     body: VerifyEmailLinkRequest;
     path?: never;
@@ -17784,6 +17929,28 @@ export type GetSessionsResponses = {
 
 export type GetSessionsResponse = GetSessionsResponses[keyof GetSessionsResponses];
 
+export type PostSessionsCheckData = {
+    body: CheckSessionRequest;
+    path?: never;
+    query?: never;
+    url: '/sessions/check';
+};
+
+export type PostSessionsCheckResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: SessionCheck;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostSessionsCheckResponse = PostSessionsCheckResponses[keyof PostSessionsCheckResponses];
+
 export type GetSessionsCurrentData = {
     body?: never;
     path?: never;
@@ -18660,6 +18827,10 @@ export type PostUsersImportData = {
     body: string;
     path?: never;
     query?: {
+        /**
+         * Suspends no user for the loss of a second factor. The password alone then sets up a new one.
+         */
+        allowLostFactors?: boolean;
         /**
          * Returns the result of the import, and writes nothing.
          */
@@ -20089,6 +20260,30 @@ export type PostUsersUserIdPermissionsCheckResponses = {
 };
 
 export type PostUsersUserIdPermissionsCheckResponse = PostUsersUserIdPermissionsCheckResponses[keyof PostUsersUserIdPermissionsCheckResponses];
+
+export type PostUsersUserIdPermissionsListData = {
+    body: ListPermissionsRequest;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/permissions/list';
+};
+
+export type PostUsersUserIdPermissionsListResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: UserPermissions;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostUsersUserIdPermissionsListResponse = PostUsersUserIdPermissionsListResponses[keyof PostUsersUserIdPermissionsListResponses];
 
 export type PostUsersUserIdReactivateData = {
     body?: never;
