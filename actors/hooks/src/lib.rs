@@ -118,6 +118,7 @@ impl DecisionSource for Handlers {
                 username: question.username,
                 first_name: question.first_name,
                 last_name: question.last_name,
+                group_ids: question.group_ids,
             };
             let mut request = hooks.request(context, point, user, &question.method).await?;
             if let Some(origin) = question.origin {

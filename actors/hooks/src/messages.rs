@@ -72,6 +72,9 @@ pub struct User {
     pub first_name: Option<String>,
     /// Family name.
     pub last_name: Option<String>,
+    /// At the point `login`: the groups of the tenant with which the session would start.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub group_ids: Vec<String>,
 }
 
 /// The response of a hook.

@@ -71,6 +71,7 @@ impl PasswordVerifier for Handlers {
                 username: username.clone(),
                 first_name,
                 last_name,
+                group_ids: Vec::new(),
             };
             let (hooks, node) = (Hooks::of(tenant), tenant.node());
             let mut request = hooks.request(context, Point::Password, user, "password").await?;

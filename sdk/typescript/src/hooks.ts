@@ -8,6 +8,8 @@ export interface HookRequest {
   user: Record<'id' | 'email' | 'username' | 'firstName' | 'lastName', string | null> & {
     /** True if the person has proven the address. Grant nothing by the address without it. */
     emailVerified: boolean;
+    /** At the point `login`: the groups with which the session would start. It is absent without any. */
+    groupIds?: string[];
   };
   /** A name of the setting `login.methods`, `invitation` or `connection`. */
   method: string;

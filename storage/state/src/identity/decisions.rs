@@ -36,6 +36,7 @@ pub(crate) fn admit_registration(
             last_name: new.profile.last_name.clone().flatten(),
             method: method.into(),
             origin: None,
+            group_ids: Vec::new(),
         };
         demand(context, question, &mut new.app_metadata)?;
     }
@@ -81,6 +82,7 @@ pub(crate) fn admit_login(
             last_name: profile.last_name.clone(),
             method: method_name(source).unwrap_or_default().into(),
             origin: Some(origin.clone()),
+            group_ids: group_ids(context, user)?,
         };
         is_changed |= demand(context, question, &mut user.app_metadata)?;
     }
@@ -88,6 +90,15 @@ pub(crate) fn admit_login(
         context.record(PendingEvent::new(UPDATED, profile.id).with("fields", "appMetadata"));
     }
     Ok(())
+}
+
+/// The direct and inherited groups that count for a user. A question of data version 1 has none.
+fn group_ids(context: &ApplyContext<'_, '_>, user: &User) -> Result<Vec<String>, ApplyError> {
+    if context.version()? < 2 || !user.has_effective_groups() {
+        return Ok(Vec::new());
+    }
+    let ids = context.view().group_ids_of(user.profile.id)?;
+    Ok(ids.iter().flatten().map(ToString::to_string).collect())
 }
 
 /// The `method` of a question; `None` for the action of a server.

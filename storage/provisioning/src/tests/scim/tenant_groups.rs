@@ -3,6 +3,7 @@
 use janua_base::pkce::Proof;
 use janua_base::upstream_account::Account;
 use janua_state::features::upstream::{CompleteProviderLogin, NextStep, RedeemCode};
+use janua_state::frame::decision::Occasion;
 use janua_state::frame::job::StoredJob;
 use janua_state::identity::groups::{Counter, MAX_GROUPS, Scope};
 use janua_state::identity::linked_accounts::Identity;
@@ -163,5 +164,19 @@ fn a_pending_login_applies_no_deleted_mapping() {
     world.store_group_mapping(&[]);
     world.must(request(Principal::Operator, &RemoveGroupMember { group: group(1), user: user(1) }));
     world.propose_as(Principal::Anonymous, finish).expect("a session");
+    assert_eq!(count(&world, Counter::MembersOf(group(1))), 0);
+}
+
+#[test]
+fn the_hook_judges_the_groups_that_a_login_brings() {
+    let mut world = with_mapped_member();
+    world.must(request(Principal::Operator, &RemoveGroupMember { group: group(1), user: user(1) }));
+    let finish = begin_login(&mut world, 2, staff("old"));
+    world.decisions.embedded.push(Occasion::Login);
+    let Err(Rejection::DecisionRequired(question)) = world.propose_as(Principal::Anonymous, finish)
+    else {
+        panic!("the hook is skipped");
+    };
+    assert_eq!(question.group_ids, [group(1).to_string()]);
     assert_eq!(count(&world, Counter::MembersOf(group(1))), 0);
 }
