@@ -73,6 +73,7 @@ async fn a_plan_shows_the_variables_that_are_no_secret_and_no_content_of_an_imag
         ("TITLE", SECRET, false),
         ("TITLE", "jsk_1_hush", false),
         ("TITLE", "smtp://me:hush@mail.example", false),
+        ("TITLE", "https://example.com/?token=hush", false),
         ("DEPLOY_TOKEN", "hush", false),
     ] {
         let text = ACME.replace("Wiki", &format!("{{env: {name}}}"));

@@ -50,7 +50,7 @@ fn looks_secret(name: &str, value: &str) -> bool {
     ["SECRET", "PASSWORD"].iter().any(|word| name.contains(word))
         || ["KEY", "TOKEN"].iter().any(|word| name.ends_with(word))
         || ["jsk_", "jop_", "PRIVATE KEY"].iter().any(|mark| value.contains(mark))
-        || Url::parse(value).is_ok_and(|url| url.password().is_some())
+        || Url::parse(value).is_ok_and(|url| url.password().is_some() || url.query().is_some())
 }
 
 fn without_secrets(document: &Value) -> Value {
