@@ -163,11 +163,12 @@ fn apply_some(
     {
         match change {
             MemberChange::Remove(user) => {
-                if remove_member(context, scope, group.id, user)? {
+                let has_left = remove_member(context, scope, group.id, user)?;
+                if has_left {
                     removed.push(user);
                 }
                 // The member may still have an earlier role of the group.
-                roles::update(context, scope, user, default)?;
+                roles::update(context, scope, user, default, has_left)?;
             }
             MemberChange::Add(member) => {
                 added.extend(add_member(context, scope, group, &member, default)?);
@@ -203,7 +204,7 @@ fn add_member(
     }
     let is_new = groups::add_member(context, scope, group.id, member)?;
     if group.role.is_some() {
-        roles::update(context, scope, user, default)?;
+        roles::update(context, scope, user, default, false)?;
     }
     Ok(is_new.then_some(user))
 }
@@ -248,7 +249,7 @@ impl Job for GroupUpdate {
             if !exists {
                 remove_member(context, scope, group, user)?;
             }
-            roles::update(context, scope, user, default)?;
+            roles::update(context, scope, user, default, !exists)?;
             self.after = Some(user);
         }
         Ok(!has_more)

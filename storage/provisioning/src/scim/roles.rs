@@ -7,7 +7,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
-use janua_state::identity::groups::{Group, IndexedValues, Scope, role_sources};
+use janua_state::identity::groups::{Group, IndexedValues, Remapping, Scope, role_sources};
 use janua_state::identity::organizations::Member;
 use janua_state::identity::roles::{Rename, Role, RoleId, SystemRole, TenantRole};
 
@@ -112,15 +112,25 @@ impl GroupRoles {
 }
 
 /// Gives a member the roles of their groups. `default` is the result of [`default_role`].
+///
+/// `has_left` is true if the directory has just removed the member from a group.
 pub(super) fn update(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     user: UserId,
     default: Option<RoleId>,
+    has_left: bool,
 ) -> Result<(), ApplyError> {
     let Scope::Organization(organization) = scope else { return Ok(()) };
     let Some(member) = context.get::<Member>((organization, user))? else { return Ok(()) };
-    let sources = role_sources(context, &member)?;
+    let mut sources = role_sources(context, &member)?;
+    // During a remapping, a role may be missing although the member is still in its group.
+    if has_left
+        && !sources.overruled.is_empty()
+        && context.view().job::<Remapping>(organization)?.is_none()
+    {
+        sources.end_overruling(&member.sources.scim);
+    }
     member.set_group_roles(context, sources, default)
 }
 

@@ -9,7 +9,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::default_role;
+use janua_state::identity::groups::newcomer_role;
 use janua_state::identity::groups::{IndexedValues, Scope, index};
 use janua_state::identity::organizations::Member;
 use janua_state::identity::organizations::RoleSources;
@@ -163,7 +163,7 @@ pub(super) fn create(
         }
         context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
     } else if let Scope::Organization(organization) = scope {
-        let default = default_role(context, scope)?;
+        let default = newcomer_role(context, organization, profile.id)?;
         let sources = RoleSources { default, ..RoleSources::default() };
         Member::from_sources(organization, profile.id, sources, context.now)
             .add(context, &profile)?;

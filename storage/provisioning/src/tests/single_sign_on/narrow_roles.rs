@@ -213,3 +213,69 @@ fn an_omitted_claim_raises_no_role_and_ends_no_demotion() {
         assert_eq!(world.role_after_login(alice(&["IT"])), Some(role));
     }
 }
+
+fn set_enabled(world: &mut World, is_enabled: bool) {
+    world.change_connection(ConnectionChanges {
+        is_enabled: Some(is_enabled),
+        ..Default::default()
+    });
+    while world.run_jobs() > 0 {}
+}
+
+#[test]
+fn no_change_of_a_connection_ends_a_demotion() {
+    for set_membership in ROUTES {
+        let (mut world, manager, contributor) = with_roles();
+        set_membership(&mut world, true);
+        world.set_by_hand(contributor);
+        set_enabled(&mut world, false);
+        set_enabled(&mut world, true);
+        let original = [("IT", manager)];
+        for mapping in [&original[..], &[("IT", VIEWER)], &original, &[("HR", manager)], &original]
+        {
+            world.map(mapping);
+            set_membership(&mut world, true);
+            assert_eq!(roles_of(&world, 5), [contributor], "{mapping:?}");
+        }
+        set_membership(&mut world, false);
+        set_membership(&mut world, true);
+        assert_eq!(roles_of(&world, 5), [contributor, manager]);
+    }
+}
+
+#[test]
+fn leaving_while_the_group_is_not_mapped_ends_no_demotion() {
+    let mut world = extended(World::with_connections);
+    world.map(&[("IT", ADMIN)]);
+    world.role_after_login(alice(&["IT"]));
+    world.set_by_hand(VIEWER);
+    world.map(&[]);
+    world.propose_as(acting(5), Leave { organization: organization(1) }).expect("an end");
+    world.map(&[("IT", ADMIN)]);
+    assert_eq!(world.role_after_login(alice(&["IT"])), Some(VIEWER));
+}
+
+#[test]
+fn a_deleted_role_is_no_longer_overruled() {
+    let (mut world, _, contributor) = with_roles();
+    world.push_group("IT", true);
+    world.set_by_hand(contributor);
+    delete(&mut world, "manager");
+    world.map(&[]);
+    let member = world.get::<Member>((organization(1), user(5))).expect("a member");
+    assert_eq!(member.sources.overruled, []);
+}
+
+#[test]
+fn a_disabled_connection_only_lowers_the_role_of_a_newcomer() {
+    let (mut world, manager, _) = with_roles();
+    set_enabled(&mut world, false);
+    for (number, default, role) in [(6, VIEWER, VIEWER), (7, manager, VIEWER), (8, ADMIN, MEMBER)] {
+        world.change_connection(ConnectionChanges {
+            default_role: Some(default),
+            ..Default::default()
+        });
+        world.set_up(1, creation(number, &format!("user{number}")));
+        assert_eq!(roles_of(&world, number), [role]);
+    }
+}

@@ -4,11 +4,12 @@
 //! of permissions then reads the member alone.
 
 use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
 
 use super::Scope;
 use crate::frame::context::ApplyContext;
 use crate::identity::organizations::{Member, RoleSources};
-use crate::identity::roles::RoleId;
+use crate::identity::roles::{RoleId, SystemRole};
 
 /// The `defaultRole` of the first enabled connection; `viewer` if it was deleted.
 pub fn default_role(
@@ -24,6 +25,28 @@ pub fn default_role(
         return first.default_role_v1(&view);
     }
     view.role_or_viewer(organization, first.default_role).map(Some)
+}
+
+/// The default role of a user whom a directory adds. A disabled connection can lower it, but never raise it.
+pub fn newcomer_role(
+    context: &ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    user: UserId,
+) -> Result<Option<RoleId>, StorageError> {
+    let default = default_role(context, Scope::Organization(organization))?;
+    if default.is_some() || context.version()? < 2 {
+        return Ok(default);
+    }
+    let view = context.view();
+    let Some(first) = view.connections_of(organization)?.into_iter().next() else {
+        return Ok(None);
+    };
+    let role = view.role_or_viewer(organization, first.default_role)?;
+    let plain = Member::new(organization, user, RoleId::System(SystemRole::Member), context.now);
+    if plain.has_at_least(&view, role)? {
+        return Ok(Some(role));
+    }
+    Ok((!role.is_system()).then_some(RoleId::VIEWER))
 }
 
 /// The sources of a member with the roles of their present groups. If all these roles were deleted, they give `viewer`.

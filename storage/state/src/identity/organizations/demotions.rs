@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use janua_base::codec::Since;
 use janua_base::encryption::mac;
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
@@ -24,6 +25,9 @@ pub struct RetainedDemotion {
     by_hand: Option<RoleId>,
     /// The groups whose roles were taken away.
     overruled: Vec<LoginGroup>,
+    /// The roles that were taken away, and that no group gave when the membership ended.
+    #[serde(with = "Since::<2>")]
+    dormant: BTreeSet<RoleId>,
 }
 
 impl Record for RetainedDemotion {
@@ -45,7 +49,8 @@ impl RetainedDemotion {
             view.grants(&holder).map(|grants| BTreeSet::from_iter(grants.expand(&known)))
         };
         let held = permissions(manual)?;
-        let overruled = self.overruled.iter().map(|group| group.role);
+        let overruled =
+            self.overruled.iter().map(|group| group.role).chain(self.dormant.iter().copied());
         let mut lost = Vec::new();
         for role in member.roles().chain(overruled).collect::<BTreeSet<_>>() {
             let is_lower = if role.is_system() && manual.is_system() {
@@ -59,6 +64,7 @@ impl RetainedDemotion {
             }
         }
         self.overruled.retain(|group| lost.contains(&group.role));
+        self.dormant.retain(|role| lost.contains(role));
         if lost.is_empty() || manual == RoleId::System(SystemRole::Admin) {
             self.by_hand = None;
         }
@@ -127,13 +133,14 @@ impl Member {
         let by_hand = self.sources.by_hand.filter(|_| !self.is_owner());
         let mut overruled = self.sources.logins.clone();
         overruled.retain(|group| self.sources.overruled.contains(&group.role));
-        if (by_hand.is_none() && overruled.is_empty())
+        let dormant = self.sources.dormant();
+        if (by_hand.is_none() && overruled.is_empty() && dormant.is_empty())
             || context.view().connections_of(self.organization)?.is_empty()
         {
             return Ok(());
         }
         let DemotionKey(key) = DemotionKey::find_or_create(context, self.organization)?;
-        let retained = RetainedDemotion { by_hand, overruled };
+        let retained = RetainedDemotion { by_hand, overruled, dormant };
         for identifier in identifiers {
             context
                 .put::<RetainedDemotion>((self.organization, mac(&key, identifier)), &retained)?;
@@ -169,6 +176,7 @@ impl Member {
             sources.by_hand = Some(context.view().role_or_viewer(self.organization, role)?);
         }
         sources.overruled.extend(retained.overruled.iter().map(|group| group.role));
+        sources.overruled.extend(retained.dormant);
         sources.logins.extend(
             retained.overruled.into_iter().filter(|one| !self.sources.logins.contains(one)),
         );

@@ -227,7 +227,7 @@ pub struct RoleSources {
     pub scim: Vec<RoleId>,
     /// The mapped groups of the last login with each connection, by connection and in the order of its mapping.
     pub logins: Vec<LoginGroup>,
-    /// Roles of groups that were taken away by hand. An entry ends when no group gives its role.
+    /// Roles of groups that were taken away by hand. An entry ends when the member leaves the last group with its role.
     pub overruled: Vec<RoleId>,
     /// The `defaultRole` of a connection, which applies without another main role.
     pub default: Option<RoleId>,

@@ -20,6 +20,20 @@ impl RoleSources {
         self.scim.iter().copied().chain(self.logins.iter().map(|group| group.role))
     }
 
+    /// The overruled roles that no group gives at present, as while a connection is disabled. Data version 1 has none.
+    pub(super) fn dormant(&self) -> BTreeSet<RoleId> {
+        let given = BTreeSet::from_iter(self.of_groups());
+        self.overruled.iter().copied().filter(|role| !given.contains(role)).collect()
+    }
+
+    /// Stops overruling the roles of groups that the member has left, unless another group gives them.
+    ///
+    /// Invariant: nothing else ends the overruling of an existing role. No change of the configuration does.
+    pub fn end_overruling(&mut self, left: &[RoleId]) {
+        let dormant = self.dormant();
+        self.overruled.retain(|role| !(dormant.contains(role) && left.contains(role)));
+    }
+
     /// The role of the first group of each connection.
     fn of_logins(&self) -> impl Iterator<Item = RoleId> {
         let logins = self.logins.chunk_by(|one, next| one.connection == next.connection);
@@ -54,15 +68,17 @@ impl Member {
         self.with_fallback(of_group.or(sources.default), sources)
     }
 
-    /// Data version 1 adds the default role to the custom roles of SCIM groups.
-    fn with_sources_v1(&self, sources: RoleSources) -> Self {
+    /// Data version 1 adds the default role to the custom roles of SCIM groups. It overrules a role only while a group
+    /// gives it.
+    fn with_sources_v1(&self, mut sources: RoleSources) -> Self {
+        sources.end_overruling(&self.sources.overruled);
         self.with_fallback(sources.default, sources)
     }
 
     /// Computes the roles. The main one is the highest competing role, else `fallback`. Other custom roles are added.
     fn with_fallback(&self, fallback: Option<RoleId>, mut sources: RoleSources) -> Self {
         let overruled = sources.of_groups().filter(|role| sources.overruled.contains(role));
-        sources.overruled = overruled.collect();
+        sources.overruled = overruled.chain(sources.dormant()).collect();
         let is_valid = |role: &RoleId| !sources.overruled.contains(role);
         let assigned = sources.by_hand.or(sources.invitation);
         // The last one of equal roles counts.
@@ -105,7 +121,7 @@ impl Member {
     pub(crate) fn without(&self, role: RoleId) -> Self {
         let mut sources = self.sources.clone();
         sources.further.retain(|other| *other != role);
-        sources.overruled.push(role);
+        sources.overruled.extend(self.sources.of_groups().find(|given| *given == role));
         for source in [&mut sources.by_hand, &mut sources.invitation, &mut sources.default] {
             source.take_if(|held| *held == role);
         }
@@ -139,7 +155,7 @@ impl Member {
     }
 
     /// True if a role is no promotion for the member. Custom roles have no order, so their permissions decide.
-    fn has_at_least(&self, view: &View<'_>, role: RoleId) -> Result<bool, StorageError> {
+    pub(crate) fn has_at_least(&self, view: &View<'_>, role: RoleId) -> Result<bool, StorageError> {
         if self.role.is_system() && rank(self.role) >= rank(role) {
             return Ok(true);
         }
@@ -160,10 +176,17 @@ impl Member {
         if sources == self.sources {
             return Ok(());
         }
-        let sources = RoleSources { default: default.or(sources.default), ..sources };
+        let mut sources = RoleSources { default: default.or(sources.default), ..sources };
         let changed = if context.version()? < 2 {
             self.with_sources_v1(sources)
         } else {
+            // Without the deleted roles, the number of roles bounds the list.
+            for role in sources.dormant() {
+                context.reads += 1;
+                if !context.view().has_role(self.organization, role)? {
+                    sources.overruled.retain(|other| *other != role);
+                }
+            }
             self.with_sources(sources)
         };
         Ok(changed.replace(context, self)?)

@@ -115,6 +115,10 @@ impl Connection {
         };
         sources.logins.extend(self.mapped_groups(context, has_group)?);
         sources.logins.sort_by_key(|group| group.connection);
+        // An account lists only mapped groups, so the absence of another one proves nothing.
+        let is_mapped = |name: &String| self.role_mapping.iter().any(|(mapped, _)| mapped == name);
+        let left = last.iter().filter(|group| is_mapped(&group.name) && !has_group(&group.name));
+        sources.end_overruling(&Vec::from_iter(left.map(|group| group.role)));
         Ok(sources)
     }
 
