@@ -23,10 +23,11 @@ pub struct Auth0 {
     shows_factors: bool,
     /// True if a user has the field `blocked`.
     shows_bans: bool,
+    allows_lost_factors: bool,
 }
 
 impl Auth0 {
-    pub fn new(passwords: Option<&Path>) -> Result<Self, Error> {
+    pub fn new(passwords: Option<&Path>, allows_lost_factors: bool) -> Result<Self, Error> {
         let mut hashes = HashMap::new();
         let mut add = |item| {
             let (Item::Object(record) | Item::Element(record)) = item;
@@ -39,7 +40,7 @@ impl Auth0 {
         if let Some(path) = passwords {
             read_file(path, |input| read_json(input, &[], &mut add))?;
         }
-        Ok(Self { hashes, ..Self::default() })
+        Ok(Self { hashes, allows_lost_factors, ..Self::default() })
     }
 
     fn user(&self, id: String, record: &Value) -> ExportedUser {
@@ -130,6 +131,19 @@ impl Source for Auth0 {
             );
         }
         Ok(tenant)
+    }
+
+    /// Auth0 omits a requested field for the users who have no value.
+    fn complete(&self, user: &mut ExportedUser) {
+        let line = &mut user.line;
+        if self.shows_factors {
+            line.suspend_for.get_or_insert_default();
+        }
+        // Without `suspendFor`, `suspended: false` also lifts the suspension for a lost factor.
+        let may_lift = self.shows_factors || self.allows_lost_factors;
+        if self.shows_bans && may_lift && line.suspended.is_null() {
+            line.suspended = false.into();
+        }
     }
 }
 

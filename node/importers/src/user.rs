@@ -65,8 +65,9 @@ pub struct ImportLine {
     pub suspend_for: Option<BTreeSet<String>>,
     /// True if `suspended` stands for these causes, in a line for data version 1.
     pub suspend_once: bool,
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub required_actions: BTreeSet<String>,
+    /// Absent if the export does not show them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub required_actions: Option<BTreeSet<String>>,
     pub metadata: Value,
     pub app_metadata: Value,
     pub identities: Vec<Identity>,
@@ -77,6 +78,10 @@ pub struct ImportLine {
 impl ImportLine {
     pub(crate) fn add_cause(&mut self, name: &str) {
         self.suspend_for.get_or_insert_default().insert(name.into());
+    }
+
+    pub(crate) fn add_action(&mut self, name: &str) {
+        self.required_actions.get_or_insert_default().insert(name.into());
     }
 
     /// The line for a rejected user with a cause of a suspension. It fails, but suspends the account of an earlier import.
@@ -97,9 +102,11 @@ impl ImportLine {
 
     /// Converts the causes to a suspension, for a cluster with data version 1.
     pub fn convert_to_v1(&mut self, allows_lost_factors: bool) {
+        // There, an empty list would also remove the `enroll_mfa` of a lost factor.
+        self.required_actions.take_if(|actions| actions.is_empty());
         let Some(causes) = self.suspend_for.take().filter(|all| !all.is_empty()) else { return };
         if causes.contains(SECOND_FACTOR) {
-            self.required_actions.insert("enroll_mfa".into());
+            self.add_action("enroll_mfa");
         }
         if matches!(self.suspended, Value::Null | Value::Bool(false)) {
             self.suspend_once = !allows_lost_factors || causes.iter().any(|it| it != SECOND_FACTOR);

@@ -510,14 +510,98 @@ async fn an_import_continues_one_of_data_version_1() {
         .expect_ok(200);
     assert_eq!(run(&["released", "unchanged"]).await, 1);
 
+    raise_data_version(&node).await;
+    assert_eq!(run(&["released", "changed"]).await, 1);
+    assert_eq!(user(&node, "changed").await["status"], "suspended");
+}
+
+async fn raise_data_version(node: &Node) {
     node.restart_with(&["--set", "cluster.max_data_version=2"]).await;
     wait::until("the cluster has version 2", async || {
         let status = node.operator(Method::GET, "/admin/cluster", None).await;
         (status.data()["agreedVersion"] == 2).then_some(())
     })
     .await;
-    assert_eq!(run(&["released", "changed"]).await, 1);
-    assert_eq!(user(&node, "changed").await["status"], "suspended");
+}
+
+/// Sends a request of the backend about a user.
+async fn manage(node: &Node, method: Method, name: &str, suffix: &str, body: Value) {
+    let id = user(node, name).await["id"].take();
+    let path = format!("/users/{}{suffix}", id.as_str().unwrap());
+    node.manage(method, &path, body).await.expect_ok(200);
+}
+
+/// Imports users of Auth0 from an object with their further fields, by name.
+async fn import_auth0(node: &Node, mut users: Value) -> Value {
+    let mut lines = Vec::new();
+    for (name, fields) in users.as_object_mut().unwrap() {
+        fields["user_id"] = format!("email|{name}").into();
+        fields["email"] = format!("{name}@example.com").into();
+        lines.push(fields.to_string());
+    }
+    import_content(node, "auth0", lines.join("\n")).await
+}
+
+#[tokio::test]
+async fn an_import_at_data_version_1_names_the_accounts_that_stay_open() {
+    let node = Node::with("cluster.max_data_version", 1).start().await;
+    import_auth0(&node, json!({ "bo": {}, "cy": {} })).await;
+    manage(&node, Method::PATCH, "bo", "", json!({ "firstName": "Bo" })).await;
+    manage(&node, Method::POST, "cy", "/suspend", json!({})).await;
+    let result =
+        import_auth0(&node, json!({ "bo": { "multifactor": ["guardian"] }, "cy": {} })).await;
+    assert_eq!(result["suspended"], 1);
+    assert!(result["problems"][0].to_string().contains("not suspended"), "{result}");
+    assert!(result["notImported"].to_string().contains("max_data_version"), "{result}");
+}
+
+#[tokio::test]
+async fn an_import_after_the_upgrade_keeps_a_suspension_of_the_backend_and_reports_a_kept_hash() {
+    let node = Node::with("cluster.max_data_version", 1).start().await;
+    let run = async |salt: &str, is_banned: bool| {
+        let hash =
+            format!("pbkdf2_sha256$1000${salt}$Cvu+7RmZPIVusIaxgXR+IEFucuD3ftQOWPqJyGYG9do=");
+        let lines = ["bo", "cy"].map(|name| {
+            json!({ "id": name, "email": format!("{name}@example.com"), "passwordHash": hash, "suspended": is_banned })
+        });
+        let response = super::imports::import(&node, &lines).await.expect_ok(200);
+        response.data()["errors"].clone()
+    };
+    run("NaCl", true).await;
+    raise_data_version(&node).await;
+    manage(&node, Method::POST, "bo", "/suspend", json!({})).await;
+    assert_eq!(run("NaCl", false).await, json!([]));
+    assert_eq!(user(&node, "bo").await["status"], "suspended");
+    assert_eq!(user(&node, "cy").await["status"], "active");
+    let errors = run("NaBr", false).await;
+    assert_eq!(errors[0]["code"], "kept");
+    assert_eq!(errors[1], Value::Null);
+}
+
+#[tokio::test]
+async fn a_field_that_auth0_omits_is_empty_if_another_user_has_it() {
+    let node = Node::start().await;
+    let (ban, factor) = (json!({ "blocked": true }), json!({ "multifactor": ["guardian"] }));
+    for (users, suspended) in [
+        (json!({ "ada": factor, "bo": factor, "cy": ban, "di": ban }), 4),
+        (json!({ "ada": {}, "bo": {}, "cy": ban, "di": ban }), 4),
+        (json!({ "ada": {}, "bo": factor, "cy": {}, "di": ban }), 2),
+    ] {
+        assert_eq!(import_auth0(&node, users).await["suspended"], suspended);
+    }
+}
+
+#[tokio::test]
+async fn the_last_required_action_ends_with_that_of_keycloak() {
+    let node = Node::start().await;
+    for (actions, expected) in
+        [(json!(["CONFIGURE_TOTP"]), json!(["enroll_mfa"])), (json!([]), json!([]))]
+    {
+        let ada = json!({ "username": "ada", "email": "ada@example.com", "enabled": true, "requiredActions": actions });
+        let realm = json!({ "realm": "shop", "users": [ada] });
+        import_content(&node, "keycloak", realm.to_string()).await;
+        assert_eq!(user(&node, "ada").await["requiredActions"], expected);
+    }
 }
 
 /// `IMPORTED_USERS=100000` runs it at full size.

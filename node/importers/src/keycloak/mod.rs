@@ -274,7 +274,7 @@ fn is_protected(user: &ExportedUser, record: &Value) -> bool {
         || line.suspend_for.iter().flatten().any(|cause| cause != REVIEW || user.username.is_some())
         || flag(&record["attributes"]["ENABLED"][0]) == false
         || line.totp_secret.is_some()
-        || line.required_actions.contains("enroll_mfa")
+        || line.required_actions.as_ref().is_some_and(|actions| actions.contains("enroll_mfa"))
         || has_passkey(user)
         || user.has_lost_all_factors()
 }
@@ -325,6 +325,7 @@ fn user(record: &Value, moves_passkeys: bool, passkey_ids: &mut HashSet<Vec<u8>>
             other => other,
         },
         suspend_for: Some(BTreeSet::new()),
+        required_actions: record["requiredActions"].is_array().then(BTreeSet::new),
         app_metadata: json!({}),
         passkeys: moves_passkeys.then(Vec::new),
         ..ImportLine::default()
@@ -406,9 +407,9 @@ fn add_required_actions(user: &mut ExportedUser, record: &Value) {
     for action in texts(&record["requiredActions"]).chain(is_temporary.then_some("UPDATE_PASSWORD"))
     {
         if action == "UPDATE_PASSWORD" && user.line.ldap_id.is_none() {
-            user.line.required_actions.insert("set_password".into());
+            user.line.add_action("set_password");
         } else if FACTOR_ACTIONS.contains(&action) {
-            user.line.required_actions.insert("enroll_mfa".into());
+            user.line.add_action("enroll_mfa");
         } else if action == VERIFY_EMAIL && federation_of(record).is_none() {
             user.must_verify_email = true;
         } else if settings::OPEN_ACTIONS.iter().any(|open| open.eq_ignore_ascii_case(action)) {

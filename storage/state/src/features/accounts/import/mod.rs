@@ -22,7 +22,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_base::upstream_account::Account;
-pub(super) use record::{HOOKS, ImportedAccount};
+pub(super) use record::{HOOKS, ImportedAccount, invalidate_digest_v1};
 use serde::{Deserialize, Serialize};
 
 use super::UpdateAccount;

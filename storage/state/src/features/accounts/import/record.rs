@@ -87,6 +87,17 @@ impl ImportedAccount {
     }
 }
 
+/// Marks an account of data version 1 as changed. Its digest cannot tell a backend's suspension from an import's.
+pub fn invalidate_digest_v1(
+    context: &ApplyContext<'_, '_>,
+    user: &mut User,
+) -> Result<(), StorageError> {
+    if user.import_digest.is_some() && context.version()? >= 2 {
+        user.import_digest = Some(v1::unmatched_digest());
+    }
+    Ok(())
+}
+
 fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
     if context.version()? >= 2 {
         context.delete::<ImportedAccount>(user.profile.id);

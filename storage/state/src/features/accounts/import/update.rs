@@ -44,6 +44,7 @@ pub fn existing_account(
     let mut update = LineUpdate::new(line, user, causes, result);
     let Some(mut parts) = parts else {
         update.report_lost_factors(holders);
+        update.outcome.kept = line.missing_credentials_v1(&context.view(), &update.user)?;
         update.outcome.lost_groups =
             memberships::differing_groups(&context.view(), &update.user, line)?;
         return update.finish(context, None);

@@ -8,6 +8,7 @@ mod groups;
 mod organizations;
 mod summary;
 mod upload;
+mod v1;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -100,14 +101,18 @@ pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
     let providers = BTreeMap::from_iter(command.providers.iter().cloned());
     block_on(async {
         let status = node.call(Method::GET, "/admin/cluster", None).await;
-        let upload = Upload {
+        let mut upload = Upload {
             node,
             is_dry_run: command.dry_run,
             allows_lost_factors: command.allow_lost_factors,
-            is_v1: status.is_ok_and(|status| status["agreedVersion"] == 1),
+            v1: None,
             providers,
         };
         let mut tenant = upload.read_tenant().await?;
+        if status.is_ok_and(|status| status["agreedVersion"] == 1) {
+            upload.v1 = Some(v1::SuspendedUsers::read(&upload.node).await?);
+            export.tenant.notes.decisions.push(v1::NOTE.into());
+        }
         if let Some(issuer) = &command.issuer {
             upload.set_issuer(&tenant, issuer, export.tenant.relying_party.take()).await?;
         }
@@ -147,7 +152,9 @@ impl Import {
             return Err(Failure::Usage("--configuration would replace an export file".into()));
         }
         Ok(match self.from {
-            SourceName::Auth0 => Box::new(auth0::Auth0::new(self.passwords.as_deref())?),
+            SourceName::Auth0 => {
+                Box::new(auth0::Auth0::new(self.passwords.as_deref(), self.allow_lost_factors)?)
+            }
             SourceName::Firebase => Box::new(firebase::Firebase::new(
                 self.hash_config.as_deref(),
                 self.expect_users.is_some(),

@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use url::Url;
 
 use super::summary::{Outcome, Summary};
+use super::v1::SuspendedUsers;
 use super::{groups, organizations};
 use crate::failure::{Failure, failed};
 use crate::output::print_error;
@@ -31,8 +32,8 @@ pub struct Upload {
     pub node: OperatorClient,
     pub is_dry_run: bool,
     pub allows_lost_factors: bool,
-    /// True if the cluster has data version 1, which neither stores causes nor reports the status of an account.
-    pub is_v1: bool,
+    /// Present if the cluster has data version 1, which neither stores causes nor reports the status of an account.
+    pub v1: Option<SuspendedUsers>,
     /// Providers of the tenant, by their names in the source.
     pub providers: BTreeMap<String, String>,
 }
@@ -91,7 +92,7 @@ impl Upload {
         for (done, user) in (1..).zip(export.users()) {
             let mut user = user?;
             user.complete_causes(tenant["settings"]["requireVerifiedEmail"] == true);
-            if self.is_v1 {
+            if self.v1.is_some() {
                 user.line.convert_to_v1(self.allows_lost_factors);
             }
             check(&mut user, &mut claims, is_email_optional);
@@ -262,12 +263,6 @@ impl Upload {
         })
     }
 
-    /// Reads the status of a user. Data version 1 does not apply `suspendOnce` to an account that has changed.
-    async fn is_suspended_v1(&self, id: &Value) -> Result<bool, Failure> {
-        let path = format!("/users/{}", id.as_str().unwrap_or_default());
-        Ok(self.send(Method::GET, &path, |request| request).await?["status"] == "suspended")
-    }
-
     async fn import(
         &self,
         users: Vec<ExportedUser>,
@@ -275,7 +270,7 @@ impl Upload {
         summary: &mut Summary,
     ) -> Result<(), Failure> {
         let mut path = format!("/users/import?report=true&dryRun={}", self.is_dry_run);
-        if self.allows_lost_factors && !self.is_v1 {
+        if self.allows_lost_factors && self.v1.is_none() {
             path += "&allowLostFactors=true";
         }
         // With a key, a repeated request has the results of the first one.
@@ -301,13 +296,14 @@ impl Upload {
             if result["mfaEnabled"] == true && user.has_lost_all_factors() {
                 user.problems.retain(|problem| problem.code != Code::SecondFactorLost);
             }
-            if !self.is_v1 {
-                user.line.suspended = result["suspended"].clone();
-            } else if user.line.suspend_once && outcome == Outcome::Unchanged {
-                user.line.suspended = self.is_suspended_v1(&result["id"]).await?.into();
-            }
             for error in elements(&result["errors"]) {
                 add_error(&mut user, outcome, error);
+            }
+            match &self.v1 {
+                Some(suspended) => {
+                    suspended.complete(&mut user, &result["id"], outcome, self.allows_lost_factors)
+                }
+                None => user.line.suspended = result["suspended"].clone(),
             }
             summary.add(user, text(&result["id"]), outcome)?;
         }
