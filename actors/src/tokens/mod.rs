@@ -22,8 +22,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 pub(crate) use signatures::{SignatureJob, SignaturePool};
 
-/// Maximum length of the permissions together with the custom claims. A token must fit into a request head.
-const MAX_VARIABLE_BYTES: usize = 6144;
+/// Maximum length of the permissions together with the custom claims. A default nginx accepts a header of 8 KiB.
+const MAX_VARIABLE_BYTES: usize = 5120;
 
 /// The claims of an access token (RFC 7519 §4.1, OpenID Connect Core §2). The order of the first three
 /// matters to [`VerifiedToken::read`].
@@ -82,14 +82,15 @@ impl TokenClaims {
     ) -> Self {
         let OrganizationClaims { org, roles, permissions, is_restricted } =
             organization.unwrap_or_default();
-        let is_too_long = !custom.is_empty()
-            && permissions.is_some()
-            && serde_json::to_vec(&(&permissions, &custom))
-                .is_ok_and(|json| json.len() > MAX_VARIABLE_BYTES);
+        let mut length: usize =
+            permissions.iter().flatten().map(|one| one.len() + r#""","#.len()).sum();
+        if length > 0 && !custom.is_empty() {
+            length += serde_json::to_vec(&custom).map_or(0, |json| json.len());
+        }
         Self {
             org,
             roles,
-            permissions: permissions.filter(|_| !is_too_long),
+            permissions: permissions.filter(|_| length <= MAX_VARIABLE_BYTES),
             custom,
             restricted: is_restricted,
             act: claims.impersonator.clone().map(|id| ActingParty::new(id, None)),

@@ -152,3 +152,21 @@ async fn an_application_can_demand_the_selection_of_the_only_organization() {
     assert!(!receives_code("select_organization", "").await);
     assert!(receives_code("select_organization", &product.acme).await);
 }
+
+#[tokio::test]
+async fn a_token_with_large_claims_fits_a_header_of_nginx_and_the_check_has_its_permissions() {
+    let product = Product::new().await;
+    for number in 0..45 {
+        let id = format!("reports-of-department-{number}:export-as-file");
+        product
+            .must("POST /permissions", json!({ "id": id, "name": id, "roles": ["viewer"] }))
+            .await;
+    }
+    let metadata = json!({ "appMetadata": { "text": "x".repeat(3900) } });
+    product.must(&format!("PATCH /users/{}", product.bob.id), metadata).await;
+    let claims = json!([{ "name": "text", "value": "user.appMetadata.text" }]);
+    product.must("PATCH /tenant", json!({ "settings": { "tokens": { "claims": claims } } })).await;
+    let checked = product.must("POST /sessions/check", product.session_of_bob().await).await;
+    assert!((5000..8000).contains(&text(&checked["accessToken"]).len()), "{checked}");
+    assert!(checked["permissions"].as_array().unwrap().len() > 45);
+}
