@@ -15,6 +15,7 @@ from django.conf import settings
 from django.http import HttpRequest, HttpResponse
 from django.test import Client
 from django.urls import path
+from django.views import View
 from django.views.decorators.cache import cache_page
 from fastapi import Depends, FastAPI, Response, WebSocket, WebSocketDisconnect
 from fastapi.testclient import TestClient
@@ -26,7 +27,7 @@ from janua._sync.web import WebAuth
 from janua._sync.web_sessions import WebSessions
 from janua._web.cookies import Cookie
 from janua._web.messages import RequestHead
-from janua._web.session_cookies import RESERVED_BYTES, SessionCookies
+from janua._web.session_cookies import SessionCookies
 from janua._web.settings import AuthOptions, Settings
 from janua._web.values import to_base64
 
@@ -51,7 +52,7 @@ def signed_in(address: str | None = None) -> tuple[str, dict[str, str]]:
         SessionCookies(Settings(OPTIONS), ""),
     )
     assert registered.session and registered.user
-    cookies.choose(WebSessions(Settings(OPTIONS)).adopt(registered.session, address))
+    cookies.update(WebSessions(Settings(OPTIONS)).adopt(registered.session, address))
     return registered.user.id, {"Cookie": updated("", cookies.changes())}
 
 
@@ -174,7 +175,7 @@ def test_a_guard_checks_at_most_every_ten_seconds_and_updates_the_claims(monkeyp
 def test_a_session_is_checked_and_its_cookie_is_never_cached(
     new_browser: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    user, headers = signed_in("127.0.0.1" if new_browser is Client else None)
+    user, headers = signed_in("127.0.0.1" if new_browser is Client else "0.0.0.0")
     response = new_browser().get("/public", headers=headers)
     assert (response.content.decode(), response.headers["Cache-Control"]) == (user, "public")
     assert response.headers["Vary"] == "Cookie"
@@ -204,6 +205,7 @@ def test_a_member_keeps_a_right_at_most_for_the_check_interval(monkeypatch: pyte
     assert visit(60, cookie, "198.51.100.7").organization is None
     assert admin.has("members:write", resource_id="a")
     assert not visit(60, cookie, "198.51.100.7").has("members:write", organization_id=organization.id)
+    assert visit(60, cookie).has("members:write")
     SERVER.organizations.members.update_role(organization.id, user, role="viewer")
     assert [visit(seconds, cookie).has("members:write") for seconds in (60, 120)] == [True, False]
     SERVER.organizations.members.remove(organization.id, user)
@@ -253,6 +255,14 @@ def test_a_check_without_await_raises() -> None:
         with pytest.raises(TypeError, match="needs await"):
             bool(check)
         assert not asyncio.run(check)
+    client = asynchronous()
+    oauth = client.verify_oauth_token("a", issuer="b", audience="c")
+    for pending in (client.load_permissions(), client.verify_access_token("a"), oauth):
+        with pytest.raises(TypeError, match="needs await"):
+            bool(pending)
+        pending.close()
+    with pytest.raises(TypeError, match="call has"):
+        bool(SERVER.load_permissions())
 
 
 @pytest.mark.parametrize("missing", [None, ""])
@@ -305,8 +315,7 @@ def test_a_late_switch_undoes_no_logout_even_with_a_refresh(monkeypatch: pytest.
     switched = auth.handle(RequestHead("POST", "/auth/switch", query, {"cookie": headers["Cookie"]}))
     assert switched and switched.status == 303
     late = updated("", switched.cookies)
-    # Both cookies name an organization, so they have their largest size.
-    assert late.count("=") == 2 and len(late.replace("__Host-janua-app.", "")) < RESERVED_BYTES
+    assert late.count("=") == 2
     auth.handle(RequestHead("POST", "/auth/logout", "", {"cookie": headers["Cookie"]}))
     assert auth.authenticate(RequestHead("GET", "/", "", {"cookie": late})).user is None
 
@@ -329,6 +338,58 @@ def test_a_guard_without_parentheses_admits_nobody() -> None:
     assert TestClient(app, raise_server_exceptions=False).get("/mistake").status_code == 500
 
 
+def test_a_guard_in_the_wrong_place_raises() -> None:
+    guard: Any = janua.fastapi.require_auth("billing:read")
+
+    @app.get("/default")
+    def default(user: Any = guard) -> None: ...
+
+    @app.get("/annotation")
+    def annotation(user: Annotated[object, guard]) -> None: ...
+
+    for route in ("/default", "/default?user=1", "/annotation?user=1"):
+        with pytest.raises(TypeError, match="Depends"):
+            TestClient(app).get(route)
+    with pytest.raises(TypeError, match="positional"):
+        guard(default)
+    with pytest.raises(TypeError, match="as_view"):
+        janua.django.require_auth()(View)
+
+
+def test_each_guard_of_a_route_runs() -> None:
+    guards = [Depends(janua.fastapi.require_auth()), Depends(janua.fastapi.require_auth("billing:read"))]
+    app.get("/both", dependencies=guards)(lambda: "secret")
+    assert TestClient(app).get("/both", headers=signed_in()[1]).status_code == 403
+
+
+def test_an_outer_middleware_of_django_cannot_make_a_cookie_cacheable() -> None:
+    for route in ("/public", "/auth/login"):
+        response = Client().get(route, headers=signed_in()[1])
+        del response["Cache-Control"]
+        for name in ("Cache-Control", "CDN-Cache-Control", "X-Other"):
+            response[name] = "public"
+        assert response["Cache-Control"] == "private, no-store"
+        assert [name for name, value in response.items() if value == "public"] == ["X-Other"]
+
+
+def test_a_late_response_does_not_restore_a_replaced_refresh_token(monkeypatch: pytest.MonkeyPatch) -> None:
+    cookie, auth, now = signed_in()[1]["Cookie"], WebAuth(**OPTIONS), time.time
+    responses = []
+    for days in (1, 2):
+        monkeypatch.setattr(time, "time", lambda days=days: now() + days * 86_400)
+        responses.append(auth.authenticate(RequestHead("GET", "/", "", {"cookie": cookie})).prepare_response({}))
+        cookie = updated(cookie, responses[-1])
+    session = SessionCookies(Settings(OPTIONS), updated(cookie, responses[0])).read()
+    assert session and session.credentials.generation == 2
+
+
+def test_a_check_from_another_address_replaces_an_older_one() -> None:
+    (user, headers), auth = signed_in("10.1.2.3"), WebAuth(**OPTIONS)
+    SERVER.organizations.create(name="Acme", owner_id=user)
+    for address in ("10.2.2.3", "10.1.2.3"):
+        assert auth.authenticate(RequestHead("GET", "/", "", {"cookie": headers["Cookie"]}, address)).organization
+
+
 def test_an_invalid_option_is_named() -> None:
     with pytest.raises(ValueError, match="32 characters"):
         Settings({**OPTIONS, "cookie_secret": "short"})
@@ -343,7 +404,7 @@ def test_a_restricted_session_needs_the_consent_of_the_application(monkeypatch: 
     tokens = SERVER.auth.register(email=new_address(), password=PASSWORD).session
     assert tokens
     unchecked = replace(permissive.adopt(tokens, None), rights=None)
-    due = replace(unchecked, refresh=unchecked.refresh.model_copy(update={"refresh_at": 0}))
+    due = replace(unchecked, credentials=unchecked.credentials.model_copy(update={"refresh_at": 0}))
     monkeypatch.setattr("janua.access_tokens.claims_of", lambda _: {"restricted": True, "exp": time.time() + 60})
     assert strict.renew(due, None) is None
     assert strict.renew(unchecked, None) is None

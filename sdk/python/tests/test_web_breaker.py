@@ -11,25 +11,25 @@ from janua import APIConnectionError, JanuaClient
 from janua._breaker import Breaker
 
 
-def client_of(breaker: Breaker, respond: Callable[[httpx.Request], httpx.Response], is_own: bool = True) -> JanuaClient:
+def client_of(breaker: Breaker, respond: Callable[[httpx.Request], httpx.Response]) -> JanuaClient:
     http = httpx.Client(transport=httpx.MockTransport(respond))
     client = JanuaClient(base_url=["http://first", "http://second"], http_client=http, max_retries=2)
-    return client._with_internal(breaker=breaker, opens_breaker=is_own)
+    return client._with_internal(breaker=breaker)
 
 
 @pytest.mark.parametrize(
-    ("timeout", "is_own", "attempts", "opens"),
-    [(httpx.ReadTimeout, True, 2, True), (httpx.ReadTimeout, False, 2, False), (httpx.PoolTimeout, True, 3, False)],
+    ("timeout", "attempts", "opens"),
+    [(httpx.ReadTimeout, 2, True), (httpx.PoolTimeout, 3, False)],
 )
-def test_only_a_timeout_of_an_own_request_at_all_nodes_opens_the_breaker(
-    timeout: type[httpx.TimeoutException], is_own: bool, attempts: int, opens: bool
+def test_only_a_timeout_at_all_nodes_opens_the_breaker(
+    timeout: type[httpx.TimeoutException], attempts: int, opens: bool
 ) -> None:
     def hang(_: httpx.Request) -> httpx.Response:
         raise timeout("")
 
     breaker = Breaker()
     with pytest.raises(APIConnectionError) as failure:
-        client_of(breaker, hang, is_own).auth.logout()
+        client_of(breaker, hang).auth.logout()
     assert (failure.value.attempts, breaker.is_open) == (attempts, opens)
 
 

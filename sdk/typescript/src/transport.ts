@@ -8,6 +8,9 @@ import { Deadline, sleep } from './timing.js';
 /** Longest time that a request waits before it is repeated. */
 const MAX_DELAY = 30_000;
 
+/** The same for a call for which a visitor waits. Two such delays outlast a leader election. */
+const MAX_VISITOR_DELAY = 1000;
+
 /** Maximum number of proofs of work for one request. */
 const MAX_PROOFS = 2;
 
@@ -112,6 +115,7 @@ export class Transport {
     const init = { method: request.method, headers: headersOf(request, options), body: encode(request.body) };
     let wasInterrupted = false;
     let proofs = 0;
+    const deadline = performance.now() + (options.timeout ?? Infinity);
     let timeout: JanuaError | undefined;
     for (let attempt = 0; ; attempt++) {
       const node = this.#node;
@@ -135,7 +139,11 @@ export class Transport {
         const hasUntriedNode = attempt + 1 < this.#baseUrls.length;
         if (timeout && !hasUntriedNode) throw error.status > 0 && error.status < 500 ? error : timeout;
 
-        const delay = error.retryAfter ? error.retryAfter * 1000 : 250 * 2 ** attempt * (0.5 + Math.random());
+        let delay = error.retryAfter ? error.retryAfter * 1000 : 250 * 2 ** attempt * (0.5 + Math.random());
+        if (options.supervisor) {
+          delay = Math.min(delay, MAX_VISITOR_DELAY);
+          if (!hasUntriedNode && performance.now() + delay >= deadline) throw error;
+        }
         if (attempt >= (options.maxRetries ?? 4) || !isTemporary(error) || delay > MAX_DELAY) throw error;
 
         if (error.status === 429) {

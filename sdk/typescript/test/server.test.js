@@ -4,6 +4,7 @@ import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
+import { januaMiddleware, requireAuth } from '@janua/sdk/express';
 import { createAuth } from '@janua/sdk/server';
 
 import { Agent } from './support/agent.js';
@@ -333,6 +334,11 @@ test('a guard checks again at most every ten seconds, also if that fails, and up
   context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 10_000 });
   const { text, cookies } = await open();
   assert.deepEqual([text, checks, cookies.length], [id, 2, 2]);
+});
+
+test('a middleware of Express without parentheses is an error', () => {
+  assert.throws(() => januaMiddleware({}, {}, assert.fail), /parentheses/);
+  assert.throws(() => requireAuth({}, {}, assert.fail), TypeError);
 });
 
 test('an invalid option is named', () => {

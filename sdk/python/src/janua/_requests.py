@@ -15,6 +15,8 @@ from .errors import APIError, InvalidTokenError, JanuaError, RateLimitError
 
 TEMPORARY_STATUSES = {408, 429, 502, 503, 504}
 MAX_DELAY = 30.0
+MAX_VISITOR_DELAY = 1.0
+"""Longest delay of a request for which a visitor waits. Two such delays outlast a leader election."""
 RECONNECTION_DELAY = 1.0
 STREAM_TIMEOUT = 45.0
 """An event stream contains a message at least every 15 seconds."""
@@ -36,8 +38,8 @@ class Options:
     max_retries: int = 5
     retries_rate_limit: bool = True
     breaker: Breaker | None = None
-    opens_breaker: bool = False
-    """True for requests whose duration no visitor controls. Only their timeout shows that the server hangs."""
+    probe_group: str | None = None
+    """The visitor, for requests that may be slow by themselves. The middleware's own requests share `None`."""
 
     def __post_init__(self) -> None:
         # Without a token, the requests of a user would be those of the server.
@@ -126,7 +128,7 @@ class Nodes:
         if node == self.current:
             self._current = (self._current + 1) % len(self._urls)
 
-    def delay_after(self, error: JanuaError, node: str) -> float | None:
+    def delay_after(self, error: JanuaError, node: str, *, is_for_visitor: bool = False) -> float | None:
         """Returns the seconds until the next attempt. `None` means that the error is permanent."""
         if isinstance(error, APIError) and error.status not in TEMPORARY_STATUSES:
             return None
@@ -135,5 +137,7 @@ class Nodes:
             if error.attempts < len(self._urls):
                 return 0.0
         if isinstance(error, APIError) and error.retry_after:
+            if is_for_visitor:
+                return min(error.retry_after, MAX_VISITOR_DELAY)
             return error.retry_after if error.retry_after <= MAX_DELAY else None
         return random.uniform(0.125, 0.25) * 2.0**error.attempts

@@ -8,10 +8,12 @@ from asgiref.sync import iscoroutinefunction, sync_to_async
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.http import HttpRequest, HttpResponse
+from django.http.response import ResponseHeaders
 from django.middleware.cache import UpdateCacheMiddleware
 
 from ._sync.visitor import Visitor
 from ._sync.web import WebAuth
+from ._web.caching import is_cache_header
 from ._web.cookies import Cookie
 from ._web.messages import Reply, RequestHead
 from ._web.values import SessionUser
@@ -39,6 +41,8 @@ class JanuaMiddleware:
         visitor = request.visitor = self._auth.authenticate(head)
         response = self._get_response(request)
         _set_cookies(response, visitor.prepare_response(response.headers))
+        if head.access_key:
+            response.headers = _LockedHeaders(response.headers)
         return response
 
 
@@ -58,6 +62,9 @@ def require_auth(*permissions: str) -> Callable[[View], View]:
         return _response(reply) if reply else None
 
     def decorate(view: View) -> View:
+        if isinstance(view, type) or not callable(view):
+            raise TypeError("require_auth() decorates a view function, or the result of as_view()")
+
         def guarded(request: HttpRequest, *arguments: Any, **named: Any) -> Any:
             return guard(request) or _keep_private(view(request, *arguments, **named), request.visitor)
 
@@ -106,3 +113,21 @@ def _set_cookies(response: HttpResponse, cookies: list[Cookie]) -> None:
         response.set_cookie(
             cookie.name, cookie.value, cookie.max_age, secure=cookie.is_secure, httponly=True, samesite="Lax"
         )
+    if cookies:
+        response.headers = _LockedHeaders(response.headers)
+
+
+class _LockedHeaders(ResponseHeaders):  # type: ignore[misc]
+    """Headers of a response, in which an outer middleware cannot change those for caches."""
+
+    def __init__(self, headers: ResponseHeaders) -> None:
+        super().__init__({})
+        for name, value in headers.items():
+            super().__setitem__(name, value)
+
+    def __setitem__(self, name: str, value: str) -> None:
+        if not is_cache_header(name):
+            super().__setitem__(name, value)
+
+    def pop(self, name: str, default: object = None) -> object:
+        return default if is_cache_header(name) else super().pop(name, default)

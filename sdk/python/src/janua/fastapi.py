@@ -1,9 +1,8 @@
 """Login for FastAPI. It needs the extra: `pip install "janua[fastapi]"`."""
 
-from collections.abc import Awaitable, Callable
 from typing import Annotated, NoReturn
 
-from fastapi import Depends, HTTPException, Response, WebSocketException, status
+from fastapi import Depends, HTTPException, Response, WebSocketException, params, status
 from starlette.datastructures import MutableHeaders
 from starlette.requests import HTTPConnection
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
@@ -60,24 +59,25 @@ async def current_visitor(request: HTTPConnection) -> Visitor:
     return visitor
 
 
-def _reject_missing_call() -> NoReturn:
-    """Dependency of `require_auth` itself. FastAPI runs it only for `Depends(require_auth)`, which guards nothing."""
-    raise TypeError("write Depends(require_auth()) with parentheses")
+def _reject_misuse() -> NoReturn:
+    """Dependency that FastAPI runs for `Depends(require_auth)`, and for a guard without `Depends`."""
+    raise TypeError("write Depends(require_auth(…)), with Depends and with parentheses")
 
 
-def require_auth(
-    *permissions: Annotated[str, Depends(_reject_missing_call)],
-) -> Callable[[HTTPConnection], Awaitable[SessionUser | ValidAccessKey]]:
-    """Returns a dependency that returns the user. With permissions, it returns the user or access key that has all.
+class _Guard(params.Depends):
+    """A dependency that raises unless it is inside `Depends`.
 
-    Other requests receive the response of `Visitor.guard`. A WebSocket is checked once, and its rejection is 403.
-    Raises `ValueError` for `None` or an empty permission.
+    Decision: FastAPI ignores a plain function as a default or annotation, but runs a `Depends`. The call takes no
+    positional argument, so the use as a decorator raises at once.
     """
-    require_text("permission", *permissions)
 
-    async def guard(request: HTTPConnection) -> SessionUser | ValidAccessKey:
+    def __init__(self, permissions: tuple[str, ...]) -> None:
+        super().__init__(_reject_misuse)
+        self._permissions = permissions
+
+    async def __call__(self, *, request: HTTPConnection) -> SessionUser | ValidAccessKey:
         visitor = await current_visitor(request)
-        if reply := await visitor.guard(*permissions):
+        if reply := await visitor.guard(*self._permissions):
             if request.scope["type"] == "websocket":
                 raise WebSocketException(status.WS_1008_POLICY_VIOLATION, reply.message)
             if reply.media_type == HTML:
@@ -91,7 +91,21 @@ def require_auth(
         assert sender
         return sender
 
-    return guard
+    # Invariant: no two guards are equal. FastAPI runs only one of several equal dependencies.
+    __eq__ = object.__eq__
+    __hash__ = object.__hash__
+
+
+def require_auth(
+    *permissions: Annotated[str, Depends(_reject_misuse)],
+) -> _Guard:
+    """Returns a dependency that returns the user. With permissions, it returns the user or access key that has all.
+
+    Other requests receive the response of `Visitor.guard`. A WebSocket is checked once, and its rejection is 403.
+    Raises `ValueError` for `None` or an empty permission.
+    """
+    require_text("permission", *permissions)
+    return _Guard(permissions)
 
 
 class _ForbiddenPage(HTTPException):

@@ -1,10 +1,12 @@
 """Permissions that were loaded for many checks."""
 
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import Any, NoReturn
 
 from .access_tokens import covers
 
+MAX_RESOURCES = 200
+"""Resources that one request can name."""
 OF_SESSION: Any = object()
 """Default of `organization_id`. It is not `None`, so that a missing value never selects another organization."""
 
@@ -20,6 +22,9 @@ class LoadedPermissions:
     ) -> None:
         self._permissions = list(permissions)
         self._grants = {one: (grants or {}).get(one, []) for one in resource_ids}
+
+    def __bool__(self) -> NoReturn:
+        raise TypeError("loaded permissions are no condition: call has(permission)")
 
     def has(self, permission: str, resource_id: str | None = None) -> bool:
         """True if the user has a permission in the whole organization, or for the resource. It sends no request.

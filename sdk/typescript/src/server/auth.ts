@@ -7,7 +7,8 @@ import { Cookies } from './cookies.js';
 import { ELEMENTS } from './elements.gen.js';
 import { storeLogin, takeLogin } from './logins.js';
 import { continuesToPage, forbidPageCaching, forwardCookies, readReceipt, type Receipt, writeReceipt } from './next.js';
-import { inferMethod, isForeignChange, isNavigation, parseIpAddress, type RequestHead } from './requests.js';
+import { accessKeyOf, inferMethod, isForeignChange, isNavigation, parseIpAddress } from './requests.js';
+import type { RequestHead } from './requests.js';
 import { failure, redirect, reject, rejectForeignChange, withHeaders } from './responses.js';
 import { Sessions } from './sessions.js';
 import { type AuthOptions, type Settings, settingsOf } from './settings.js';
@@ -72,7 +73,7 @@ export class JanuaAuth {
       const authentication = await this.#authenticate(request, this.#visitOf(request, options));
       const visitor = this.#visitorOf(request, authentication);
       const answer = await next(request, visitor);
-      const page = withHeaders(answer, visitor.headers);
+      const page = withHeaders(answer, visitor.headers, authentication.hasKey);
       if (continuesToPage(answer)) await this.#passToPage(request, page, authentication);
       return page;
     };
@@ -90,8 +91,8 @@ export class JanuaAuth {
     const receipt = await readReceipt(cookies);
     const method = receipt?.method ?? inferMethod(headers);
     const request = 'url' in source ? source : { method, url: this.#settings.origin, headers };
-    // Next.js gives its proxy and its pages separate instances of this class.
-    if (receipt?.isBreakerOpen) this.#sessions.breaker.isOpen = true;
+    // The proxy of Next.js may run in another process than its pages.
+    if (receipt?.isBreakerOpen) this.#sessions.breaker.open();
     const visit = new Visit(this.#sessions, cookies, parseIpAddress(options?.clientAddress ?? receipt?.ipAddress));
     return this.#visitorOf(request, await this.#authenticate(request, visit, receipt));
   }
@@ -106,7 +107,7 @@ export class JanuaAuth {
   }
 
   async #authenticate(request: RequestHead, visit: Visit, receipt?: Receipt): Promise<Authentication> {
-    const key = request.headers.get('Authorization')?.match(/^Bearer +(jak_.*)/i)?.[1];
+    const key = accessKeyOf(request);
     const hasKey = Boolean(key);
     if (!hasKey && isForeignChange(request, this.#settings.origin)) return { visit, isForeign: true };
     if (hasKey) visit.cookies.forbidCaching();
@@ -122,7 +123,8 @@ export class JanuaAuth {
   }
 
   /** Passes the results of the proxy on to the page that Next.js renders. */
-  async #passToPage(request: RequestHead, response: Response, { visit, error }: Authentication): Promise<void> {
+  async #passToPage(request: RequestHead, response: Response, authentication: Authentication): Promise<void> {
+    const { visit, error, hasKey } = authentication;
     const [changes, internal] = [visit.cookies.headers.getSetCookie(), new Cookies(this.#settings, null)];
     await writeReceipt(internal, {
       method: request.method,
@@ -132,7 +134,7 @@ export class JanuaAuth {
       isBreakerOpen: this.#sessions.breaker.isOpen,
     });
     forwardCookies(request, response, [...changes, ...internal.headers.getSetCookie()]);
-    if (changes.length > 0) forbidPageCaching(response);
+    if (hasKey || changes.length > 0) forbidPageCaching(response);
   }
 
   /**
@@ -185,7 +187,7 @@ export class JanuaAuth {
 
   async #viewOf(visitor: Visitor): Promise<SessionView> {
     if (!visitor.claims) return { user: null };
-    const client = visitor.createClient('own');
+    const client = visitor.client;
     const invitationCount = countInvitations(client, visitor.claims);
     const organizations = await organizationsOf(client, visitor.claims);
     if (lacksOrganization(visitor.claims, organizations)) await visitor.recheck();

@@ -7,46 +7,72 @@ const MAX_WAIT = 700;
 /** Milliseconds after which a long request, such as a stream, may wait again. */
 const WAIT_INTERVAL = 10_000;
 
+/** Milliseconds after which a 502 or 503 counts as a timeout. A cluster without a quorum responds so. */
+const SLOW_FAILURE = 1500;
+
+interface State {
+  isOpen: boolean;
+  /** Number of Janua's responses. */
+  responses: number;
+}
+
+/** The state of each application. It is global, because Next.js loads this module for its proxy and for its pages. */
+const states = ((globalThis as Record<symbol, Map<string, State>>)[Symbol.for('janua.breakers')] ??= new Map());
+
 /**
- * Circuit breaker for the calls that the middleware sends for visitors. A timeout opens it, and any response of Janua
- * closes it.
+ * Circuit breaker for the calls of visitors. A timeout opens it, unless Janua has responded to another call meanwhile.
+ * Any response of Janua closes it.
  *
  * Decision: an open breaker still sends the calls, and only limits the wait for them. The first request after an outage
  * then succeeds, and the slow call of one visitor rejects no other visitor.
  */
 export class Breaker {
-  isOpen = false;
+  readonly #state: State;
 
-  /**
-   * Returns the supervisors for the calls of one request, which share one wait. Only the middleware's `own` calls open
-   * the breaker: the `application` may call an operation that is slow by itself.
-   */
-  createSupervisors(): { own: Supervisor; application: Supervisor } {
+  constructor(application: string) {
+    this.#state = states.get(application) ?? { isOpen: false, responses: 0 };
+    states.set(application, this.#state);
+  }
+
+  get isOpen(): boolean {
+    return this.#state.isOpen;
+  }
+
+  /** Limits all waits until the next response. */
+  open(): void {
+    this.#state.isOpen = true;
+  }
+
+  /** Returns the supervisor for the calls of one request, which share one wait. */
+  createSupervisor(): Supervisor {
     let deadline = -Infinity;
-    const application: Supervisor = async (send) => {
-      if (!this.isOpen) return this.#closeAtResponse(send());
+    return async (send) => {
+      if (!this.isOpen) return this.#observe(send);
       const now = performance.now();
       if (now > deadline + WAIT_INTERVAL) deadline = now + MAX_WAIT;
       if (now >= deadline) throw noResponse();
-      return this.#waitAtMost(deadline - now, this.#closeAtResponse(send()));
+      return this.#waitAtMost(deadline - now, this.#observe(send));
     };
-    const own: Supervisor = (send) =>
-      application(send).catch((error) => {
-        if (isTimeout(error)) this.isOpen = true;
-        throw error;
-      });
-    return { own, application };
   }
 
-  async #closeAtResponse<T>(call: Promise<T>): Promise<T> {
+  async #observe<T>(send: () => Promise<T>): Promise<T> {
+    const [startedAt, responses] = [performance.now(), this.#state.responses];
     try {
-      const result = await call;
-      this.isOpen = false;
+      const result = await send();
+      this.#recordResponse();
       return result;
     } catch (error) {
-      if (!isOutage(error) && error instanceof JanuaError) this.isOpen = false;
+      if (!(error instanceof JanuaError)) throw error;
+      const isSlowFailure = error.status > 500 && performance.now() - startedAt >= SLOW_FAILURE;
+      if (!isOutage(error)) this.#recordResponse();
+      else if ((isTimeout(error) || isSlowFailure) && responses === this.#state.responses) this.open();
       throw error;
     }
+  }
+
+  #recordResponse(): void {
+    this.#state.isOpen = false;
+    this.#state.responses++;
   }
 
   /** The call continues after the wait, so a slow Janua closes the breaker too. */

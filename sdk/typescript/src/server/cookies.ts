@@ -38,9 +38,9 @@ export class Cookies {
     for (const name of legacyNames.slice(0, MAX_LEGACY_DELETIONS)) this.delete(name);
   }
 
-  /** Returns the names that start with a text. */
-  names(start: string): string[] {
-    return [...this.#values.keys()].filter((name) => name.startsWith(start));
+  /** Returns the names that start with one of the texts. */
+  names(...starts: string[]): string[] {
+    return [...this.#values.keys()].filter((name) => starts.some((start) => name.startsWith(start)));
   }
 
   /** Returns the bytes that a cookie takes in the header `Cookie`. */

@@ -1,6 +1,7 @@
 /** Middleware for Express 4 and 5. It needs no package of Express. */
 import { assertName } from '../permissions.js';
 import { createAuth, JanuaAuth } from './auth.js';
+import { accessKeyOf } from './requests.js';
 import { isCacheHeader } from './responses.js';
 import { fitCookies } from './session-cookies.js';
 import type { AuthOptions } from './settings.js';
@@ -41,6 +42,7 @@ type Middleware = (request: ExpressRequest, response: ExpressResponse, next: (er
  * @throws TypeError for a missing or invalid option.
  */
 export function januaMiddleware(options?: AuthOptions | JanuaAuth): Middleware {
+  if (arguments.length > 1) throw new TypeError('Write januaMiddleware() with parentheses');
   const auth = options instanceof JanuaAuth ? options : createAuth(options);
   return middleware(async (request, response) => {
     const get = (name: string) => request.headers[name.toLowerCase()]?.toString() ?? null;
@@ -50,7 +52,7 @@ export function januaMiddleware(options?: AuthOptions | JanuaAuth): Middleware {
     const route = await auth.handle(head, { clientAddress: request.ip });
     if (route) return route;
     request.visitor = await auth.authenticate(head, { clientAddress: request.ip });
-    addHeaders(request.visitor.headers, response);
+    addHeaders(request.visitor.headers, response, Boolean(accessKeyOf(head)));
     return undefined;
   });
 }
@@ -84,7 +86,7 @@ function middleware(step: (request: ExpressRequest, response: ExpressResponse) =
 }
 
 /** Adds headers. The cookies follow when the response starts, because a guard may change them. */
-function addHeaders(headers: Headers, response: ExpressResponse): void {
+function addHeaders(headers: Headers, response: ExpressResponse, hasKey = false): void {
   for (const [name, value] of headers) if (name !== 'set-cookie' && name !== 'vary') response.setHeader(name, value);
   if (!headers.has('Vary')) return;
   response.append('Vary', 'Cookie');
@@ -95,7 +97,7 @@ function addHeaders(headers: Headers, response: ExpressResponse): void {
     if (!/\bcookie\b/i.test(String(response.getHeaders().vary))) response.append('Vary', 'Cookie');
     const cookies = fitCookies(headers.getSetCookie(), Object.entries(response.getHeaders()));
     for (const cookie of cookies) response.append('Set-Cookie', cookie);
-    if (cookies.length > 0) forbidCaching(response);
+    if (hasKey || cookies.length > 0) forbidCaching(response);
     return writeHead(status, ...rest.filter((one) => typeof one === 'string'));
   };
 }

@@ -40,9 +40,19 @@ export function isNavigation({ headers }: RequestHead): boolean {
   return mode !== 'no-cors' && !/^(image\/|audio\/|video\/|text\/css)/.test(get('Accept'));
 }
 
-/** Returns an IP address without a zone and without the IPv6 form of IPv4, or `undefined` for any other text. */
+/** Returns the access key in `Authorization`, valid or not. */
+export function accessKeyOf({ headers }: RequestHead): string | undefined {
+  return headers.get('Authorization')?.match(/^Bearer +(jak_.*)/i)?.[1];
+}
+
+/**
+ * Returns an IP address without port, zone and the IPv6 form of IPv4. Any other text yields `0.0.0.0`: without an
+ * address, an IP rule would judge the application's server.
+ */
 export function parseIpAddress(text?: string | null): string | undefined {
-  const address = text?.trim().replace(/^::ffff:(?=\d+\.)|%.*/gi, '') ?? '';
+  if (!text) return undefined;
+  const host = text.trim().replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2');
+  const address = host.replace(/^::ffff:(?=\d+\.)|%.*/gi, '');
   const isIpv6 = /^[\da-f.:]+$/i.test(address) && URL.canParse(`http://[${address}]`);
-  return isIpv6 || IPV4.test(address) ? address : undefined;
+  return isIpv6 || IPV4.test(address) ? address : '0.0.0.0';
 }

@@ -52,8 +52,8 @@ export function isCacheHeader(name: string): boolean {
   return /^((.+-)?cache-control|(surrogate|edge)-control|(x-accel-)?expires)$/i.test(name);
 }
 
-/** Adds cookies to a response. A response with cookies is never cached; others keep their own `Cache-Control`. */
-export function withHeaders(response: Response, headers: Headers): Response {
+/** Adds cookies to a response. It keeps its own `Cache-Control`, unless it has cookies or is for an access key. */
+export function withHeaders(response: Response, headers: Headers, hasKey = false): Response {
   const caching = headers.get('Cache-Control');
   if (!caching) return response;
   // The headers of a redirect and of a fetched response are immutable.
@@ -61,7 +61,7 @@ export function withHeaders(response: Response, headers: Headers): Response {
   // Next.js consumes its own headers before the response leaves.
   const sent = [...copy.headers].filter(([name]) => !name.startsWith('x-middleware-'));
   const cookies = fitCookies(headers.getSetCookie(), sent);
-  for (const [name] of sent) if (cookies.length > 0 && isCacheHeader(name)) copy.headers.delete(name);
+  for (const [name] of sent) if ((hasKey || cookies.length > 0) && isCacheHeader(name)) copy.headers.delete(name);
   for (const cookie of cookies) copy.headers.append('Set-Cookie', cookie);
   copy.headers.append('Vary', 'Cookie');
   if (!copy.headers.has('Cache-Control')) copy.headers.set('Cache-Control', caching);

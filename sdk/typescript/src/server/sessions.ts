@@ -6,7 +6,7 @@ import { isSessionEnd, JanuaError } from '../errors.js';
 import type { SessionTokens } from '../generated/types.gen.js';
 import { memoryStorage } from '../storage.js';
 import { restrictedSession } from '../tokens.js';
-import type { CallOptions } from '../transport.js';
+import type { CallOptions, Supervisor } from '../transport.js';
 import { Breaker } from './breaker.js';
 import { BoundedCache } from './cache.js';
 import type { Rights } from './session-cookies.js';
@@ -42,7 +42,7 @@ export interface Check {
 /** The request of a visitor, for which the middleware calls Janua. */
 export interface Caller {
   ipAddress?: string;
-  supervisors: ReturnType<Breaker['createSupervisors']>;
+  supervisor: Supervisor;
 }
 
 /** Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help. */
@@ -55,17 +55,19 @@ const VISITOR_ADDRESS = 'X-Janua-Visitor-Address';
 export class Sessions {
   /** Client with the secret key. It keeps no session. */
   readonly server: JanuaClient;
-  readonly breaker = new Breaker();
+  readonly breaker: Breaker;
   /** The last rights of each session, by its id. A lost entry costs at most one check. */
   readonly cache = new BoundedCache<Rights>(MAX_CACHED_SESSIONS);
   /** The option `checkInterval` in milliseconds. */
   readonly checkInterval: number;
   readonly #settings: Settings;
   readonly #running = new Map<string, { startedAt: number; result: Promise<unknown> }>();
+  readonly #ends = new BoundedCache<number>(MAX_CACHED_SESSIONS);
   #tenantId?: string;
 
   constructor(settings: Settings) {
     this.#settings = settings;
+    this.breaker = new Breaker(`${settings.origin} ${settings.client.baseUrl}`);
     this.#tenantId = settings.client.tenantId;
     this.checkInterval = settings.checkInterval * 1000;
     const storage = { get: () => undefined, set: () => {} };
@@ -77,8 +79,7 @@ export class Sessions {
    * entitles the client to state the visitor's IP address.
    */
   clientOf(
-    { ipAddress, supervisors }: Caller,
-    purpose: keyof Caller['supervisors'],
+    { ipAddress, supervisor }: Caller,
     { accessToken, organizationId }: { accessToken?: string; organizationId?: string },
   ): JanuaClient {
     const { client, apiKey } = this.#settings;
@@ -88,7 +89,7 @@ export class Sessions {
       ...(organizationId && { organizationId }),
       baseUrl: this.server.baseUrls,
       storage: memoryStorage(accessToken ? { accessToken } : undefined),
-      supervisor: supervisors[purpose],
+      supervisor,
       fetch: (url, init) => {
         const headers = new Headers(init?.headers);
         headers.set('X-Janua-Application-Key', apiKey);
@@ -167,6 +168,17 @@ export class Sessions {
     }
   }
 
+  /** Records the end of a session. No earlier check counts afterwards, even from a cookie during an outage. */
+  recordEnd(sessionId: string): void {
+    this.cache.delete(sessionId);
+    this.#ends.set(sessionId, Date.now());
+  }
+
+  /** Returns the time of a session's recorded end, or 0. */
+  endedAt(sessionId: string): number {
+    return this.#ends.get(sessionId) ?? 0;
+  }
+
   /** Returns an access key if it is valid. */
   async verifyKey(key: string, caller: Caller) {
     const result = await this.server.accessKeys.verify({ key, ipAddress: caller.ipAddress }, optionsOf(caller));
@@ -202,6 +214,6 @@ export function hasEnded(error: unknown): boolean {
   return isSessionEnd(error) || (error instanceof JanuaError && NEEDS_LOGIN.includes(error.code));
 }
 
-function optionsOf({ ipAddress, supervisors }: Caller): CallOptions {
-  return { supervisor: supervisors.own, headers: ipAddress ? { [VISITOR_ADDRESS]: ipAddress } : {} };
+function optionsOf({ ipAddress, supervisor }: Caller): CallOptions {
+  return { supervisor, headers: ipAddress ? { [VISITOR_ADDRESS]: ipAddress } : {} };
 }

@@ -22,12 +22,12 @@ export class Visit {
   constructor(sessions: Sessions, cookies: Cookies, ipAddress?: string) {
     this.#sessions = sessions;
     this.cookies = cookies;
-    this.caller = { ipAddress, supervisors: sessions.breaker.createSupervisors() };
+    this.caller = { ipAddress, supervisor: sessions.breaker.createSupervisor() };
   }
 
   /** The chosen organization. It stays chosen after it has removed or rejected the user. */
   get organizationId(): string | undefined {
-    return this.#state?.choice.organizationId ?? this.#state?.credentials.firstOrganizationId;
+    return this.#state?.choice.organizationId ?? this.#state?.first?.id;
   }
 
   /**
@@ -39,7 +39,11 @@ export class Visit {
     if (!state) return;
     this.cookies.forbidCaching();
     const known = checked?.subject === subjectOf(state) ? checked : await this.#findRights(state);
-    if (known && (known === checked || this.#isFresh(state, known))) return this.#accept(state, known);
+    if (known) await this.#keepFirstOrganization(state, known);
+    if (known && (known === checked || this.#isFresh(state, known))) {
+      this.rights = known;
+      return;
+    }
     try {
       await this.#store(state, { ...(await this.#renew(state)), recheckedAt: known?.recheckedAt });
     } catch (error) {
@@ -68,10 +72,10 @@ export class Visit {
     const { tokens, accessToken } = await this.#sessions.exchange(code, codeVerifier, this.caller);
     const { sid: sessionId = '', org } = claimsOf({ accessToken });
     const check = await this.#sessions.check(tokens, org, this.caller);
-    const choice = { sessionId, organizationId: org ?? check.organization?.id, chosenAt: Date.now() };
+    const now = Date.now();
+    const choice = { sessionId, organizationId: org ?? check.organization?.id, signedInAt: now, chosenAt: now };
     this.#state = { choice, credentials: { ...tokens, sessionId, generation: 0 } };
-    await stored.writeChoice(this.cookies, choice);
-    await stored.writeCredentials(this.cookies, this.#state.credentials);
+    await stored.writeSession(this.cookies, this.#state, 'choice', 'credentials');
     await this.#store(this.#state, check);
   }
 
@@ -85,42 +89,35 @@ export class Visit {
     }
     await this.#sessions.switch(this.rights.accessToken, organizationId, this.caller);
     const check = await this.#sessions.check(state.credentials, organizationId, this.caller);
-    state.choice = { sessionId: state.choice.sessionId, organizationId, chosenAt: Date.now() };
-    await stored.writeChoice(this.cookies, state.choice);
+    state.choice = { ...state.choice, organizationId, chosenAt: Date.now() };
+    state.first = undefined;
+    await stored.writeSession(this.cookies, state, 'choice');
     await this.#store(state, check);
     // A response with all three cookies could arrive after a logout, and sign the visitor in again.
-    const hasNewCredentials = JSON.stringify(state.credentials) !== JSON.stringify(received?.credentials);
-    if (hasNewCredentials) stored.deleteRights(this.cookies);
+    if (state.credentials.generation !== received?.credentials.generation) stored.deleteRights(this.cookies);
   }
 
-  /** Signs the visitor out, and revokes the session. If that fails, a cookie keeps the credentials for a repetition. */
+  /** Signs the visitor out, and revokes all sessions in the cookies. After a failure, their credentials stay. */
   async logout(): Promise<void> {
-    const state = await stored.readSession(this.cookies);
-    stored.deleteSession(this.cookies);
-    if (!state) return this.completeLogout();
-    try {
-      await this.completeLogout();
-      await this.#sessions.end(state.credentials, this.caller);
-    } catch (error) {
-      await stored.writeLogout(this.cookies, state.credentials);
-      throw error;
-    } finally {
-      this.#forget(state);
-    }
+    await stored.startLogouts(this.cookies);
+    await this.completeLogout();
   }
 
-  /** Repeats a logout that has failed, if there is one. */
+  /** Revokes the sessions whose logout has started. */
   async completeLogout(): Promise<void> {
-    const credentials = await stored.readLogout(this.cookies);
-    if (credentials) await this.#sessions.end(credentials, this.caller);
-    stored.deleteLogout(this.cookies);
+    for (const credentials of await stored.readLogouts(this.cookies)) {
+      await this.#sessions.end(credentials, this.caller).finally(() => this.#sessions.recordEnd(credentials.sessionId));
+      stored.deleteLogout(this.cookies, credentials);
+    }
   }
 
   /** Returns the newest rights in the process or the cookie that agree with the session. */
   async #findRights(state: SessionState): Promise<Rights | undefined> {
+    const endedAt = this.#sessions.endedAt(state.choice.sessionId);
     const agrees = (rights?: Rights): rights is Rights => {
       const id = rights?.organization?.id;
-      return rights?.subject === subjectOf(state) && (!id || id === (this.organizationId ?? id));
+      const isCurrent = rights?.subject === subjectOf(state) && rights.checkedAt > endedAt;
+      return isCurrent && (!id || id === (this.organizationId ?? id));
     };
     const candidates = [this.#sessions.cache.get(state.choice.sessionId), await stored.readRights(this.cookies)];
     return candidates.filter(agrees).sort((one, other) => other.checkedAt - one.checkedAt)[0];
@@ -144,7 +141,7 @@ export class Visit {
       if (refreshes > 0) {
         const tokens = await this.#sessions.refresh(state.credentials, this.caller);
         state.credentials = { ...state.credentials, ...tokens, generation: state.credentials.generation + 1 };
-        await stored.writeCredentials(this.cookies, state.credentials);
+        await stored.writeSession(this.cookies, state, 'credentials');
       }
       try {
         return await this.#check(state);
@@ -160,25 +157,24 @@ export class Visit {
 
   async #store(state: SessionState, check: Omit<Rights, 'subject'>): Promise<void> {
     const rights = { ...check, subject: subjectOf(state) };
-    await this.#accept(state, rights);
+    this.rights = rights;
+    await this.#keepFirstOrganization(state, rights);
     this.#sessions.cache.set(state.choice.sessionId, rights);
     await stored.writeRights(this.cookies, rights);
   }
 
-  /** Gives the visitor these rights. A first organization becomes the chosen one, so that no other can replace it. */
-  async #accept(state: SessionState, rights: Rights): Promise<void> {
-    this.rights = rights;
-    if (this.organizationId || !rights.organization) return;
-    state.credentials = { ...state.credentials, firstOrganizationId: rights.organization.id };
-    await stored.writeCredentials(this.cookies, state.credentials);
+  /** A first organization becomes the chosen one, so that no other can replace it. */
+  async #keepFirstOrganization(state: SessionState, { organization, checkedAt }: Rights): Promise<void> {
+    if (this.organizationId || !organization) return;
+    state.first = { id: organization.id, checkedAt };
+    await stored.writeSession(this.cookies, state, 'first');
   }
 
-  /** Removes a session that has ended. The cookie `session` stays, because a login may have replaced it meanwhile. */
+  /** Removes a session that has ended. */
   #forget({ choice }: SessionState): void {
     this.#state = this.rights = undefined;
-    this.#sessions.cache.delete(choice.sessionId);
-    stored.deleteCredentials(this.cookies);
-    stored.deleteRights(this.cookies);
+    this.#sessions.recordEnd(choice.sessionId);
+    stored.deleteSessions(this.cookies);
   }
 }
 

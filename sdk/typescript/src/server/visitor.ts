@@ -9,7 +9,7 @@ import type { VerifiedAccessKey } from '../resources/access-keys.js';
 import type { AccessTokenClaims } from '../tokens.js';
 import { acceptsPage, isNavigation, isRead, type RequestHead } from './requests.js';
 import { failure, forbiddenPage, redirect, reject, rejectForeignChange } from './responses.js';
-import type { Caller, Sessions } from './sessions.js';
+import type { Sessions } from './sessions.js';
 import type { Settings } from './settings.js';
 import type { Visit } from './visit.js';
 
@@ -76,7 +76,8 @@ export class Visitor {
 
   /** Client for this request, with the visitor's rights, rate limit, IP address and chosen organization. */
   get client(): JanuaClient {
-    return (this.#client ??= this.createClient('application'));
+    const { caller, organizationId } = this.#visit;
+    return (this.#client ??= this.#sessions.clientOf(caller, { accessToken: this.accessToken, organizationId }));
   }
 
   /**
@@ -144,12 +145,6 @@ export class Visitor {
     return this.accessToken !== previous;
   }
 
-  /** @internal */
-  createClient(purpose: keyof Caller['supervisors']): JanuaClient {
-    const { caller, organizationId } = this.#visit;
-    return this.#sessions.clientOf(caller, purpose, { accessToken: this.accessToken, organizationId });
-  }
-
   /** Requests share the cached rights, so the application receives copies. */
   #copyRights(): void {
     const { user, organization, accessToken } = this.#visit.rights ?? {};
@@ -163,7 +158,7 @@ export class Visitor {
     const own = this.accessKey?.organizationId ?? this.claims?.org;
     const { organizationId = own, resourceIds = [] } = query;
     if (this.user && organizationId && (organizationId !== own || resourceIds.length > 0)) {
-      return requestPermissions(this.createClient('own'), this.user.id, { organizationId, resourceIds });
+      return requestPermissions(this.client, this.user.id, { organizationId, resourceIds });
     }
     return new PermissionSet(organizationId === own ? this.permissions : [], resourceIds);
   }
@@ -218,7 +213,7 @@ export class Visitor {
     const chosenId = this.#visit.organizationId;
     const rule = chosenId && (await this.#toRule(userId, chosenId));
     if (rule || this.claims?.restricted) return rule || undefined;
-    const { organizations } = await this.createClient('own').organizations.list({ limit: 2 });
+    const { organizations } = await this.client.organizations.list({ limit: 2 });
     const [first, second] = organizations.filter(({ id }) => id !== chosenId);
     if (!first) return undefined;
     // Without the prompt, the hosted page would select the only remaining organization by itself.
@@ -229,7 +224,7 @@ export class Visitor {
   /** Returns a response if a rule of the organization rejects the session. */
   async #toRule(userId: string, organizationId: string): Promise<Response | undefined> {
     try {
-      await this.createClient('own').users.listPermissions(userId, { organizationId }, { organizationId });
+      await this.client.users.listPermissions(userId, { organizationId }, { organizationId });
       return undefined;
     } catch (error) {
       if (!(error instanceof JanuaError) || ![403, 404].includes(error.status)) throw error;

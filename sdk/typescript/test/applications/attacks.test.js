@@ -54,7 +54,7 @@ async function attack(context, name) {
     const { cookies, headers, location } = await agent.signIn(url, '/dashboard?tab=1');
     assert.equal(location, `${ORIGIN}/dashboard?tab=1`);
     assert.equal(headers.get('Cache-Control'), 'private, no-store');
-    assert.match(agent.names('').sort().join(' '), /^(__Host-janua-app\.)refresh-\S+ \1rights \1session$/);
+    assert.match(agent.names('').sort().join(' '), /^(__Host-janua-app\.)refresh-\S+ \1rights \1session-\S+$/);
     for (const flag of [/; HttpOnly/, /; Secure/, /; SameSite=Lax/, /; Path=\/(;|$)/]) {
       for (const cookie of cookies) assert.match(cookie, flag);
     }

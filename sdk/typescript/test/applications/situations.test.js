@@ -68,10 +68,11 @@ const SITUATIONS = [
         { Purpose: 'prefetch' },
         { Accept: 'image/avif,image/webp,*/*' },
       ]) {
-        for (const path of ['/auth/login?returnTo=/open', BILLING]) {
+        for (const path of ['/auth/login?returnTo=/open', '/open?janua_organization=acme', BILLING]) {
           const { cookies, location } = await agent.request(url + path, { headers });
           assert.deepEqual([cookies, location], [[], null], JSON.stringify([path, headers]));
         }
+        assert.equal(await statusOf(agent, `${url}/auth/login`, { headers }), 403);
       }
       assert.equal(await statusOf(agent, `${url}/auth/login`, { headers: { 'Sec-Fetch-Dest': 'document' } }), 303);
       assert.equal(agent.names('login').length, 1);
@@ -99,11 +100,39 @@ const SITUATIONS = [
       };
       const switched = await switchTo(agent, url, second);
       assert.equal((await afterLateResponse()).organization, second);
-      await agent.request(`${url}/auth/logout`, POST);
+      const logout = await agent.request(`${url}/auth/logout`, POST);
       for (const response of [late, switched]) assert.equal((await afterLateResponse(response)).user, null);
       const next = await signIn('viewer');
       agent.store(next.login.cookies);
-      assert.deepEqual(await afterLateResponse(), { user: next.id, organization: next.organizations[0] });
+      for (const response of [late, switched, logout]) {
+        assert.deepEqual(await afterLateResponse(response), { user: next.id, organization: next.organizations[0] });
+      }
+    },
+  },
+  {
+    name: 'the newest login counts, and a logout ends every session in the cookies',
+    async run({ url, signIn }) {
+      const [earlier, agent] = [await signIn(), await signIn()];
+      for (const name of earlier.names('')) agent.cookies.set(name, earlier.cookies.get(name));
+      assert.equal((await jsonOf(agent.copy(), `${url}/open`)).user, agent.id);
+      await agent.request(`${url}/auth/logout`, POST);
+      assert.deepEqual([await sessionsOf(earlier), await sessionsOf(agent), agent.names('')], [[], [], []]);
+    },
+  },
+  {
+    name: 'a late switch undoes no failed logout, and an outage revives no ended session',
+    async run(application) {
+      const { url, cachingUrl, signIn } = application;
+      const [agent, revoked] = [await signIn('admin'), await signIn()];
+      const late = await switchTo(agent.copy(), url, agent.organizations[0]);
+      await server.users.revokeSessions(revoked.id);
+      assert.equal((await jsonOf(revoked.copy(), `${url}/open`)).user, null);
+      application.outage = { status: 500 };
+      assert.equal((await jsonOf(revoked, `${url}/open`)).user, null);
+      await agent.request(`${url}/auth/logout`, POST);
+      application.outage = undefined;
+      agent.store(late.cookies);
+      assert.equal((await jsonOf(agent, `${cachingUrl}/open`)).user, null);
     },
   },
   {
@@ -127,6 +156,7 @@ const SITUATIONS = [
     name: 'a first organization needs no choice and no rotation, and then counts as chosen',
     async run({ url, cachingUrl, signIn, calls }) {
       const agent = await signIn();
+      const earlier = agent.copy();
       const first = await server.organizations.create({ name: 'Acme' });
       await server.organizations.members.add(first.id, { userId: agent.id, role: 'admin' });
       calls();
@@ -135,6 +165,9 @@ const SITUATIONS = [
       await server.organizations.create({ name: 'Globex', ownerId: agent.id });
       assert.equal((await jsonOf(agent, url + BILLING, POST)).organization, first.id);
       await server.organizations.members.remove(first.id, agent.id);
+      // Late responses set the cookies of the time before the first organization.
+      await earlier.request(`${url}/open`);
+      for (const [name, value] of earlier.cookies) agent.cookies.set(name, value);
       assert.equal(await statusOf(agent, url + BILLING, POST), 403);
     },
   },
@@ -155,7 +188,7 @@ const SITUATIONS = [
     },
   },
   {
-    name: 'no header lets a cache store a response with a cookie',
+    name: 'no header lets a cache store a response with a cookie, or for an access key',
     async run({ url, signIn }) {
       const caching = {
         'Cache-Control': 'public, max-age=600',
@@ -168,10 +201,11 @@ const SITUATIONS = [
       };
       const page = url + route('/headers', caching);
       const [own, anonymous] = [await (await signIn()).request(page), await new Agent().request(page)];
+      const withKey = await new Agent().request(page, { headers: { Authorization: 'Bearer jak_1' } });
       assert.notDeepEqual(own.cookies, []);
       assert.equal(own.headers.get('Cache-Control'), 'private, no-store');
       for (const [name, value] of Object.entries(caching)) {
-        assert.doesNotMatch(own.headers.get(name) ?? '', /600/, name);
+        for (const { headers } of [own, withKey]) assert.doesNotMatch(headers.get(name) ?? '', /600/, name);
         assert.equal(anonymous.headers.get(name), value);
       }
     },
@@ -214,10 +248,16 @@ const SITUATIONS = [
       assert.equal(await statusOf(agent, url + BILLING, from('10.2.2.3')), 403);
       assert.notEqual(await statusOf(agent, `${url}/client`, from('10.2.2.3')), 200);
       for (const path of [BILLING, '/client']) assert.equal(await statusOf(agent, url + path, from('10.1.2.3')), 200);
+      const allowedIpRanges = ['127.0.0.0/8', '10.1.0.0/16', 'fd00::/16'];
+      await server.organizations.update(agent.organizations[0], { settings: { allowedIpRanges } });
+      const statuses = { '8.8.8.8:5000': 403, unknown: 403, '10.1.2.3:5000': 200, '[fd00::1]:5000': 200 };
+      for (const [address, status] of Object.entries(statuses)) {
+        assert.equal(await statusOf(agent, url + BILLING, from(address)), status, address);
+      }
     },
   },
   {
-    name: '50 checks of resources are one call',
+    name: '50 checks of resources are one call, and 201 are two',
     async run({ cachingUrl, signIn, calls }) {
       const agent = await signIn('viewer');
       const ids = Array.from({ length: 50 }, (_, index) => `project-${index}`);
@@ -226,6 +266,8 @@ const SITUATIONS = [
       calls();
       assert.deepEqual(await jsonOf(agent, cachingUrl + route('/resources', ids)), [ids[7]]);
       assert.equal(calls().length, 1);
+      const more = [ids[7], ...Array(200).keys()].map(String);
+      assert.deepEqual([await jsonOf(agent, cachingUrl + route('/resources', more)), calls().length], [[ids[7]], 2]);
     },
   },
   {
@@ -284,6 +326,24 @@ const SITUATIONS = [
       assert.notEqual(await statusOf(valid, `${url}/client`, { signal: AbortSignal.timeout(2000) }), 200);
       application.outage = undefined;
       await until(async () => (await statusOf(expired, url + guarded())) === 200, 500);
+    },
+  },
+  {
+    name: "a 504 or a lasting 503 for the visitor's client is a timeout, and rejects no prompt call",
+    async run(application) {
+      const { cachingUrl, signIn } = application;
+      const [agent, other] = [await signIn('admin'), await signIn('admin')];
+      const within = (delay) => ({ signal: AbortSignal.timeout(delay) });
+      for (const outage of [{ status: 504 }, { status: 503, headers: { 'Retry-After': '20' } }]) {
+        application.outage = outage;
+        assert.notEqual(await statusOf(agent, `${cachingUrl}/client`, within(10_000)), 200);
+        application.outage = 'hang';
+        assert.notEqual(await statusOf(agent, `${cachingUrl}/client`, within(2000)), 200);
+        const change = { ...POST, ...within(2000) };
+        assert.equal(await statusOf(agent, `${cachingUrl}/auth/switch?organizationId=org_1`, change), 503);
+        application.outage = undefined;
+        assert.equal(await statusOf(other, `${cachingUrl}/client`), 200);
+      }
     },
   },
   {

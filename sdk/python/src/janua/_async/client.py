@@ -24,7 +24,7 @@ from ..access_tokens import (
 )
 from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
 from ..models import SessionTokens
-from ..permissions import OF_SESSION, LoadedPermissions, organization_or, require_text, resource_list
+from ..permissions import MAX_RESOURCES, OF_SESSION, LoadedPermissions, organization_or, require_text, resource_list
 from .access_keys import AsyncAccessKeys
 from .admin import AsyncAdmin
 from .api_keys import AsyncApiKeys
@@ -173,6 +173,7 @@ class AsyncJanuaClient:
         """Present tokens of the session."""
         return self._transport.session.tokens if self._transport.session else None
 
+    @must_be_awaited
     async def verify_access_token(
         self, token: str, *, audience: str | None = None, client_id: str | None = None, allow_restricted: bool = False
     ) -> AccessToken:
@@ -189,6 +190,7 @@ class AsyncJanuaClient:
         reject_other_client(token, client_id)
         return await self._keys.verify(token, AccessToken, audience)
 
+    @must_be_awaited
     async def verify_oauth_token(
         self, token: str, *, issuer: str, audience: str, client_id: str | None = None, allow_restricted: bool = False
     ) -> OAuthToken:
@@ -253,10 +255,11 @@ class AsyncJanuaClient:
         loaded = await self._load_permissions(claims.get("sub"), organization, resource_ids)
         return loaded.has(permission, resource_id)
 
+    @must_be_awaited
     async def load_permissions(
         self, *, organization_id: str = OF_SESSION, resource_ids: Iterable[str] = ()
     ) -> LoadedPermissions:
-        """Loads the user's permissions in an organization and for at most 200 resources, with one request.
+        """Loads the user's permissions in an organization and for resources, with one request for each 200.
 
         It needs no scope. The result is empty without a user, and if the organization rejects the session.
 
@@ -278,16 +281,18 @@ class AsyncJanuaClient:
     ) -> LoadedPermissions:
         if user_id is None:
             return LoadedPermissions(resource_ids)
+        grants: dict[str, list[str]] = {}
         try:
-            listed = await self.users.list_permissions(
-                user_id, organization_id=organization_id, resource_ids=resource_ids
-            )
+            for start in range(0, len(resource_ids) or 1, MAX_RESOURCES):
+                batch = resource_ids[start : start + MAX_RESOURCES]
+                listed = await self.users.list_permissions(user_id, organization_id=organization_id, resource_ids=batch)
+                grants.update(listed.resources)
         except APIError as error:
             # A user of several organizations has selected none, or a rule of the organization rejects the session.
             if (not organization_id and error.status == 400) or error.status in (403, 404) or is_session_end(error):
                 return LoadedPermissions(resource_ids)
             raise
-        return LoadedPermissions(resource_ids, listed.permissions, listed.resources)
+        return LoadedPermissions(resource_ids, listed.permissions, grants)
 
     async def aclose(self) -> None:
         """Closes the connections. A client from `with_options` or `with_session` has none of its own."""

@@ -9,7 +9,7 @@ from typing import Any
 import httpx
 
 from .._async_runtime import Connections, run_in_background, sleep, to_thread
-from .._breaker import MAX_PROBE_WAIT, Breaker
+from .._breaker import MAX_PROBE_WAIT, SLOW_FAILURE, Breaker
 from .._proof import MAX_PROOFS, solve
 from .._requests import Nodes, Options, Request
 from ..errors import (
@@ -33,9 +33,9 @@ SERVER_TIMEOUTS = (httpx.ConnectTimeout, httpx.ReadTimeout, httpx.WriteTimeout)
 NO_RESPONSE = "The server has not responded since a timeout"
 
 
-async def _join_probe(breaker: Breaker) -> None:
+async def _join_probe(breaker: Breaker, group: str | None) -> None:
     """Raises, unless the probe of another caller closes the breaker."""
-    while breaker.is_probing:
+    while breaker.is_probing(group):
         await sleep(0.01)
     if breaker.is_open:
         raise APIConnectionError(NO_RESPONSE)
@@ -72,10 +72,9 @@ class AsyncTransport:
         breaker, started_at, has_timed_out = self.options.breaker, monotonic(), False
         while True:
             if breaker and breaker.is_open:
-                # Nobody would close a stream that starts after the wait.
-                if not request.is_stream and breaker.claim_probe():
+                if breaker.claim_probe(self.options.probe_group):
                     return await self._probe(breaker, request, token)
-                await _join_probe(breaker)
+                await _join_probe(breaker, self.options.probe_group)
             node = self.nodes.current
             try:
                 return await self._attempt(node, request, token)
@@ -89,32 +88,40 @@ class AsyncTransport:
                 error.attempts = attempt
                 if isinstance(error, RateLimitError) and not self.options.retries_rate_limit:
                     raise
-                delay = self.nodes.delay_after(error, node)
-                has_timed_out = has_timed_out or isinstance(error.__cause__, SERVER_TIMEOUTS)
+                delay = self.nodes.delay_after(error, node, is_for_visitor=breaker is not None)
+                status = error.status if isinstance(error, APIError) else 0
+                has_timed_out = has_timed_out or status == 504 or isinstance(error.__cause__, SERVER_TIMEOUTS)
                 # With a breaker, a visitor waits for the request. No node then gets a second attempt after the timeout.
                 is_late = has_timed_out or monotonic() + (delay or 0) - started_at >= self.options.timeout
                 is_last = attempt > self.options.max_retries or (breaker and is_late and attempt >= len(self.nodes))
                 if delay is None or is_last or not request.is_retried:
-                    if breaker and has_timed_out and self.options.opens_breaker:
+                    is_slow_failure = status > 500 and monotonic() - started_at >= SLOW_FAILURE
+                    if breaker and (has_timed_out or is_slow_failure):
                         breaker.record_timeout(started_at)
                     raise
             await sleep(delay)
 
     async def _probe(self, breaker: Breaker, request: Request, token: str | None) -> httpx.Response:
         """Sends a request once, and waits briefly for its response."""
-        outcome: httpx.Response | JanuaError = APIConnectionError(NO_RESPONSE)
-        node = self.nodes.current
+        outcome: httpx.Response | JanuaError | None = None
+        node, is_abandoned = self.nodes.current, False
 
         async def attempt() -> None:
             nonlocal outcome
             try:
                 outcome = await self._attempt(node, request, token)
+                if is_abandoned:
+                    await outcome.aclose()
             except JanuaError as error:
                 outcome = error
 
         await run_in_background(attempt, MAX_PROBE_WAIT)
         if breaker.is_open:
             self.nodes.skip(node)
+        if outcome is None:
+            is_abandoned = True
+            raise APIConnectionError(NO_RESPONSE)
+        breaker.release_probe(self.options.probe_group)
         if isinstance(outcome, JanuaError):
             raise outcome
         return outcome

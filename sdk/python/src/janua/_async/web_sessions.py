@@ -12,7 +12,7 @@ from .._breaker import Breaker
 from .._processes import PerProcess
 from .._web.rights_cache import RightsCache
 from .._web.settings import Settings
-from .._web.values import Choice, CookieSession, Refresh, Rights, SessionUser
+from .._web.values import Choice, CookieSession, Credentials, Rights, SessionUser
 from ..access_tokens import claims_of, refresh_time, reject_restricted
 from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
 from ..models import DeviceSession, SessionTokens, ValidAccessKey
@@ -55,7 +55,7 @@ class AsyncWebSessions:
             max_retries=settings.max_retries,
             # A visitor can exhaust the own limit. Waiting requests would then occupy the workers.
             retries_rate_limit=False,
-        )._with_internal(breaker=self._breaker, opens_breaker=True)
+        )._with_internal(breaker=self._breaker)
         self.server._keys = AsyncKeys(self.server._transport)
 
     def client_of(self, session: CookieSession | None, address: str | None) -> AsyncJanuaClient:
@@ -69,7 +69,7 @@ class AsyncWebSessions:
             tenant_id=claims_of(token)["tid"] if token else self._tenant_id,
             # Without it, Janua would select the only remaining organization of a removed member.
             organization_id=session.organization_id if session else None,
-            opens_breaker=False,
+            probe_group=session.choice.session_id if session else f"anonymous {address}",
         )
 
     async def tenant_id(self) -> str:
@@ -99,17 +99,19 @@ class AsyncWebSessions:
 
     async def adopt(self, tokens: SessionTokens | DeviceSession, address: str | None) -> CookieSession:
         """Returns the contents of the cookies for the tokens of a login."""
-        refresh = self._refresh_of(tokens, None)
-        choice = Choice(session_id=refresh.session_id, organization_id=claims_of(tokens.access_token).get("org"))
-        return await self._check(CookieSession(choice, refresh), address)
+        credentials = self._credentials_of(tokens, 0)
+        choice = Choice(session_id=credentials.session_id, organization_id=claims_of(tokens.access_token).get("org"))
+        return await self._check(CookieSession(choice, credentials), address)
 
     async def renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
         """Returns the session with its rights, after a refresh or check that was due, or `None` if it has ended."""
         now, cached = time.time(), self._cache.get().get(session.choice)
         received = session.rights
-        if cached and (received is None or (cached.address == address and cached.is_newer_than(received))):
+        if cached and (received is None or cached.is_newer_than(received)):
             session = session.with_rights(cached)
-        if now < session.refresh.refresh_at and self._is_fresh(session.rights, address):
+        if session.rights and session.rights.checked_at <= self._cache.get().ended_at(session.choice.session_id):
+            session = replace(session, rights=None)
+        if now < session.credentials.refresh_at and self._is_fresh(session.rights, address):
             return session
         # A running renewal may wait for its whole timeout.
         if self._breaker.is_open:
@@ -135,7 +137,7 @@ class AsyncWebSessions:
         except JanuaError as error:
             # `invalid_token` also means that a parallel request has replaced the refresh token.
             if _has_ended(error) and getattr(error, "code", None) != "invalid_token":
-                self._cache.get().remove(session.choice)
+                self._cache.get().record_end(session.choice.session_id)
                 return None
             return self._postpone_check(session, rights, is_early=True) if self._is_outage(error) else session
 
@@ -145,19 +147,20 @@ class AsyncWebSessions:
         user = self.server_for(address).with_options(token=session.rights.access_token)
         await user.organizations.switch(organization_id)
         self._cache.get().remove(session.choice)
-        choice = Choice(session_id=session.choice.session_id, organization_id=organization_id)
-        return await self._check(CookieSession(choice, session.refresh), address)
+        choice = session.choice.switch_to(organization_id)
+        return await self._check(CookieSession(choice, session.credentials), address)
 
-    async def end(self, session: CookieSession, address: str | None) -> None:
+    async def end(self, credentials: Credentials, address: str | None) -> None:
         """Revokes the session, and the browser's session at the hosted pages."""
-        self._cache.get().remove(session.choice)
-        token, key = session.refresh.refresh_token, session.refresh.refresh_key
+        token, key = credentials.refresh_token, credentials.refresh_key
         try:
             # With the key, it also works after a refresh whose cookie the browser has not stored.
             await self.server_for(address).auth.logout(refresh_token=token, refresh_key=key)
         except APIError as error:
             if not _has_ended(error):
                 raise
+        finally:
+            self._cache.get().record_end(credentials.session_id)
 
     def server_for(self, address: str | None) -> AsyncJanuaClient:
         """Returns the client with the secret key, which states a visitor's IP address."""
@@ -170,8 +173,8 @@ class AsyncWebSessions:
         return now < rights.expires_at and abs(now - rights.attempted_at) < self._settings.check_interval
 
     async def _share_renewal(self, session: CookieSession, address: str | None) -> CookieSession | None:
-        is_due = time.time() >= session.refresh.refresh_at
-        key = (session.choice.id, session.organization_id, session.refresh.refresh_key, is_due, address)
+        is_due = time.time() >= session.credentials.refresh_at
+        key = (session.choice.id, session.organization_id, session.credentials.refresh_key, is_due, address)
         renewal = self._renewals.setdefault(key, Renewal())
         async with renewal.lock:
             if not renewal.is_done:
@@ -188,7 +191,7 @@ class AsyncWebSessions:
 
     async def _renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
         try:
-            if time.time() < session.refresh.refresh_at:
+            if time.time() < session.credentials.refresh_at:
                 try:
                     return await self._check(session, address)
                 except APIError as error:
@@ -199,7 +202,7 @@ class AsyncWebSessions:
             return await self._check(session, address)
         except JanuaError as error:
             if _has_ended(error):
-                self._cache.get().remove(session.choice)
+                self._cache.get().record_end(session.choice.session_id)
                 return None
             if self._is_outage(error) and session.rights and self._survives_outage(session.rights, address):
                 return self._postpone_check(session, session.rights)
@@ -225,16 +228,16 @@ class AsyncWebSessions:
         return session.with_rights(rights)
 
     async def _refresh(self, session: CookieSession, address: str | None) -> CookieSession:
-        server = self.server_for(address).with_options(idempotency_key=session.refresh.refresh_key)
-        tokens = await server.auth.refresh(refresh_token=session.refresh.refresh_token)
-        return replace(session, refresh=self._refresh_of(tokens, session.refresh.first_organization_id))
+        server = self.server_for(address).with_options(idempotency_key=session.credentials.refresh_key)
+        tokens = await server.auth.refresh(refresh_token=session.credentials.refresh_token)
+        return replace(session, credentials=self._credentials_of(tokens, session.credentials.generation + 1))
 
-    def _refresh_of(self, tokens: SessionTokens | DeviceSession, first_organization_id: str | None) -> Refresh:
-        return Refresh(
+    def _credentials_of(self, tokens: SessionTokens | DeviceSession, generation: int) -> Credentials:
+        return Credentials(
             session_id=claims_of(tokens.access_token)["sid"],
             refresh_token=tokens.refresh_token,
             refresh_at=self._local_time(refresh_time(tokens.access_token)),
-            first_organization_id=first_organization_id,
+            generation=generation,
         )
 
     def _local_time(self, server_time: float) -> float:
@@ -246,7 +249,7 @@ class AsyncWebSessions:
         # A visitor whose rights survive an outage waits for only one attempt at each node.
         if session.rights and self._survives_outage(session.rights, address):
             server = server.with_options(max_retries=len(self._settings.base_urls) - 1)
-        checked = await server.sessions.check(refresh_token=session.refresh.refresh_token, organization_id=chosen)
+        checked = await server.sessions.check(refresh_token=session.credentials.refresh_token, organization_id=chosen)
         if not self._settings.allow_restricted:
             reject_restricted(checked.access_token)
         rights = Rights(

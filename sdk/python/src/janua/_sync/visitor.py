@@ -88,10 +88,11 @@ class Visitor:
         loaded = self.load_permissions(organization_id=organization_id, resource_ids=resource_ids)
         return loaded.has(permission, resource_id)
 
+    @must_be_awaited
     def load_permissions(
         self, *, organization_id: str = OF_SESSION, resource_ids: Iterable[str] = ()
     ) -> LoadedPermissions:
-        """Loads the visitor's permissions in an organization and for at most 200 resources, with one request.
+        """Loads the visitor's permissions in an organization and for resources, with one request for each 200.
 
         The result is empty if nobody is signed in, and if the organization rejects the session.
 
@@ -126,9 +127,9 @@ class Visitor:
     def prepare_response(self, headers: ResponseHeaders) -> list[Cookie]:
         """Sets a response's headers for caches, and returns the cookies to add. The middleware calls it."""
         cookies = self._cookies.changes(headers.items())
-        if cookies or self.access_key or (self.user and not headers.get("Cache-Control")):
+        if cookies or self._request.access_key or (self.user and not headers.get("Cache-Control")):
             forbid_caching(headers)
-        if cookies or self.access_key or self.user:
+        if cookies or self._request.access_key or self.user:
             vary_by_cookie(headers)
         return cookies
 
@@ -253,7 +254,7 @@ class Visitor:
 
     def _own_client(self) -> JanuaClient:
         """Returns `client` for the middleware's own requests. Unlike those of the application, they are never slow."""
-        return self.client._with_internal(opens_breaker=True)
+        return self.client._with_internal(probe_group=None)
 
     def _to_login(self, **query: str) -> Reply | None:
         """Returns the redirect to the hosted pages, if the request is for a page."""

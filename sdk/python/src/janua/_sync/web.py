@@ -19,7 +19,7 @@ from .._web.messages import (
 )
 from .._web.session_cookies import SessionCookies
 from .._web.settings import AuthOptions, Settings
-from .._web.values import Choice, CookieSession, PendingLogin
+from .._web.values import CookieSession, PendingLogin
 from ..errors import InvalidTokenError, JanuaError
 from .visitor import Visitor
 from .web_sessions import WebSessions
@@ -72,7 +72,7 @@ class WebAuth:
         A `GET` of any path with `janua_organization` starts a login for that organization.
         """
         # Invariant: anybody can write the parameter, so it only starts a login. It never changes the present session.
-        if request.method == "GET" and (organization := request.parameter(ARRIVAL)):
+        if request.method == "GET" and request.may_start_login and (organization := request.parameter(ARRIVAL)):
             query = urlencode({"returnTo": request.without(ARRIVAL).target, "organization": organization})
             return redirect(f"{self._settings.origin}{self._settings.base_path}/login?{query}")
         directory, _, route = request.path.rpartition("/")
@@ -105,7 +105,7 @@ class WebAuth:
     def _renew(self, request: RequestHead, cookies: SessionCookies) -> CookieSession | None:
         """Returns the session with its rights, or `None` if nobody is signed in."""
         stored = cookies.read()
-        if stored is None or stored.choice.is_ending:
+        if stored is None:
             return None
         session = self._sessions.renew(stored, request.ip_address)
         cookies.update(session)
@@ -129,7 +129,8 @@ class WebAuth:
 
     def _login(self, request: RequestHead, cookies: SessionCookies) -> Reply:
         if not request.may_start_login:
-            return reject_anonymous(request)
+            return reject(request, 403, "navigation_required", "Open this URL in a tab of your browser to sign in.")
+        # The hosted page would otherwise offer to continue as the user who has signed out.
         self._complete_logout(request, cookies)
         tenant = self._sessions.tenant_id()
         login = PendingLogin(return_to=self._return_to(request))
@@ -155,24 +156,20 @@ class WebAuth:
             error = request.parameter("error")
             error = error if re.fullmatch("[a-z_]{1,64}", error) else "login_failed"
             return reject(request, 400, error, f"The login has failed: {error}")
-        cookies.choose(self._sessions.start(code, login.code_verifier, request.ip_address))
+        cookies.update(self._sessions.start(code, login.code_verifier, request.ip_address))
         return redirect(self._settings.origin + login.return_to)
 
     def _logout(self, request: RequestHead, cookies: SessionCookies) -> Reply:
         """Signs the visitor out also if Janua is unavailable. The response then reports the failure."""
-        if session := cookies.read():
-            # After a failure, the next attempt needs the refresh token.
-            cookies.choose(CookieSession(session.choice.model_copy(update={"is_ending": True}), session.refresh))
-            self._sessions.end(session, request.ip_address)
-        cookies.clear()
+        cookies.start_logouts()
+        self._complete_logout(request, cookies)
         return redirect(self._settings.origin + self._return_to(request))
 
     def _complete_logout(self, request: RequestHead, cookies: SessionCookies) -> None:
-        """Repeats a failed logout. The hosted page would otherwise offer that account to the browser's next user."""
-        session = cookies.read()
-        if session and session.choice.is_ending:
-            self._sessions.end(session, request.ip_address)
-            cookies.clear()
+        """Revokes the sessions whose logout has started."""
+        for credentials in cookies.read_logouts():
+            self._sessions.end(credentials, request.ip_address)
+            cookies.delete_logout(credentials)
 
     def _switch(self, request: RequestHead, cookies: SessionCookies) -> Reply:
         organization_id = request.parameter("organizationId")
@@ -183,9 +180,7 @@ class WebAuth:
             return reject_anonymous(request)
         switched = self._sessions.switch(session, organization_id, request.ip_address)
         # Invariant: a switch never sets all three cookies. Its late response would otherwise undo a logout.
-        if switched.refresh != stored.refresh:
-            switched = CookieSession(
-                Choice(session_id=switched.choice.session_id, organization_id=organization_id), switched.refresh
-            )
-        cookies.choose(switched)
+        if switched.credentials != stored.credentials:
+            switched = CookieSession(switched.choice.switch_to(organization_id), switched.credentials)
+        cookies.update(switched)
         return redirect(self._settings.origin + self._return_to(request))

@@ -17,10 +17,14 @@ class ResponseHeaders(Protocol):
     def __delitem__(self, name: str, /) -> None: ...
 
 
+def is_cache_header(name: str) -> bool:
+    return name.lower() in CACHE_HEADERS or name.lower().endswith("-cache-control")
+
+
 def forbid_caching(headers: ResponseHeaders) -> None:
     """Replaces all headers for caches. A proxy prefers its own header to `Cache-Control`."""
     for name, _ in list(headers.items()):
-        if name.lower() in CACHE_HEADERS or name.lower().endswith("-cache-control"):
+        if is_cache_header(name):
             del headers[name]
     headers["Cache-Control"] = NO_STORE
 

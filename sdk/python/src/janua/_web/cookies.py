@@ -54,14 +54,24 @@ class Cookies:
             for name, _, value in pairs
             if name.startswith(self._prefix) and re.fullmatch(r"[\w.-]+", name, re.ASCII)
         }
+        self._values = dict(self._received)
+        """The encrypted values that the browser has after the response."""
 
-    def names(self) -> list[str]:
-        """Returns the names of the received cookies, without their prefix."""
-        return list(self._received)
+    def names(self, *starts: str) -> list[str]:
+        """Returns the names that start with one of the texts."""
+        return [name for name in self._values if name.startswith(starts)]
+
+    def size_of(self, name: str) -> int:
+        """Returns the bytes that a cookie takes in the header `Cookie`."""
+        return len(f"{self._prefix}{name}={self._values[name]}; ")
+
+    def get_all(self, model: type[M], *starts: str) -> list[M]:
+        """Returns the readable values whose names start with one of the texts."""
+        return [value for name in self.names(*starts) if (value := self.get(name, model))]
 
     def get(self, name: str, model: type[M]) -> M | None:
         """Returns `None` if the value is absent, damaged, forged, or from a secret that is no longer in use."""
-        if not (text := self._received.get(name)):
+        if not (text := self._values.get(name)):
             return None
         for secret in self._settings.secrets:
             with suppress(ValueError, InvalidTag):
@@ -70,7 +80,7 @@ class Cookies:
                 return model.model_validate_json(zlib.decompress(cipher.decrypt(NONCE, data[SALT_BYTES:], None)))
         return None
 
-    def set(self, name: str, value: Model, max_age: int) -> Cookie:
+    def set(self, name: str, value: Model, max_age: int) -> None:
         """Compresses and encrypts a value.
 
         Invariant: no secret is compressed twice beside different texts of a visitor, so the length reveals none.
@@ -79,11 +89,12 @@ class Cookies:
         cipher = self._cipher(self._settings.secrets[0], salt, name)
         data = salt + cipher.encrypt(NONCE, zlib.compress(value.model_dump_json().encode()), None)
         self.changes[name] = Cookie(self._prefix + name, to_base64(data), max_age, self._is_secure)
-        return self.changes[name]
+        self._values[name] = self.changes[name].value
 
     def delete(self, name: str) -> None:
         """Discards the change of a cookie, and deletes the cookie if the browser has it."""
         self.changes.pop(name, None)
+        self._values.pop(name, None)
         if name in self._received:
             self.changes[name] = Cookie(self._prefix + name, "", 0, self._is_secure)
 

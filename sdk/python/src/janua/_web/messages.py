@@ -55,11 +55,17 @@ class RequestHead:
 
     @property
     def ip_address(self) -> str | None:
-        """`client_address` without a zone, or `None` if it is no IP address."""
-        try:
-            return str(ipaddress.ip_address((self.client_address or "").partition("%")[0]))
-        except ValueError:
+        """`client_address` without port and zone.
+
+        Any other text yields `0.0.0.0`: without an address, an IP rule would judge the application's server.
+        """
+        if not self.client_address:
             return None
+        host = re.sub(r"^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$", r"\1\2", self.client_address.strip())
+        try:
+            return str(ipaddress.ip_address(host.partition("%")[0]))
+        except ValueError:
+            return "0.0.0.0"
 
     @property
     def access_key(self) -> str | None:

@@ -1,5 +1,6 @@
 """The last checks of a process."""
 
+import time
 from threading import Lock
 
 from .values import Choice, Rights
@@ -12,6 +13,7 @@ class RightsCache:
 
     def __init__(self) -> None:
         self._entries: dict[str, Rights] = {}
+        self._ends: dict[str, float] = {}
         self._lock = Lock()
 
     def get(self, choice: Choice) -> Rights | None:
@@ -28,3 +30,14 @@ class RightsCache:
     def remove(self, choice: Choice) -> None:
         with self._lock:
             self._entries.pop(choice.id, None)
+
+    def record_end(self, session_id: str) -> None:
+        """Records the end of a session. No earlier check counts afterwards, even from a cookie during an outage."""
+        with self._lock:
+            self._ends[session_id] = time.time()
+            if len(self._ends) > MAX_ENTRIES:
+                del self._ends[next(iter(self._ends))]
+
+    def ended_at(self, session_id: str) -> float:
+        """Returns the time of a session's recorded end, or 0."""
+        return self._ends.get(session_id, 0)

@@ -1,22 +1,31 @@
 """The cookies of a session and of pending logins."""
 
-import hashlib
 import secrets
 from collections.abc import Iterable
 
+from .._model import Model
 from .cookies import RIGHTS, Cookie, Cookies
 from .settings import Settings
-from .values import LOGIN_LIFETIME, SESSION_LIFETIME, Choice, CookieSession, PendingLogin, Refresh, Rights
+from .values import (
+    LOGIN_LIFETIME,
+    SESSION_LIFETIME,
+    Choice,
+    CookieSession,
+    Credentials,
+    FirstOrganization,
+    PendingLogin,
+    Rights,
+)
 
-SESSION = "session"
+SESSION = "session-"
+FIRST = "first-"
+LOGOUT = "logout-"
 REFRESH = "refresh-"
 LOGINS = ("login-0", "login-1", "login-2")
 """Decision: the names are fixed, so even parallel logins cannot exceed a server's limit for headers."""
 
 MAX_SESSION_BYTES = 3000
-"""Size of the three cookies of a session together, with their names."""
-RESERVED_BYTES = 700
-"""Room for the cookies `session` and `refresh-…`, without the prefix of their names."""
+"""Size of the cookies of a session together, with their names."""
 MAX_HEADER_BYTES = 3600
 """nginx accepts 4,096 bytes of response headers. The rest is for those that the server adds after the middleware."""
 
@@ -24,51 +33,54 @@ MAX_HEADER_BYTES = 3600
 class SessionCookies:
     """The login state of a browser, and its changes for one response.
 
-    Invariant: only login, switch and logout write the cookie `session`. The other cookies count only if they agree with
-    it, so a late response undoes nothing.
+    Invariant: a late response undoes nothing. Each name contains its session, and the newest login counts. Only login,
+    switch and logout write the choice. Rights count only for the choice that they name.
     """
 
     def __init__(self, settings: Settings, header: str) -> None:
         self._cookies = Cookies(settings, header)
+        self._cookies.delete_parts_v0_2()
         self._stored: CookieSession | None = None
 
     def read(self) -> CookieSession | None:
-        """Returns the session, also one that is ending. It deletes the cookies of other sessions."""
-        self._cookies.delete_parts_v0_2()
-        choice = self._cookies.get(SESSION, Choice)
-        if choice is None:
-            return None
-        self._delete_refresh_cookies(keep=_refresh_name(choice))
-        refresh = self._cookies.get(_refresh_name(choice), Refresh)
-        if refresh is None or refresh.session_id != choice.session_id:
-            return None
-        self._stored = CookieSession(choice, refresh, self._cookies.get(RIGHTS, Rights))
-        return CookieSession(choice, refresh).with_rights(self._stored.rights)
+        """Returns the session of the newest login. It deletes the cookies that this session does not use."""
+        cookies = self._cookies
+        for choice in sorted(cookies.get_all(Choice, SESSION), key=lambda one: -one.signed_in_at):
+            credentials = self._credentials(REFRESH).get(choice.session_id)
+            if credentials is None or cookies.names(_name_of(LOGOUT, choice)):
+                continue
+            firsts = [] if choice.organization_id else cookies.get_all(FirstOrganization, _name_of(FIRST, choice))
+            first = min(firsts, key=lambda one: one.checked_at, default=None)
+            self._stored = CookieSession(choice, credentials, cookies.get(RIGHTS, Rights), first)
+            self._delete_unused()
+            return CookieSession(choice, credentials, None, first).with_rights(self._stored.rights)
+        return None
 
     def update(self, session: CookieSession | None) -> None:
-        """Writes the changed tokens and rights, or deletes them if the session has ended. The choice stays."""
-        stored, self._stored = self._stored, session
-        if session is None:
-            self._delete_refresh_cookies()
-        elif stored is None or session.refresh != stored.refresh:
-            self._cookies.set(_refresh_name(session.choice), session.refresh, SESSION_LIFETIME)
+        """Writes the changed parts of a session, and deletes the cookies that it does not use."""
+        cookies, stored, self._stored = self._cookies, self._stored, session
+        for name, value in _parts_of(session).items():
+            if value != _parts_of(stored).get(name):
+                cookies.set(name, value, SESSION_LIFETIME)
+        self._delete_unused()
         if session is None or session.rights is None:
-            self._cookies.delete(RIGHTS)
+            cookies.delete(RIGHTS)
         elif stored is None or session.rights != stored.rights:
-            cookie = self._cookies.set(RIGHTS, session.rights, SESSION_LIFETIME)
-            if RESERVED_BYTES + 3 * len(cookie.name) + len(cookie.value) > MAX_SESSION_BYTES:
-                self._cookies.delete(RIGHTS)
+            cookies.set(RIGHTS, session.rights, SESSION_LIFETIME)
+        if sum(map(cookies.size_of, cookies.names(SESSION, FIRST, REFRESH, LOGOUT, RIGHTS))) > MAX_SESSION_BYTES:
+            cookies.delete(RIGHTS)
 
-    def choose(self, session: CookieSession) -> None:
-        """Writes a session with its choice."""
-        self._delete_refresh_cookies(keep=_refresh_name(session.choice))
-        self._cookies.set(SESSION, session.choice, SESSION_LIFETIME)
-        self.update(session)
-
-    def clear(self) -> None:
-        """Deletes a session with its choice."""
-        self._cookies.delete(SESSION)
+    def start_logouts(self) -> None:
+        """Deletes all sessions. Their credentials move to the cookies `logout-…`, which serve only to revoke them."""
+        for credentials in self._credentials(REFRESH, LOGOUT).values():
+            self._cookies.set(_name_of(LOGOUT, credentials), credentials, SESSION_LIFETIME)
         self.update(None)
+
+    def read_logouts(self) -> list[Credentials]:
+        return self._cookies.get_all(Credentials, LOGOUT)
+
+    def delete_logout(self, credentials: Credentials) -> None:
+        self._cookies.delete(_name_of(LOGOUT, credentials))
 
     def add_login(self, login: PendingLogin) -> None:
         """Stores a login under a free name, or else replaces the oldest one."""
@@ -97,12 +109,30 @@ class SessionCookies:
         received = {name: self._cookies.get(name, PendingLogin) for name in LOGINS}
         return {name: login for name, login in received.items() if login and login.is_pending}
 
-    def _delete_refresh_cookies(self, keep: str | None = None) -> None:
-        for name in self._cookies.names():
-            if name.startswith(REFRESH) and name != keep:
+    def _credentials(self, *starts: str) -> dict[str, Credentials]:
+        """Returns the newest credentials of each session. Janua would take older ones for stolen."""
+        found = sorted(self._cookies.get_all(Credentials, *starts), key=lambda one: one.generation)
+        return {one.session_id: one for one in found}
+
+    def _delete_unused(self) -> None:
+        for name in self._cookies.names(SESSION, FIRST, REFRESH):
+            if name not in _parts_of(self._stored):
                 self._cookies.delete(name)
 
 
-def _refresh_name(choice: Choice) -> str:
-    """Returns a name of the session's own, so that a late response of an earlier session overwrites nothing."""
-    return REFRESH + hashlib.sha256(choice.session_id.encode()).hexdigest()[:8]
+def _parts_of(session: CookieSession | None) -> dict[str, Model]:
+    """Any request may write credentials or a first organization, so each value has a name of its own."""
+    if session is None:
+        return {}
+    choice, credentials, first = session.choice, session.credentials, session.first
+    parts: dict[str, Model] = {
+        _name_of(SESSION, choice): choice,
+        f"{_name_of(REFRESH, choice)}-{credentials.generation}": credentials,
+    }
+    if first:
+        parts[f"{_name_of(FIRST, choice)}-{first.id[-8:]}"] = first
+    return parts
+
+
+def _name_of(start: str, part: Choice | Credentials) -> str:
+    return start + part.session_id[-8:]

@@ -50,18 +50,27 @@ class SessionUser(Model):
 
 
 class Choice(Model):
-    """Content of the cookie `session`: the session and the organization that the visitor has chosen."""
+    """Content of the cookie `session-…`: the session and the organization that the visitor has chosen."""
 
     id: str = Field(default_factory=lambda: secrets.token_urlsafe(12))
     """New at each login and switch, so that no earlier check counts afterwards."""
     session_id: str
     organization_id: str | None = None
-    is_ending: bool = False
-    """True after a failed logout. The visitor is signed out, and the next logout or login ends the session."""
+    signed_in_at: float = Field(default_factory=lambda: time.time())
+
+    def switch_to(self, organization_id: str) -> "Choice":
+        return Choice(session_id=self.session_id, organization_id=organization_id, signed_in_at=self.signed_in_at)
 
 
-class Refresh(Model):
-    """Content of the cookie `refresh-…`. All times in cookies are those of this server's clock."""
+class FirstOrganization(Model):
+    """Content of the cookie `first-…`: the first organization of a session without a choice. It counts as chosen."""
+
+    id: str
+    checked_at: float
+
+
+class Credentials(Model):
+    """Content of the cookies `refresh-…` and `logout-…`. All times in cookies are those of this server's clock."""
 
     session_id: str
     refresh_token: str
@@ -69,8 +78,8 @@ class Refresh(Model):
     """`Idempotency-Key` of the next refresh. It is in the cookie from the start, so all requests and processes send the
     same one, also after a lost response. It is random, so a copy of the cookie gets another key and is detected."""
     refresh_at: float
-    first_organization_id: str | None = None
-    """The first organization in which a session without a chosen one has acted. It counts as chosen."""
+    generation: int
+    """Number of refreshes since the login."""
 
 
 class Rights(Model):
@@ -116,13 +125,14 @@ class CookieSession:
     """The cookies of a session that agree with each other."""
 
     choice: Choice
-    refresh: Refresh
+    credentials: Credentials
     rights: Rights | None = None
+    first: FirstOrganization | None = None
 
     @property
     def organization_id(self) -> str | None:
         """The only organization in which the session may act. With `None`, Janua selects the first one."""
-        return self.choice.organization_id or self.refresh.first_organization_id
+        return self.choice.organization_id or (self.first.id if self.first else None)
 
     def with_rights(self, rights: Rights | None) -> "CookieSession":
         """Returns the session with the result of a check, unless that was for another choice."""
@@ -130,10 +140,10 @@ class CookieSession:
             return self
         if rights.chosen_organization_id == self.organization_id:
             return replace(self, rights=rights)
-        if self.organization_id:
+        if self.organization_id or rights.chosen_organization_id is None:
             return self
-        refresh = self.refresh.model_copy(update={"first_organization_id": rights.chosen_organization_id})
-        return CookieSession(self.choice, refresh, rights)
+        first = FirstOrganization(id=rights.chosen_organization_id, checked_at=rights.checked_at)
+        return replace(self, rights=rights, first=first)
 
 
 def to_base64(data: bytes) -> str:

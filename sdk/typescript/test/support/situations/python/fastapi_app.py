@@ -19,7 +19,7 @@ def argument_of(request):
 
 
 async def guard(request: Request):
-    await require_auth(*argument_of(request))(request)
+    await require_auth(*argument_of(request))(request=request)
 
 
 @app.api_route("/open", methods=["GET", "POST"])
