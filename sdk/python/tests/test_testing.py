@@ -13,6 +13,7 @@ import httpx
 import pytest
 from conftest import URLS
 
+from janua import APIError
 from janua.testing import TestUser, Trial, TrialError, connect_trial, start_trial
 
 EXAMPLES = Path(__file__).parent.parent / "examples"
@@ -79,6 +80,8 @@ def test_the_helpers_use_a_running_trial_and_no_other_server(trial: Trial, tmp_p
 
 
 def test_a_failure_names_its_reason(trial: Trial) -> None:
+    with pytest.raises(APIError, match="; role "):
+        trial.sign_in(role="nope")
     with pytest.raises(TrialError, match="janua-missing"):
         start_trial(program="janua-missing")
     with pytest.raises(TrialError, match=r"missing\.yaml"):

@@ -432,3 +432,30 @@ def test_the_key_selects_its_tenant(operator: JanuaClient, monkeypatch: pytest.M
     staging = operator.admin.tenants.create(slug=f"staging-{secrets.token_hex(4)}")
     monkeypatch.setenv("JANUA_APP_KEY", staging.secret_key)
     assert visit() == (staging.id, 401)
+
+
+def test_a_rejected_key_admits_nobody_and_loses_no_session(caplog: pytest.LogCaptureFixture) -> None:
+    options: AuthOptions = {**OPTIONS, "api_key": f"jsk_{secrets.token_hex(32)}"}
+    wrong, right, headers = WebAuth(**options), WebAuth(**OPTIONS), {"cookie": signed_in()[1]["Cookie"]}
+
+    def status_of(auth: WebAuth, method: str, route: str) -> int:
+        reply = auth.handle(RequestHead(method, f"/auth/{route}", "", headers, None))
+        assert reply
+        headers["cookie"] = updated(headers["cookie"], reply.cookies)
+        return reply.status
+
+    visitor = wrong.authenticate(RequestHead("GET", "/", "", headers, None))
+    assert (visitor.user, visitor.error) == (None, None)
+    assert "JANUA_APP_KEY" in caplog.text
+    kept = RequestHead("GET", "/", "", {"cookie": updated(headers["cookie"], visitor.prepare_response({}))}, None)
+    assert right.authenticate(kept).user
+    assert status_of(wrong, "GET", "login") == 503
+    assert status_of(wrong, "POST", "logout") == 503
+    assert status_of(right, "POST", "logout") == 303
+    assert WebAuth(**OPTIONS).authenticate(kept).user is None
+
+
+def test_a_guard_tells_a_user_without_an_organization_to_choose_one() -> None:
+    request = RequestHead("POST", "/", "", {"cookie": signed_in()[1]["Cookie"]}, None)
+    reply = WebAuth(**OPTIONS).authenticate(request).guard("content:write")
+    assert reply and reply.status == 403 and "Choose an organization" in reply.message

@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Callable
+from contextlib import nullcontext
 from threading import Event
 
 import httpx
@@ -55,3 +56,21 @@ def test_a_response_after_the_wait_for_a_probe_closes_the_breaker() -> None:
     while breaker.is_open:
         assert time.monotonic() < deadline
         time.sleep(0.01)
+
+
+@pytest.mark.parametrize("hanging", ["a", "abcd"])
+def test_the_other_nodes_share_a_short_time_after_a_timeout(hanging: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    waits: list[float] = []
+
+    def respond(request: httpx.Request) -> httpx.Response:
+        waits.append(request.extensions["timeout"]["read"])
+        if request.url.host in hanging:
+            raise httpx.ReadTimeout("")
+        return httpx.Response(200, json={"success": True})
+
+    monkeypatch.setattr("janua._sync.transport.monotonic", lambda: sum(waits))
+    http, urls = httpx.Client(transport=httpx.MockTransport(respond)), [f"http://{host}" for host in "abcd"]
+    client = JanuaClient(base_url=urls, http_client=http, timeout=5)._with_internal(breaker=Breaker())
+    with nullcontext() if hanging == "a" else pytest.raises(APIConnectionError):
+        client.auth.logout()
+    assert waits == [5, 1.5]

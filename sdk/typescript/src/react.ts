@@ -131,28 +131,50 @@ export function useJanua(): JanuaClient {
   return useProvider().client;
 }
 
-/** Returns the session with the unverified claims of its token. `getToken` returns a token for your own API. */
+/** Returns the session with the unverified claims of its token. */
 export function useSession() {
   const { client, isLoaded, session, claims, error } = useProvider();
   const getToken = useMemo(() => () => client.session.accessToken(), [client]);
-  return { isLoaded, isSignedIn: Boolean(session), session, claims, error, getToken };
+  return {
+    isLoaded,
+    isSignedIn: Boolean(session),
+    session,
+    claims,
+    error,
+    /** Returns an access token for your own API, if a user is signed in. It refreshes a token that expires soon. */
+    getToken,
+  };
 }
 
-/** Returns the user. `reload` requests the user and the organization again, for example after a change. */
+/** Returns the user. */
 export function useUser() {
   const { isLoaded, session, user, reload } = useProvider();
   const hasResult = isLoaded && (!session || Boolean(user.value));
-  return { isLoaded: hasResult, isSignedIn: Boolean(user.value), user: user.value, error: user.error, reload };
+  return {
+    isLoaded: hasResult,
+    isSignedIn: Boolean(user.value),
+    user: user.value,
+    error: user.error,
+    /** Requests the user and the organization again, for example after a change. A failure sets `error`. */
+    reload,
+  };
 }
 
-/** Returns the organization in which the session acts, and the user's roles there. `setActive` selects another one. */
+/** Returns the organization in which the session acts, and the user's roles there. */
 export function useOrganization() {
   const { client, isLoaded, claims, reloads } = useProvider();
   const { sub, org, jti, roles = [] } = claims;
   const load = (signal: AbortSignal) => client.organizations.get(org!, { signal });
   const { value, error } = useLoaded<Organization>(org && `${sub} ${org}`, `${jti} ${reloads}`, load);
   const setActive = useMemo(() => (id: string) => client.organizations.switch(id).then(() => {}), [client]);
-  return { isLoaded: isLoaded && (!org || Boolean(value)), organization: value, roles, error, setActive };
+  return {
+    isLoaded: isLoaded && (!org || Boolean(value)),
+    organization: value,
+    roles,
+    error,
+    /** Selects an organization by its id. It throws the errors of `organizations.switch`, such as `mfa_required`. */
+    setActive,
+  };
 }
 
 /**

@@ -11,6 +11,9 @@ const MAX_DELAY = 30_000;
 /** The same for a call for which a visitor waits. Two such delays outlast a leader election. */
 const MAX_VISITOR_DELAY = 1000;
 
+/** Milliseconds for the rest of a visitor's call after a timeout. One node may use all, to await a leader election. */
+const FAILOVER_TIME = 1500;
+
 /** Maximum number of proofs of work for one request. */
 const MAX_PROOFS = 2;
 
@@ -117,6 +120,7 @@ export class Transport {
     let proofs = 0;
     const deadline = performance.now() + (options.timeout ?? Infinity);
     let timeout: JanuaError | undefined;
+    let failoverEnd: number | undefined;
     for (let attempt = 0; ; attempt++) {
       const node = this.#node;
       try {
@@ -155,6 +159,13 @@ export class Transport {
         // Another request may have changed the node already.
         if (node === this.#node) this.#node = (node + 1) % this.#baseUrls.length;
         if (!hasUntriedNode) await sleep(delay, options.signal);
+        // A stream has no time limit.
+        if (timeout && options.timeout !== Infinity) {
+          failoverEnd ??= performance.now() + FAILOVER_TIME;
+          const rest = Math.ceil(failoverEnd - performance.now());
+          if (rest <= 0) throw timeout;
+          options = { ...options, timeout: Math.min(options.timeout ?? rest, rest) };
+        }
       }
     }
   }

@@ -76,6 +76,7 @@ test('the helpers use a running trial, and no other server', async () => {
 });
 
 test('a failure names its reason', async () => {
+  await assert.rejects(trial.signIn({ role: 'nope' }), /; role /);
   await assert.rejects(startTrial({ program: 'janua-missing' }), /janua-missing ENOENT/);
   await assert.rejects(startTrial({ configuration: 'missing.yaml' }), /missing\.yaml/);
   await assert.rejects(startTrial({ command: 'echo No database >&2' }), /did not start: No database/);

@@ -61,7 +61,12 @@ export class JanuaAuth {
     return this.#sessions.server;
   }
 
-  /** Returns a handler that serves the routes, passes other requests on with their visitor, and sets the cookies. */
+  /**
+   * Returns a handler that serves the routes, passes other requests on with their visitor, and sets the cookies.
+   *
+   * The routes respond with the errors of `handle`. For other requests, a failure such as `connection_failed` or
+   * `rate_limit_exceeded` is in `visitor.error`. The handler throws the errors of `next` and `optionsOf`.
+   */
   middleware<R extends RequestHead = Request>(
     next: (request: R, visitor: Visitor) => Awaitable<Response>,
     optionsOf?: (request: R) => AuthenticateOptions,
@@ -148,7 +153,14 @@ export class JanuaAuth {
    * - `GET /auth/session` and `GET /auth/elements.js`, for the custom elements
    *
    * A `GET` of any path with `janua_organization` starts a login for that organization. An image, a frame or a
-   * prefetch starts none. Failures are responses: 4xx for a rejected request, and 503 if Janua is unavailable.
+   * prefetch starts none.
+   *
+   * Failures are responses:
+   * - 400 `invalid_state` or the error of a failed login, and `validation_error` for a malformed `organizationId`
+   * - 401 `invalid_token` for a rejected login code, and `authentication_required` for a switch without a user
+   * - 403 `cross_origin_request` and `navigation_required`, and 405 `method_not_allowed`
+   * - Janua's rejection of a switch, such as 403 `mfa_required`
+   * - 503 `service_unavailable` if Janua is unavailable, or rejects the application's key
    */
   async handle(request: RequestHead, options?: AuthenticateOptions): Promise<Response | undefined> {
     const { origin, basePath } = this.#settings;

@@ -48,6 +48,7 @@ export interface Caller {
 /** Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help. */
 const NEEDS_LOGIN = ['account_suspended', 'mfa_required', 'reauthentication_required', 'sso_required'];
 
+const KEY_REJECTED = 'application_key_rejected';
 const MAX_CACHED_SESSIONS = 2000;
 const VISITOR_ADDRESS = 'X-Janua-Visitor-Address';
 
@@ -64,6 +65,7 @@ export class Sessions {
   readonly #running = new Map<string, { startedAt: number; result: Promise<unknown> }>();
   readonly #ends = new BoundedCache<number>(MAX_CACHED_SESSIONS);
   #tenantId?: string;
+  #isKeyAccepted = false;
 
   constructor(settings: Settings) {
     this.#settings = settings;
@@ -99,19 +101,42 @@ export class Sessions {
     });
   }
 
-  /** Returns the id of the key's tenant. A process requests it for its first login. */
+  /** Returns the id of the key's tenant. A process requests it until Janua has accepted the key. */
   async tenantId(caller: Caller): Promise<string> {
+    try {
+      if (!this.#isKeyAccepted) await this.#verifyApplicationKey(caller);
+    } catch (error) {
+      if (!this.#tenantId || (error instanceof JanuaError && error.code === KEY_REJECTED)) throw error;
+    }
+    return this.#tenantId!;
+  }
+
+  /** Throws if the application's key may have caused an error. A wrong key and an unknown token have the same code. */
+  async ruleOutWrongKey(error: unknown, caller: Caller): Promise<void> {
+    if (isInvalidToken(error)) await this.#verifyApplicationKey(caller);
+  }
+
+  async #verifyApplicationKey(caller: Caller): Promise<void> {
     // With this header, the request does not count for the secret key.
     const options = { ...optionsOf(caller), headers: { 'Cache-Control': 'no-cache' } };
-    this.#tenantId ??= (await this.#share('tenant', Infinity, () => this.server.auth.tenant(options))).id;
-    return this.#tenantId;
+    try {
+      const { id } = await this.#share('tenant', Infinity, () => this.server.auth.tenant(options));
+      this.#tenantId ??= id;
+      this.#isKeyAccepted = true;
+    } catch (cause) {
+      if (!isInvalidToken(cause)) throw cause;
+      this.#isKeyAccepted = false;
+      const message = 'JANUA_APP_KEY is wrong or replaced, or its application is disabled';
+      throw new JanuaError(message, { code: KEY_REJECTED, cause });
+    }
   }
 
   /** Exchanges the code of a login. */
   async exchange(code: string, codeVerifier: string, caller: Caller): Promise<{ tokens: Tokens; accessToken: string }> {
     const options = optionsOf(caller);
-    const { session } = await this.server.auth.oauth.exchange({ code, codeVerifier }, options).catch((error) => {
-      if (error?.code === 'invalid_token') {
+    const { session } = await this.server.auth.oauth.exchange({ code, codeVerifier }, options).catch(async (error) => {
+      await this.ruleOutWrongKey(error, caller);
+      if (isInvalidToken(error)) {
         console.warn(
           "Janua has rejected a login. If that repeats, check that JANUA_APP_KEY is this application's key.",
         );
@@ -165,6 +190,7 @@ export class Sessions {
       await this.server.request('POST /auth/logout', { body: { refreshToken, refreshKey } }, optionsOf(caller));
     } catch (error) {
       if (!hasEnded(error)) throw error;
+      await this.ruleOutWrongKey(error, caller);
     }
   }
 
@@ -212,6 +238,10 @@ export class Sessions {
 /** True if the visitor needs a new login. */
 export function hasEnded(error: unknown): boolean {
   return isSessionEnd(error) || (error instanceof JanuaError && NEEDS_LOGIN.includes(error.code));
+}
+
+function isInvalidToken(error: unknown): boolean {
+  return error instanceof JanuaError && error.code === 'invalid_token';
 }
 
 function optionsOf({ ipAddress, supervisor }: Caller): CallOptions {

@@ -47,7 +47,7 @@ export class Visit {
     try {
       await this.#store(state, { ...(await this.#renew(state)), recheckedAt: known?.recheckedAt });
     } catch (error) {
-      if (hasEnded(error)) return this.#forget(state);
+      if (hasEnded(error)) return this.#forget(state, error);
       if (!known || !isOutage(error) || !this.#survivesOutage(known)) throw error;
       await this.#store(state, { ...known, failedAt: Date.now() });
     }
@@ -62,7 +62,7 @@ export class Visit {
     } catch (error) {
       if (!(error instanceof JanuaError)) throw error;
       // Another request may have replaced the refresh token.
-      if (hasEnded(error) && error.code !== 'invalid_token') return this.#forget(state);
+      if (hasEnded(error) && error.code !== 'invalid_token') return this.#forget(state, error);
       await this.#store(state, { ...known, recheckedAt: Date.now() });
     }
   }
@@ -129,7 +129,10 @@ export class Visit {
     return isWithin(failedAt, interval) || (isWithin(checkedAt, interval) && Date.now() < credentials.refreshAt);
   }
 
-  /** Decision: during an outage, rights last as long as their token, but only at the IP address of their check. */
+  /**
+   * Decision: during an outage, rights last as long as their token. At another IP address, an organization's rule may
+   * deny them, so they last only for `checkInterval` after their check.
+   */
   #survivesOutage({ ipAddress, checkedAt, expiresAt }: Rights): boolean {
     const isRecent = isWithin(checkedAt, this.#sessions.checkInterval);
     return Date.now() < expiresAt && (ipAddress === this.caller.ipAddress || isRecent);
@@ -170,11 +173,18 @@ export class Visit {
     await stored.writeSession(this.cookies, state, 'first');
   }
 
-  /** Removes a session that has ended. */
-  #forget({ choice }: SessionState): void {
+  /** Removes a rejected session. If the application's key may be the cause, it removes only the rights. */
+  async #forget({ choice }: SessionState, rejection: unknown): Promise<void> {
     this.#state = this.rights = undefined;
     this.#sessions.recordEnd(choice.sessionId);
-    stored.deleteSessions(this.cookies);
+    try {
+      await this.#sessions.ruleOutWrongKey(rejection, this.caller);
+      stored.deleteSessions(this.cookies);
+    } catch (error) {
+      if (!(error instanceof JanuaError)) throw error;
+      console.error(`Janua cannot check a session: ${error.message}`);
+      stored.deleteRights(this.cookies);
+    }
   }
 }
 

@@ -180,7 +180,8 @@ export class Visitor {
         return this.#toLogin({}) ?? reject(request, 401, 'authentication_required', 'Sign in to continue.');
       if (!missing) return undefined;
       const step = await this.#toOpenStep(this.user.id, requirement.organizationId);
-      return step ?? reject(request, 403, 'insufficient_permissions', `You need the permission ${missing}.`);
+      const advice = this.organization || requirement.organizationId ? '' : 'Choose an organization first. ';
+      return step ?? reject(request, 403, 'insufficient_permissions', `${advice}You need the permission ${missing}.`);
     } catch (error) {
       return (isSessionEnd(error) && this.#toLogin({})) || failure(request, error);
     }

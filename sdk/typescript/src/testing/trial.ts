@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Body } from '../api.js';
 import { JanuaClient } from '../client.js';
+import { JanuaError } from '../errors.js';
 import type { OutboxMail } from '../generated/types.gen.js';
 import { Browser, type BrowserCookie, type Send, submitSignIn, summarize } from './browser.js';
 
@@ -94,10 +95,10 @@ export class Trial {
     const { users, organizations } = this.client;
     const email = fields.email ?? `user-${randomUUID()}@example.com`;
     const password = fields.password ?? randomUUID();
-    const { id } = await users.create({ emailVerified: true, ...fields, email, password });
+    const { id } = await users.create({ emailVerified: true, ...fields, email, password }).catch(nameFields);
     if (role !== undefined || organizationId !== undefined) {
       organizationId ??= (await organizations.create({ name: 'Test company', slug: randomUUID() })).id;
-      await organizations.members.add(organizationId, { userId: id, role: role ?? 'member' });
+      await organizations.members.add(organizationId, { userId: id, role: role ?? 'member' }).catch(nameFields);
     }
     return { id, email, password, organizationId };
   }
@@ -185,4 +186,11 @@ async function readToken({ dataDir = 'data-dev' }: ConnectOptions): Promise<stri
   } catch (cause) {
     throw new Error(`${dataDir} has no trial. Set the option dataDir, or JANUA_OPERATOR_TOKEN`, { cause });
   }
+}
+
+/** Adds the rejected fields to the message of an error, because test runners omit its `details`. */
+function nameFields(error: unknown): never {
+  if (!(error instanceof JanuaError)) throw error;
+  const fields = error.details.map(({ field, message }) => `; ${field} ${message}`);
+  throw new JanuaError(error.message + fields.join(''), error);
 }

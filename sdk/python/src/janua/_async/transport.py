@@ -3,6 +3,7 @@
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
 from dataclasses import replace
+from math import inf
 from time import monotonic
 from typing import Any
 
@@ -30,6 +31,8 @@ The verification of an email address treats an expired token as an absent one.
 """
 SERVER_TIMEOUTS = (httpx.ConnectTimeout, httpx.ReadTimeout, httpx.WriteTimeout)
 """All timeouts except the wait for a free connection, which many parallel visitors can cause."""
+FAILOVER_TIME = 1.5
+"""Seconds for the rest of a visitor's call after a timeout. One node may use all, to await a leader election."""
 NO_RESPONSE = "The server has not responded since a timeout"
 
 
@@ -70,6 +73,7 @@ class AsyncTransport:
     async def _send(self, request: Request, token: str | None) -> httpx.Response:
         attempt = proofs = 0
         breaker, started_at, has_timed_out = self.options.breaker, monotonic(), False
+        failover_end = rest = inf
         while True:
             if breaker and breaker.is_open:
                 if breaker.claim_probe(self.options.probe_group):
@@ -77,7 +81,7 @@ class AsyncTransport:
                 await _join_probe(breaker, self.options.probe_group)
             node = self.nodes.current
             try:
-                return await self._attempt(node, request, token)
+                return await self._attempt(node, request, token, rest)
             except JanuaError as error:
                 challenge = error.challenge if isinstance(error, APIError) else None
                 if challenge and proofs < MAX_PROOFS and (proof := await to_thread(solve, challenge)):
@@ -91,10 +95,13 @@ class AsyncTransport:
                 delay = self.nodes.delay_after(error, node, is_for_visitor=breaker is not None)
                 status = error.status if isinstance(error, APIError) else 0
                 has_timed_out = has_timed_out or status == 504 or isinstance(error.__cause__, SERVER_TIMEOUTS)
+                if breaker and has_timed_out:
+                    failover_end = min(failover_end, monotonic() + FAILOVER_TIME)
+                    rest = failover_end - monotonic()
                 # With a breaker, a visitor waits for the request. No node then gets a second attempt after the timeout.
                 is_late = has_timed_out or monotonic() + (delay or 0) - started_at >= self.options.timeout
                 is_last = attempt > self.options.max_retries or (breaker and is_late and attempt >= len(self.nodes))
-                if delay is None or is_last or not request.is_retried:
+                if delay is None or is_last or rest <= 0 or not request.is_retried:
                     is_slow_failure = status > 500 and monotonic() - started_at >= SLOW_FAILURE
                     if breaker and (has_timed_out or is_slow_failure):
                         breaker.record_timeout(started_at)
@@ -126,9 +133,10 @@ class AsyncTransport:
             raise outcome
         return outcome
 
-    async def _attempt(self, node: str, request: Request, token: str | None) -> httpx.Response:
+    async def _attempt(self, node: str, request: Request, token: str | None, max_wait: float = inf) -> httpx.Response:
         http, url = await self.http.get(), node + request.path
-        outgoing = http.build_request(request.method, url, **request.arguments(self.options, token))
+        options = replace(self.options, timeout=min(self.options.timeout, max_wait))
+        outgoing = http.build_request(request.method, url, **request.arguments(options, token))
         try:
             # A redirect would send keys, passwords and refresh tokens to another server.
             response = await http.send(outgoing, stream=request.is_stream, follow_redirects=False)

@@ -149,7 +149,8 @@ class AsyncVisitor:
             step = None if self.organization else await self._to_open_step(self.user.id, missing)
         except JanuaError as error:
             return (self._to_login() if is_session_end(error) else None) or failure(request, error)
-        return step or reject(request, 403, "insufficient_permissions", f"You need the permission {missing}.")
+        advice = "" if self.organization else "Choose an organization first. "
+        return step or reject(request, 403, "insufficient_permissions", f"{advice}You need the permission {missing}.")
 
     def _first_missing(self, permissions: Sequence[str]) -> str | None:
         return next((one for one in permissions if not covers(self._permissions, one)), None)

@@ -25,6 +25,14 @@ EARLY_CHECK_INTERVAL = 10
 """Seconds between early checks. Rejected requests would otherwise use up the rate limit of the session."""
 
 
+class ApplicationKeyError(JanuaError):
+    """Janua rejects the key of the application."""
+
+
+class UnconfirmedEndError(JanuaError):
+    """Janua has rejected a session, but the application's key may be the cause."""
+
+
 @dataclass
 class Renewal:
     """The refresh or check that parallel requests with the same cookie share."""
@@ -44,6 +52,7 @@ class AsyncWebSessions:
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
         self._tenant_id = settings.tenant_id
+        self._is_key_accepted = False
         self._renewals: WeakValueDictionary[tuple[object, ...], Renewal] = WeakValueDictionary()
         self._cache = PerProcess(RightsCache)
         self._breaker = Breaker()
@@ -73,9 +82,30 @@ class AsyncWebSessions:
         )
 
     async def tenant_id(self) -> str:
-        """Returns the id of the key's tenant. A process requests it for its first login."""
-        self._tenant_id = self._tenant_id or (await self.server.auth.tenant()).id
+        """Returns the id of the key's tenant. A process requests it until Janua has accepted the key."""
+        try:
+            if not self._is_key_accepted:
+                await self._verify_application_key()
+        except JanuaError as error:
+            if not self._tenant_id or isinstance(error, ApplicationKeyError):
+                raise
+        assert self._tenant_id
         return self._tenant_id
+
+    async def _rule_out_wrong_key(self, error: JanuaError) -> None:
+        """Raises if the application's key may have caused an error. A wrong key has the code of an unknown token."""
+        if isinstance(error, APIError) and error.code == "invalid_token":
+            await self._verify_application_key()
+
+    async def _verify_application_key(self) -> None:
+        try:
+            tenant = await self.server.auth.tenant()
+        except APIError as error:
+            if error.code != "invalid_token":
+                raise
+            self._is_key_accepted = False
+            raise ApplicationKeyError("JANUA_APP_KEY is wrong or replaced, or its application is disabled") from error
+        self._tenant_id, self._is_key_accepted = self._tenant_id or tenant.id, True
 
     async def verify_access_key(self, key: str, address: str | None) -> ValidAccessKey | None:
         """Returns `None` for an invalid key."""
@@ -85,10 +115,12 @@ class AsyncWebSessions:
         """Exchanges the code of a login."""
         try:
             login = await self.server_for(address).auth.oauth.exchange(code=code, code_verifier=code_verifier)
-        except InvalidTokenError:
-            logging.getLogger("janua").warning(
-                "Janua has rejected a login. If that repeats, check that JANUA_APP_KEY is this application's key."
-            )
+        except APIError as error:
+            await self._rule_out_wrong_key(error)
+            if error.code == "invalid_token":
+                logging.getLogger("janua").warning(
+                    "Janua has rejected a login. If that repeats, check that JANUA_APP_KEY is this application's key."
+                )
             raise
         tokens = login.session
         # The owner of another tenant chooses its addresses and permissions.
@@ -104,7 +136,10 @@ class AsyncWebSessions:
         return await self._check(CookieSession(choice, credentials), address)
 
     async def renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
-        """Returns the session with its rights, after a refresh or check that was due, or `None` if it has ended."""
+        """Returns the session with its rights, after a refresh or check that was due, or `None` if it has ended.
+
+        Raises `UnconfirmedEndError` if the session may continue with a corrected key.
+        """
         now, cached = time.time(), self._cache.get().get(session.choice)
         received = session.rights
         if cached and (received is None or cached.is_newer_than(received)):
@@ -159,6 +194,7 @@ class AsyncWebSessions:
         except APIError as error:
             if not _has_ended(error):
                 raise
+            await self._rule_out_wrong_key(error)
         finally:
             self._cache.get().record_end(credentials.session_id)
 
@@ -203,6 +239,10 @@ class AsyncWebSessions:
         except JanuaError as error:
             if _has_ended(error):
                 self._cache.get().record_end(session.choice.session_id)
+                try:
+                    await self._rule_out_wrong_key(error)
+                except JanuaError as cause:
+                    raise UnconfirmedEndError(str(cause)) from cause
                 return None
             if self._is_outage(error) and session.rights and self._survives_outage(session.rights, address):
                 return self._postpone_check(session, session.rights)
@@ -215,7 +255,11 @@ class AsyncWebSessions:
         return self._breaker.is_open or not isinstance(error.__cause__, httpx.PoolTimeout)
 
     def _survives_outage(self, rights: Rights, address: str | None) -> bool:
-        """Decision: rights last as long as their token. At another IP address, an organization's rule may deny them."""
+        """Decision: rights last as long as their token.
+
+        At another IP address, an organization's rule may deny them, so they last only for `check_interval` after their
+        check.
+        """
         now = time.time()
         is_recent = now - rights.checked_at < self._settings.check_interval
         return now < rights.expires_at and (rights.address == address or rights.organization is None or is_recent)

@@ -1,7 +1,9 @@
 """Login of a web application: routes and session cookies, independent of the framework."""
 
 import json
+import logging
 import re
+from dataclasses import replace
 from urllib.parse import urlencode
 
 from typing_extensions import Unpack
@@ -22,7 +24,7 @@ from .._web.settings import AuthOptions, Settings
 from .._web.values import CookieSession, PendingLogin
 from ..errors import InvalidTokenError, JanuaError
 from .visitor import Visitor
-from .web_sessions import WebSessions
+from .web_sessions import UnconfirmedEndError, WebSessions
 
 ARRIVAL = "janua_organization"
 """Parameter with which a hosted page sends a user to the application, for example after an invitation."""
@@ -70,6 +72,13 @@ class WebAuth:
         - `GET /auth/session` and `GET /auth/elements.js`, for the custom elements
 
         A `GET` of any path with `janua_organization` starts a login for that organization.
+
+        Failures are responses:
+        - 400 `invalid_state` or the error of a failed login, and `validation_error` for a malformed `organizationId`
+        - 401 `invalid_token` for a rejected login code, and `authentication_required` for a switch without a user
+        - 403 `cross_origin_request` and `navigation_required`, and 405 `method_not_allowed`
+        - Janua's rejection of a switch, such as 403 `mfa_required`
+        - 503 `service_unavailable` if Janua is unavailable, or rejects the application's key
         """
         # Invariant: anybody can write the parameter, so it only starts a login. It never changes the present session.
         if request.method == "GET" and request.may_start_login and (organization := request.parameter(ARRIVAL)):
@@ -107,7 +116,12 @@ class WebAuth:
         stored = cookies.read()
         if stored is None:
             return None
-        session = self._sessions.renew(stored, request.ip_address)
+        try:
+            session = self._sessions.renew(stored, request.ip_address)
+        except UnconfirmedEndError as error:
+            logging.getLogger("janua").error("Janua cannot check a session: %s", error)
+            cookies.update(replace(stored, rights=None))
+            return None
         cookies.update(session)
         return session
 

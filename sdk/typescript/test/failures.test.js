@@ -1,0 +1,58 @@
+/** The middleware with a rejected key and with hanging nodes. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import test, { after } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { createAuth } from '@janua/sdk/server';
+import { startTrial } from '@janua/sdk/testing';
+
+let handler;
+const trial = await startTrial({ fetch: (request) => handler(request) });
+after(() => trial.stop());
+
+/** Replaces the application by one with other options. */
+function deploy(options) {
+  const { JANUA_APP_KEY: apiKey, JANUA_COOKIE_SECRET: cookieSecret } = trial.env;
+  const auth = createAuth({ baseUrl: trial.url, appUrl: trial.appUrl, apiKey, cookieSecret, ...options });
+  handler = auth.middleware(async (_, visitor) => (await visitor.guard('content:write')) ?? new Response());
+}
+
+const statusOf = async (path, headers) => (await handler(new Request(trial.appUrl + path, { headers }))).status;
+
+test('a rejected key admits nobody and loses no session', async (context) => {
+  const log = context.mock.method(console, 'error', () => {});
+  const wrong = { apiKey: `jsk_${'0'.repeat(64)}` };
+  deploy();
+  const user = await trial.signIn({ role: 'owner' });
+  const post = async (path) => (await user.fetch(path, { method: 'POST', redirect: 'manual' })).status;
+  deploy(wrong);
+  assert.equal(await post('/'), 401);
+  assert.match(log.mock.calls[0].arguments[0], /JANUA_APP_KEY/);
+  assert.equal(await statusOf('/auth/login'), 503);
+  const kept = user.headers;
+  assert.equal(await post('/auth/logout'), 503);
+  deploy();
+  assert.equal(await statusOf('/', kept), 200);
+  assert.equal(await post('/auth/logout'), 303);
+  deploy();
+  assert.equal(await statusOf('/', kept), 401);
+});
+
+test('a guard tells a user without an organization to choose one', async () => {
+  deploy();
+  const response = await (await trial.signIn()).fetch('/', { method: 'POST' });
+  assert.equal(response.status, 403);
+  assert.match(await response.text(), /Choose an organization/);
+});
+
+test('the other nodes share a short time after a timeout', { timeout: 30_000 }, async (context) => {
+  context.mock.method(console, 'error', () => {});
+  const loginWith = (respond) => {
+    const fetch = async (url, init) => (url.includes('//a/') ? new Response(null, { status: 504 }) : respond(init));
+    deploy({ baseUrl: [...'abcd'].map((host) => `http://${host}`), timeout: 60_000, fetch });
+    return statusOf('/auth/login');
+  };
+  assert.equal(await loginWith(() => sleep(800, Response.json({ success: true, data: { id: 'tenant' } }))), 303);
+  assert.equal(await loginWith(({ signal }) => once(signal, 'abort').then(() => signal.throwIfAborted())), 503);
+});
