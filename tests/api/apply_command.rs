@@ -84,6 +84,15 @@ async fn a_plan_shows_the_variables_that_are_no_secret_and_no_content_of_an_imag
 }
 
 #[tokio::test]
+async fn the_error_for_an_svg_logo_names_the_supported_formats() {
+    let node = Node::start().await;
+    std::fs::write(node.directory().join("logo.svg"), "<svg/>").unwrap();
+    let text = "settings: {branding: {logoUrl: {file: logo.svg}}}";
+    let done = apply(&node, &format!("{ACME}{text}"), "").run().await;
+    assert!(done.stderr.contains("PNG, JPEG or WebP"), "{done:?}");
+}
+
+#[tokio::test]
 async fn the_file_of_the_guide_to_environments_applies_to_the_tenant_of_the_key() {
     let node = Node::start().await;
     let guide = include_str!("../../docs/guides/environments.md");

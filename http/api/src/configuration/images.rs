@@ -76,8 +76,14 @@ impl Planner<'_> {
     }
 }
 
-/// Returns the image in a data URL; `None` for any other value.
+/// Returns the image in a data URL; `None` for any other value except markup, such as an SVG file.
 fn decode(field: &str, value: &Value) -> Result<Option<Logo>, RequestError> {
+    if value.as_str().is_some_and(|text| text.trim_start().starts_with('<')) {
+        return Err(RequestError::field(
+            field,
+            "must be an https URL, or a PNG, JPEG or WebP file",
+        ));
+    }
     let Some(url) = value.as_str().filter(|url| url.starts_with("data:")) else { return Ok(None) };
     let image = url.split_once(";base64,").and_then(|(_, content)| STANDARD.decode(content).ok());
     let image = image.ok_or_else(|| RequestError::field(field, "must be a data URL in Base64"))?;
