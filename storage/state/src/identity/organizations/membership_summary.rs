@@ -237,7 +237,8 @@ impl View<'_> {
         let Err(index) = all.binary_search_by_key(&organization, |known| known.organization) else {
             return Ok(());
         };
-        if !self.enabled_connections(organization)?.iter().any(|one| one.allows_jit_provisioning) {
+        // A disabled connection counts, because a new factor would outlast the interruption.
+        if !self.connections_of(organization)?.iter().any(|one| one.allows_jit_provisioning) {
             return Ok(());
         }
         let (role, rules) = (Some(SystemRole::Viewer), Rules::default());

@@ -137,5 +137,9 @@ fn a_membership_that_a_login_would_restore_protects_the_factors() {
     strict.settings.mfa_required = true;
     world.change(|context| Ok(context.put::<Organization>(id, &strict)?));
     assert!(is_refused(&world, Method::Password));
+    let mut disabled = world.view().connections_of(id).expect("no fault").remove(0);
+    disabled.is_enabled = false;
+    world.change(|context| Ok(disabled.put(context)?));
+    assert!(is_refused(&world, Method::Password));
     assert!(!is_refused(&world, Method::Passkey));
 }
