@@ -19,15 +19,18 @@ pub struct Auth0 {
     hashes: HashMap<String, String>,
     has_users: bool,
     has_hashes_as_users: bool,
-    /// True if a user has the field `multifactor`. An export has only the requested fields.
-    shows_factors: bool,
-    /// True if a user has the field `blocked`.
-    shows_bans: bool,
-    allows_lost_factors: bool,
+    files: Vec<ShownFields>,
+}
+
+/// The fields that at least one user of a file has. An export has only the requested fields.
+#[derive(Default)]
+struct ShownFields {
+    has_multifactor: bool,
+    has_blocked: bool,
 }
 
 impl Auth0 {
-    pub fn new(passwords: Option<&Path>, allows_lost_factors: bool) -> Result<Self, Error> {
+    pub fn new(passwords: Option<&Path>) -> Result<Self, Error> {
         let mut hashes = HashMap::new();
         let mut add = |item| {
             let (Item::Object(record) | Item::Element(record)) = item;
@@ -40,7 +43,7 @@ impl Auth0 {
         if let Some(path) = passwords {
             read_file(path, |input| read_json(input, &[], &mut add))?;
         }
-        Ok(Self { hashes, allows_lost_factors, ..Self::default() })
+        Ok(Self { hashes, ..Self::default() })
     }
 
     fn user(&self, id: String, record: &Value) -> ExportedUser {
@@ -96,6 +99,7 @@ impl Auth0 {
 
 impl Source for Auth0 {
     fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
+        let (file, mut shown) = (self.files.len(), ShownFields::default());
         read_json(input, &[], |item| {
             let (Item::Object(record) | Item::Element(record)) = item;
             if let Some(id) = hash_owner(&record) {
@@ -109,11 +113,13 @@ impl Source for Auth0 {
             })?;
             self.has_users = true;
             let user = self.user(id, &with_api_names(record));
-            self.shows_factors |= user.line.suspend_for.is_some();
-            self.shows_bans |= !user.line.suspended.is_null();
-            sink(user);
+            shown.has_multifactor |= user.line.suspend_for.is_some();
+            shown.has_blocked |= !user.line.suspended.is_null();
+            sink(ExportedUser { file, ..user });
             Ok(())
-        })
+        })?;
+        self.files.push(shown);
+        Ok(())
     }
 
     fn finish(&mut self) -> Result<TenantData, &'static str> {
@@ -122,26 +128,27 @@ impl Source for Auth0 {
         }
         let better_export = self.has_hashes_as_users.then_some("Auth0's bulk export of users with the field `multifactor`, and name the hashes with --passwords");
         let mut tenant = TenantData { better_export, ..TenantData::default() };
-        if self.has_users && !self.shows_factors {
-            tenant.notes.decide("second factors: no user has the field `multifactor`; check that the bulk export includes it");
-        }
-        if !self.shows_bans {
-            tenant.notes.decide(
-                "bans: no user has the field `blocked`; check that the bulk export includes it",
-            );
+        for (number, shown) in (1_usize..).zip(&self.files) {
+            for (topic, field, is_missing) in [
+                ("second factors", "multifactor", self.has_users && !shown.has_multifactor),
+                ("bans", "blocked", !shown.has_blocked),
+            ] {
+                if is_missing {
+                    tenant.notes.decide(format!("{topic}: no user in file {number} has the field `{field}`; check that the bulk export includes it"));
+                }
+            }
         }
         Ok(tenant)
     }
 
     /// Auth0 omits a requested field for the users who have no value.
     fn complete(&self, user: &mut ExportedUser) {
+        let Some(shown) = self.files.get(user.file) else { return };
         let line = &mut user.line;
-        if self.shows_factors {
+        if shown.has_multifactor {
             line.suspend_for.get_or_insert_default();
         }
-        // Without `suspendFor`, `suspended: false` also lifts the suspension for a lost factor.
-        let may_lift = self.shows_factors || self.allows_lost_factors;
-        if self.shows_bans && may_lift && line.suspended.is_null() {
+        if shown.has_blocked && line.suspended.is_null() {
             line.suspended = false.into();
         }
     }

@@ -24,6 +24,8 @@ pub(crate) const VERIFY_EMAIL: &str = "VERIFY_EMAIL";
 /// A user of an export.
 #[derive(Default, Serialize, Deserialize)]
 pub struct ExportedUser {
+    /// Index of the file, for a source whose files can have different fields.
+    pub file: usize,
     pub line: ImportLine,
     /// Accounts at providers, with the names that the source has for them.
     pub identities: Vec<ExportedIdentity>,
@@ -63,7 +65,7 @@ pub struct ImportLine {
     /// The causes of a suspension, except a ban. Absent if the export does not show them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub suspend_for: Option<BTreeSet<String>>,
-    /// True if `suspended` stands for these causes, in a line for data version 1.
+    /// True if `suspended` stands for these causes, in a line for data version 1, or if it ends only a ban.
     pub suspend_once: bool,
     /// Absent if the export does not show them.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -98,6 +100,18 @@ impl ImportLine {
                 "totpSecret": self.totp_secret,
             })
         })
+    }
+
+    /// Keeps `suspended: false` from ending causes that the export does not show. Data version 1 cannot end a ban alone.
+    pub fn keep_unknown_causes(&mut self, is_v1: bool) {
+        if self.suspend_for.is_some() || self.suspended != false {
+            return;
+        }
+        if is_v1 {
+            self.suspended = Value::Null;
+        } else {
+            self.suspend_once = true;
+        }
     }
 
     /// Converts the causes to a suspension, for a cluster with data version 1.

@@ -2,6 +2,7 @@
 
 mod export;
 mod import_command;
+mod import_command_repeated;
 mod import_passkeys;
 mod import_realm;
 mod import_realm_rules;

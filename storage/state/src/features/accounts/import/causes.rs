@@ -102,7 +102,7 @@ impl Causes {
     fn stated_by(&self, line: &ImportedUser) -> BTreeSet<SuspensionCause> {
         let mut causes = match &line.causes {
             Some(causes) => causes.clone(),
-            None if line.suspended == Some(false) => BTreeSet::new(),
+            None if line.suspended == Some(false) && !line.suspends_once => BTreeSet::new(),
             None => self.states.keys().cloned().collect(),
         };
         if line.suspended == Some(true) && line.suspends_once {

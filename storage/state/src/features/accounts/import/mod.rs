@@ -86,7 +86,7 @@ pub struct ImportedUser {
     /// Groups of the tenant that the user joins.
     pub groups: Vec<GroupId>,
     pub suspended: Option<bool>,
-    /// True if `suspended` is no ban, so that a release stays.
+    /// True if `suspended` is no ban, so that a release stays. With `suspended: false`, only the ban ends.
     pub suspends_once: bool,
     pub required_actions: Option<BTreeSet<RequiredAction>>,
     /// All causes of a suspension that the source has, except a ban.

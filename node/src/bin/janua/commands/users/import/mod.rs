@@ -152,9 +152,7 @@ impl Import {
             return Err(Failure::Usage("--configuration would replace an export file".into()));
         }
         Ok(match self.from {
-            SourceName::Auth0 => {
-                Box::new(auth0::Auth0::new(self.passwords.as_deref(), self.allow_lost_factors)?)
-            }
+            SourceName::Auth0 => Box::new(auth0::Auth0::new(self.passwords.as_deref())?),
             SourceName::Firebase => Box::new(firebase::Firebase::new(
                 self.hash_config.as_deref(),
                 self.expect_users.is_some(),

@@ -92,6 +92,9 @@ impl Upload {
         for (done, user) in (1..).zip(export.users()) {
             let mut user = user?;
             user.complete_causes(tenant["settings"]["requireVerifiedEmail"] == true);
+            if !self.allows_lost_factors {
+                user.line.keep_unknown_causes(self.v1.is_some());
+            }
             if self.v1.is_some() {
                 user.line.convert_to_v1(self.allows_lost_factors);
             }
@@ -263,6 +266,15 @@ impl Upload {
         })
     }
 
+    /// Adds to the problem of a failed or skipped user that the line can still suspend. The node reports no status.
+    fn note_suspension(&self, user: &mut ExportedUser) {
+        if self.v1.is_none() && user.is_rejected() && user.line.suspension().is_some() {
+            for problem in &mut user.problems {
+                problem.message += "; an account from an earlier import may be suspended now";
+            }
+        }
+    }
+
     async fn import(
         &self,
         users: Vec<ExportedUser>,
@@ -287,6 +299,7 @@ impl Upload {
         for (line, mut user) in (1_u64..).zip(users) {
             let result = results.next_if(|result| result["line"] == line).unwrap_or(&Value::Null);
             if user.is_rejected() {
+                self.note_suspension(&mut user);
                 summary.add(user, None, Outcome::Failed)?;
                 continue;
             }
@@ -299,6 +312,7 @@ impl Upload {
             for error in elements(&result["errors"]) {
                 add_error(&mut user, outcome, error);
             }
+            self.note_suspension(&mut user);
             match &self.v1 {
                 Some(suspended) => {
                     suspended.complete(&mut user, &result["id"], outcome, self.allows_lost_factors)

@@ -1,0 +1,288 @@
+//! `janua users import`: repeated imports and suspensions.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
+
+use std::fs;
+
+use janua_tests::second_factors::App;
+use janua_tests::{Node, wait};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::import_command::{
+    ALLOW, codes, command_of_guide, get, import, import_content, result, user,
+};
+
+#[tokio::test]
+async fn an_allowed_loss_of_a_factor_suspends_only_users_whom_the_source_has_disabled() {
+    let node = Node::start().await;
+    command_of_guide(&node, "auth0").run().await.expect_success();
+    let done = command_of_guide(&node, "auth0").and(ALLOW).run().await;
+    assert_eq!(result(&done)["suspended"], 1);
+    let bo = user(&node, "bo").await;
+    assert_eq!([&bo["status"], &bo["requiredActions"][0]], ["active", "enroll_mfa"]);
+    let path = format!("/users/{}", bo["id"].as_str().unwrap());
+    node.manage(Method::PATCH, &path, json!({ "firstName": "Bo" })).await.expect_ok(200);
+    let blocked = json!({ "user_id": bo["formerId"], "email": bo["email"], "blocked": true, "multifactor": ["guardian"] });
+    import_content(&node, "auth0", blocked.to_string()).await;
+    assert_eq!(user(&node, "bo").await["status"], "suspended");
+}
+
+#[tokio::test]
+async fn a_repetition_follows_a_composite_role_that_has_changed_its_direction() {
+    let node = Node::start().await;
+    for (outer, inner) in [("b", "a"), ("a", "b")] {
+        let roles = json!({ "realm": [{ "name": outer, "composites": { "realm": [inner] } }] });
+        let realm = json!({ "realm": "shop", "users": [], "roles": roles }).to_string();
+        import_content(&node, "keycloak", &realm).await;
+        let group = async |name: &str| {
+            get(&node, &format!("/groups?search=realm:{name}")).await["groups"][0].take()
+        };
+        let (outer, inner) = (group(outer).await, group(inner).await);
+        assert_eq!(json!([outer["memberOf"], inner["memberOf"]]), json!([[inner["id"]], []]));
+    }
+}
+
+#[tokio::test]
+async fn a_repetition_removes_a_group_that_the_user_has_left_in_keycloak() {
+    let node = Node::start().await;
+    for (groups, count) in [(json!(["/admins"]), 1), (json!([]), 0)] {
+        let ada = json!({ "username": "ada", "email": "ada@example.com", "groups": groups });
+        let realm = json!({ "realm": "shop", "users": [ada] }).to_string();
+        import_content(&node, "keycloak", &realm).await;
+        assert_eq!(get(&node, "/groups").await["groups"][0]["memberCount"], count);
+    }
+}
+
+#[tokio::test]
+async fn files_that_show_no_factors_need_the_allowed_loss() {
+    let node = Node::start().await;
+    let file = node.directory().join("export");
+    let firebase = format!("2,2@example.com,true{}\n", ",".repeat(26));
+    for (source, content, better) in [
+        ("auth0", r#"{"_id":{"$oid":"1"},"email":"1@example.com"}"#, "bulk export"),
+        ("firebase", &firebase, "JSON"),
+        ("supabase", "id,email,encrypted_password\n3,3@example.com,\n", "pg_dump"),
+        (
+            "supabase",
+            "INSERT INTO auth.users (id, email) VALUES ('4', '4@example.com');",
+            "mfa_factors",
+        ),
+    ] {
+        fs::write(&file, content).unwrap();
+        let command = || import(&node, source, &file).and("--expect-users=1");
+        command().run().await.expect_failure(2, better);
+        assert_eq!(result(&command().and(ALLOW).run().await)["created"], 1);
+    }
+}
+
+#[tokio::test]
+async fn a_secret_that_is_supplied_by_the_guide_outlasts_the_next_import() {
+    let node = Node::start().await;
+    let secret = "NJQW45LBGBZWC3LQNRSTA43FMVSDAYTP";
+    command_of_guide(&node, "auth0").run().await.expect_success();
+    let line =
+        json!({ "externalId": "auth0|legacy-2", "email": "bo@example.com", "totpSecret": secret });
+    super::imports::import(&node, &[line]).await.expect_ok(200);
+    let again = result(&command_of_guide(&node, "auth0").run().await);
+    assert_eq!([&again["unchanged"], &again["suspended"]], [4, 1]);
+    assert_eq!(codes(&again), ["no_email"]);
+    let login = node.api.login("bo@example.com", "lantern-bo-42").await.expect_ok(200);
+    let code = App::with_secret(secret).code().await;
+    let body = json!({ "tempToken": login.data()["tempToken"], "method": "totp", "code": code });
+    node.api.post("/auth/login/mfa", body).await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_required_action_of_keycloak_suspends_unless_janua_asks_for_it() {
+    let node = Node::start().await;
+    let users = [("ada", "UPDATE_PASSWORD"), ("bob", "VERIFY_EMAIL"), ("cyd", "wait-for-approval")];
+    let users = users.map(|(name, action)| {
+        json!({ "username": name, "email": format!("{name}@example.com"), "enabled": true, "requiredActions": [action] })
+    });
+    let realm = json!({ "realm": "shop", "users": users }).to_string();
+    for (is_asked, count, status) in [(false, 2, "suspended"), (true, 1, "active")] {
+        node.configure(json!({ "requireVerifiedEmail": is_asked })).await;
+        assert_eq!(import_content(&node, "keycloak", &realm).await["suspended"], count);
+        assert_eq!(user(&node, "bob").await["status"], status);
+        assert_eq!(user(&node, "cyd").await["status"], "suspended");
+    }
+}
+
+#[tokio::test]
+async fn a_user_whom_the_command_rejects_is_still_suspended() {
+    let node = Node::start().await;
+    for (email, is_enabled, status) in
+        [("bob@example.com", true, "active"), ("ada@example.com", false, "suspended")]
+    {
+        let users = json!([
+            { "id": "1", "username": "ada", "email": "ada@example.com", "enabled": true },
+            { "id": "2", "username": "bob", "email": email, "enabled": is_enabled },
+        ]);
+        let file = node.directory().join("realm.json");
+        fs::write(&file, json!({ "realm": "shop", "users": users }).to_string()).unwrap();
+        let problems =
+            result(&import(&node, "keycloak", &file).run().await)["problems"].to_string();
+        assert_eq!(problems.contains("may be suspended"), !is_enabled, "{problems}");
+        assert_eq!(user(&node, "bob").await["status"], status);
+    }
+}
+
+#[tokio::test]
+async fn an_import_continues_one_of_data_version_1() {
+    let node = Node::with("cluster.max_data_version", 1).start().await;
+    let run = async |with_factor: &[&str]| {
+        let lines = ["released", "changed", "unchanged"].map(|name| {
+            let factors = Vec::from_iter(with_factor.contains(&name).then_some("guardian"));
+            json!({ "user_id": format!("email|{name}"), "email": format!("{name}@example.com"), "multifactor": factors })
+        });
+        import_content(&node, "auth0", json!(lines).to_string()).await["suspended"].take()
+    };
+    let path =
+        async |name: &str| format!("/users/{}", user(&node, name).await["id"].as_str().unwrap());
+    assert_eq!(run(&["released", "unchanged"]).await, 2);
+    node.manage(Method::POST, &(path("released").await + "/reactivate"), json!({}))
+        .await
+        .expect_ok(200);
+    node.manage(Method::PATCH, &path("changed").await, json!({ "firstName": "Bo" }))
+        .await
+        .expect_ok(200);
+    assert_eq!(run(&["released", "unchanged"]).await, 1);
+
+    raise_data_version(&node).await;
+    assert_eq!(run(&["released", "changed"]).await, 1);
+    assert_eq!(user(&node, "changed").await["status"], "suspended");
+}
+
+async fn raise_data_version(node: &Node) {
+    node.restart_with(&["--set", "cluster.max_data_version=2"]).await;
+    wait::until("the cluster has version 2", async || {
+        let status = node.operator(Method::GET, "/admin/cluster", None).await;
+        (status.data()["agreedVersion"] == 2).then_some(())
+    })
+    .await;
+}
+
+/// Sends a request of the backend about a user.
+async fn manage(node: &Node, method: Method, name: &str, suffix: &str, body: Value) {
+    let id = user(node, name).await["id"].take();
+    let path = format!("/users/{}{suffix}", id.as_str().unwrap());
+    node.manage(method, &path, body).await.expect_ok(200);
+}
+
+/// Imports users of Auth0 from an object with their further fields, by name.
+async fn import_auth0(node: &Node, mut users: Value) -> Value {
+    let mut lines = Vec::new();
+    for (name, fields) in users.as_object_mut().unwrap() {
+        fields["user_id"] = format!("email|{name}").into();
+        fields["email"] = format!("{name}@example.com").into();
+        lines.push(fields.to_string());
+    }
+    import_content(node, "auth0", lines.join("\n")).await
+}
+
+#[tokio::test]
+async fn an_import_at_data_version_1_names_the_accounts_that_stay_open() {
+    let node = Node::with("cluster.max_data_version", 1).start().await;
+    import_auth0(&node, json!({ "bo": {}, "cy": {} })).await;
+    manage(&node, Method::PATCH, "bo", "", json!({ "firstName": "Bo" })).await;
+    manage(&node, Method::POST, "cy", "/suspend", json!({})).await;
+    let result =
+        import_auth0(&node, json!({ "bo": { "multifactor": ["guardian"] }, "cy": {} })).await;
+    assert_eq!(result["suspended"], 1);
+    assert!(result["problems"][0].to_string().contains("not suspended"), "{result}");
+    assert!(result["notImported"].to_string().contains("max_data_version"), "{result}");
+}
+
+#[tokio::test]
+async fn an_import_after_the_upgrade_keeps_a_suspension_of_the_backend_and_reports_a_kept_hash() {
+    let node = Node::with("cluster.max_data_version", 1).start().await;
+    let run = async |salt: &str, is_banned: bool| {
+        let hash =
+            format!("pbkdf2_sha256$1000${salt}$Cvu+7RmZPIVusIaxgXR+IEFucuD3ftQOWPqJyGYG9do=");
+        let lines = ["bo", "cy"].map(|name| {
+            json!({ "id": name, "email": format!("{name}@example.com"), "passwordHash": hash, "suspended": is_banned })
+        });
+        let response = super::imports::import(&node, &lines).await.expect_ok(200);
+        response.data()["errors"].clone()
+    };
+    run("NaCl", true).await;
+    raise_data_version(&node).await;
+    manage(&node, Method::POST, "bo", "/suspend", json!({})).await;
+    assert_eq!(run("NaCl", false).await, json!([]));
+    assert_eq!(user(&node, "bo").await["status"], "suspended");
+    assert_eq!(user(&node, "cy").await["status"], "active");
+    let errors = run("NaBr", false).await;
+    assert_eq!(errors[0]["code"], "kept");
+    assert_eq!(errors[1], Value::Null);
+}
+
+#[tokio::test]
+async fn a_field_that_auth0_omits_is_empty_if_another_user_has_it() {
+    let node = Node::start().await;
+    let (ban, factor) = (json!({ "blocked": true }), json!({ "multifactor": ["guardian"] }));
+    for (users, suspended) in [
+        (json!({ "ada": factor, "bo": factor, "cy": ban, "di": ban }), 4),
+        (json!({ "ada": {}, "bo": {}, "cy": ban, "di": ban }), 4),
+        (json!({ "ada": {}, "bo": factor, "cy": {}, "di": ban }), 2),
+    ] {
+        assert_eq!(import_auth0(&node, users).await["suspended"], suspended);
+    }
+}
+
+#[tokio::test]
+async fn a_file_of_auth0_ends_only_the_suspensions_that_it_shows() {
+    let node = Node::start().await;
+    let (ban, factor) = (json!({ "blocked": true }), json!({ "multifactor": ["guardian"] }));
+    import_auth0(&node, json!({ "bo": factor, "cy": ban })).await;
+    import_auth0(&node, json!({ "bo": {}, "cy": {} })).await;
+    let (complete, partial) = (node.directory().join("complete"), node.directory().join("export"));
+    let ada = json!({ "user_id": "email|ada", "email": "ada@example.com", "blocked": false, "multifactor": [] });
+    fs::write(&complete, ada.to_string()).unwrap();
+    let both = result(&import(&node, "auth0", &complete).and(&partial).run().await);
+    assert_eq!(both["suspended"], 2);
+    assert_eq!(both["notImported"].to_string().matches("in file 2").count(), 2, "{both}");
+
+    import_auth0(&node, json!({ "bo": { "blocked": false }, "cy": { "blocked": false } })).await;
+    assert_eq!(user(&node, "bo").await["status"], "suspended");
+    assert_eq!(user(&node, "cy").await["status"], "active");
+}
+
+#[tokio::test]
+async fn the_last_required_action_ends_with_that_of_keycloak() {
+    let node = Node::start().await;
+    for (actions, expected) in
+        [(json!(["CONFIGURE_TOTP"]), json!(["enroll_mfa"])), (json!([]), json!([]))]
+    {
+        let ada = json!({ "username": "ada", "email": "ada@example.com", "enabled": true, "requiredActions": actions });
+        let realm = json!({ "realm": "shop", "users": [ada] });
+        import_content(&node, "keycloak", realm.to_string()).await;
+        assert_eq!(user(&node, "ada").await["requiredActions"], expected);
+    }
+}
+
+/// `IMPORTED_USERS=100000` runs it at full size.
+#[tokio::test]
+async fn a_repetition_completes_an_import_that_was_killed() {
+    let users = std::env::var("IMPORTED_USERS").map_or(3000, |users| users.parse().unwrap());
+    let node = Node::start().await;
+    let file = node.directory().join("users");
+    let line = |id| {
+        format!(
+            "{}\n",
+            json!({ "user_id": format!("github|{id}"), "email": format!("{id}@example.com") })
+        )
+    };
+    fs::write(&file, (0..users).map(line).collect::<String>()).unwrap();
+    let count = async || get(&node, "/users?limit=1").await["totalCount"].as_u64().unwrap();
+    let running = import(&node, "auth0", &file).start(node.directory());
+    wait::until("the import has begun", async || (count().await > 0).then_some(())).await;
+    node.kill_9();
+    drop(running);
+    node.restart().await;
+    let repeated = result(&import(&node, "auth0", &file).run().await.expect_success());
+    let [created, unchanged] =
+        ["created", "unchanged"].map(|name| repeated[name].as_u64().unwrap());
+    assert!(created > 0 && unchanged > 0, "{repeated}");
+    assert_eq!((created + unchanged, count().await), (users, users));
+}
