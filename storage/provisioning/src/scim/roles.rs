@@ -19,6 +19,8 @@ const GROUP_READS: usize = 16;
 pub(super) struct GroupRoles {
     /// The `roleMapping` of the enabled connections.
     mapped: Vec<(String, RoleId)>,
+    /// The groups in the `roleMapping` of the disabled connections.
+    disabled: Vec<String>,
     /// The custom roles, the system roles, and the keys and then the names of the tenant roles.
     named: Vec<RoleName>,
     /// The data version of the entry.
@@ -68,8 +70,11 @@ impl GroupRoles {
         let system = SystemRole::ALL.into_iter().flat_map(|role| {
             [role.name(), role.title()].map(|name| RoleName::new(name, RoleId::System(role)))
         });
-        let connections = view.enabled_connections(organization)?;
-        let mapped = connections.iter().flat_map(|connection| &connection.role_mapping);
+        let (enabled, disabled): (Vec<_>, Vec<_>) =
+            view.connections_of(organization)?.into_iter().partition(|one| one.is_enabled);
+        let disabled = disabled.iter().flat_map(|connection| &connection.role_mapping);
+        let disabled = disabled.map(|(group, _)| normalize(group)).collect();
+        let mapped = enabled.iter().flat_map(|connection| &connection.role_mapping);
         let mapped = mapped.map(|(group, role)| (normalize(group), *role)).collect();
         let roles = view.list::<TenantRole>(())?;
         let keys = roles.iter().map(|role| RoleName {
@@ -82,7 +87,7 @@ impl GroupRoles {
             ..RoleName::new(&role.name, role.id())
         });
         let named = custom.chain(system).chain(keys).chain(names).collect();
-        Ok(Self { mapped, named, version: context.version()? })
+        Ok(Self { mapped, disabled, named, version: context.version()? })
     }
 
     /// The `role` and the `named_role` of a group. A mapping of its name or `externalId` comes before the role with its
@@ -94,8 +99,16 @@ impl GroupRoles {
         before: Option<&Group>,
     ) -> (Option<RoleId>, Option<RoleId>) {
         let (name, id) = (normalize(name), indexed.group_external_id().map(normalize));
-        let mapped = self.mapped.iter().find(|(key, _)| *key == name || Some(key) == id.as_ref());
+        let is_key = |key: &String| *key == name || Some(key) == id.as_ref();
+        let mapped = self.mapped.iter().find(|(key, _)| is_key(key));
         let named = self.find_by_name(&name, before);
+        // Disabling a connection must not give a mapped group the role with its name.
+        let is_withheld = self.version >= 2
+            && before.is_some_and(|group| group.role != named)
+            && self.disabled.iter().any(is_key);
+        if is_withheld && mapped.is_none() {
+            return (None, named);
+        }
         let role = mapped.map(|(_, role)| *role).or(named).filter(|role| *role != RoleId::OWNER);
         (role, named.filter(|_| self.version >= 2))
     }

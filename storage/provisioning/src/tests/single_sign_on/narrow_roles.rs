@@ -279,3 +279,73 @@ fn a_disabled_connection_only_lowers_the_role_of_a_newcomer() {
         assert_eq!(roles_of(&world, number), [role]);
     }
 }
+
+fn omit_claim(world: &mut World) {
+    world.role_after_login(Account { lacks_groups_claim: true, ..alice(&[]) });
+}
+
+#[test]
+fn unknown_groups_promote_nobody() {
+    let disable: fn(&mut World) = |world| set_enabled(world, false);
+    let omit: fn(&mut World) = omit_claim;
+    for (route, hide) in [(0, disable), (1, disable), (1, omit)] {
+        let set_membership = ROUTES[route];
+        let (mut world, manager, _) = with_roles();
+        let reader = create(&mut world, "reader", "content:read");
+        for (mapped, meanwhile) in
+            [(reader, reader), (VIEWER, VIEWER), (manager, VIEWER), (ADMIN, MEMBER)]
+        {
+            world.map(&[("IT", mapped)]);
+            set_membership(&mut world, true);
+            for _ in 0..2 {
+                hide(&mut world);
+                assert_eq!(roles_of(&world, 5), [meanwhile], "route {route}, {mapped:?}");
+            }
+            set_enabled(&mut world, true);
+            set_membership(&mut world, true);
+            assert_eq!(roles_of(&world, 5), [mapped]);
+            set_membership(&mut world, false);
+            assert_eq!(roles_of(&world, 5), [MEMBER]);
+        }
+    }
+}
+
+#[test]
+fn a_demotion_overrules_hidden_groups_and_no_later_one() {
+    let disable: fn(&mut World) = |world| set_enabled(world, false);
+    let omit: fn(&mut World) = omit_claim;
+    for (set_membership, hide) in [(ROUTES[0], disable), (ROUTES[1], disable), (ROUTES[1], omit)] {
+        for (was_in_group, role) in [(true, VIEWER), (false, ADMIN)] {
+            let mut world = World::with_mapping(&[("IT", ADMIN)]);
+            set_membership(&mut world, true);
+            set_membership(&mut world, was_in_group);
+            hide(&mut world);
+            world.set_by_hand(VIEWER);
+            set_enabled(&mut world, true);
+            set_membership(&mut world, true);
+            assert_eq!(roles_of(&world, 5), [role]);
+        }
+    }
+}
+
+#[test]
+fn no_mapping_and_no_incomplete_list_reveals_a_hidden_group() {
+    let mut world = World::with_mapping(&[("IT", ADMIN)]);
+    world.role_after_login(alice(&["IT"]));
+    omit_claim(&mut world);
+    world.map(&[("IT", ADMIN), ("guests", VIEWER)]);
+    let partial = Account { has_more_groups: true, ..alice(&[]) };
+    assert_eq!(world.role_after_login(partial), Some(MEMBER));
+}
+
+#[test]
+fn a_mapped_group_receives_the_role_with_its_name_only_after_the_deletion_of_the_connection() {
+    let mut world = World::with_mapping(&[("admin", VIEWER)]);
+    world.push_group("admin", true);
+    set_enabled(&mut world, false);
+    world.push_group("admin", true);
+    assert_eq!(roles_of(&world, 5), [VIEWER]);
+    world.set_up(1, DeleteConnection { id: connection(1) });
+    while world.run_jobs() > 0 {}
+    assert_eq!(roles_of(&world, 5), [ADMIN]);
+}

@@ -8,7 +8,7 @@ use super::{Group, GroupId, Scope, roles};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::job::Job;
-use crate::identity::organizations::{Member, Organization, RoleSources};
+use crate::identity::organizations::{Member, Organization};
 use crate::identity::single_sign_on;
 
 /// The number of groups or members that are read at once.
@@ -88,7 +88,14 @@ impl Remapping {
         mut after: Option<UserId>,
     ) -> Result<Position, ApplyError> {
         let (organization, scope) = (self.organization, Scope::Organization(self.organization));
-        let connections = context.view().enabled_connections(organization)?;
+        // Data version 1 treats a disabled connection like a deleted one.
+        let connections = if context.version()? < 2 {
+            context.view().enabled_connections(organization)?
+        } else {
+            context.view().connections_of(organization)?
+        };
+        let disabled =
+            Vec::from_iter(connections.iter().filter(|one| !one.is_enabled).map(|one| one.id));
         let default = roles::default_role(context, scope)?;
         let key = after.map(|user| (organization, user));
         let members = context.view().list_after::<Member>(organization, key, CHUNK)?;
@@ -100,11 +107,9 @@ impl Remapping {
                 break;
             }
             context.reads += member.sources.logins.len();
-            let sources = RoleSources {
-                logins: single_sign_on::remap(context, &connections, &member)?,
-                ..roles::role_sources(context, &member)?
-            };
-            member.set_group_roles(context, sources, default)?;
+            let mut sources = roles::role_sources(context, &member)?;
+            sources.logins = single_sign_on::remap(context, &connections, &member, &sources.scim)?;
+            member.hide_groups(context, sources, &disabled, default)?;
             after = Some(member.user);
         }
         Ok(Position::Members(after))

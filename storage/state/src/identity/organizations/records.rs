@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::SecretHash;
@@ -239,6 +240,12 @@ pub struct LoginGroup {
     pub connection: ConnectionId,
     pub name: String,
     pub role: RoleId,
+    /// True if the group gives no role, because the member's groups are unknown. A demotion still overrules its role.
+    #[serde(with = "Since::<2>")]
+    pub is_hidden: bool,
+    /// True if the entry stands for SCIM groups while its connection is disabled. It has no name.
+    #[serde(with = "Since::<2>")]
+    pub is_of_directory: bool,
 }
 
 /// Origin of a membership, as far as a proof of the address concerns it. Append-only.

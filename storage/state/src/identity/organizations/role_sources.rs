@@ -14,13 +14,16 @@ use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::roles::{RoleId, SystemRole};
 
+/// The number of reads for which the comparison of two roles counts.
+const COMPARISON_READS: usize = 16;
+
 impl RoleSources {
     /// The roles of all groups, also of those that do not count.
     fn of_groups(&self) -> impl Iterator<Item = RoleId> {
         self.scim.iter().copied().chain(self.logins.iter().map(|group| group.role))
     }
 
-    /// The overruled roles that no group gives at present, as while a connection is disabled. Data version 1 has none.
+    /// The overruled roles that no group gives at present, as after a change of a mapping. Data version 1 has none.
     pub(super) fn dormant(&self) -> BTreeSet<RoleId> {
         let given = BTreeSet::from_iter(self.of_groups());
         self.overruled.iter().copied().filter(|role| !given.contains(role)).collect()
@@ -34,10 +37,10 @@ impl RoleSources {
         self.overruled.retain(|role| !(dormant.contains(role) && left.contains(role)));
     }
 
-    /// The role of the first group of each connection.
+    /// The role of the first group of each connection that is not hidden.
     fn of_logins(&self) -> impl Iterator<Item = RoleId> {
         let logins = self.logins.chunk_by(|one, next| one.connection == next.connection);
-        logins.filter_map(|groups| Some(groups.first()?.role))
+        logins.filter_map(|groups| Some(groups.iter().find(|group| !group.is_hidden)?.role))
     }
 
     /// The roles of groups that compete for the main role. A custom role of a SCIM group replaces only the default role.
@@ -96,7 +99,7 @@ impl Member {
         Self { role, further_roles, sources, ..self.clone() }
     }
 
-    /// The same member with a main role that is set by hand. It overrules all other roles that groups give now.
+    /// The same member with a main role that is set by hand. It overrules all other roles of groups, also hidden ones.
     pub(crate) fn with_main_role(&self, role: RoleId, version: u16) -> Self {
         let mut sources = self.sources.clone();
         (sources.by_hand, sources.invitation) = (Some(role), None);
@@ -131,27 +134,45 @@ impl Member {
         self.with_fallback(Some(self.role), sources)
     }
 
-    /// Removes the roles of a connection's groups, after a login without the claim.
+    /// Stores the sources, and hides the groups of connections that are disabled, or whose login lacks the claim.
     ///
-    /// Invariant: this ends no demotion. If the default role would be a promotion, `viewer` replaces it.
-    pub(crate) fn drop_login_groups(
+    /// Invariant: unknown groups end no demotion, and cause no promotion. If the next role would be one, a main role
+    /// that grants no more stays. Any other role ends, and `viewer` replaces the default role.
+    pub(crate) fn hide_groups(
         &self,
         context: &mut ApplyContext<'_, '_>,
-        connection: ConnectionId,
-        default: RoleId,
+        sources: RoleSources,
+        connections: &[ConnectionId],
+        mut default: Option<RoleId>,
     ) -> Result<(), ApplyError> {
-        let is_promotion = !self.has_at_least(&context.view(), default)?;
-        let mut sources = self.sources.clone();
-        sources.logins.retain(|group| {
-            group.connection != connection
-                || self.sources.overruled.contains(&group.role)
-                || (is_promotion && group.role == RoleId::VIEWER)
-        });
-        self.set_group_roles(
-            context,
-            sources,
-            Some(if is_promotion { RoleId::VIEWER } else { default }),
-        )
+        let hide_except = |kept: Option<RoleId>| {
+            let mut changed = sources.clone();
+            for group in &mut changed.logins {
+                group.is_hidden |=
+                    connections.contains(&group.connection) && Some(group.role) != kept;
+            }
+            changed
+        };
+        let mut hidden = hide_except(None);
+        if hidden != sources {
+            context.reads += COMPARISON_READS;
+            let view = context.view();
+            let next = RoleSources { default: default.or(hidden.default), ..hidden.clone() };
+            let next = self.with_sources(next).role;
+            if !self.with_only(self.role).has_at_least(&view, next)? {
+                if self.with_only(next).has_permissions_of(&view, self.role)? {
+                    hidden = hide_except(Some(self.role));
+                } else {
+                    default = Some(RoleId::VIEWER);
+                }
+            }
+        }
+        self.set_group_roles(context, hidden, default)
+    }
+
+    /// An active member who has only this role.
+    fn with_only(&self, role: RoleId) -> Self {
+        Self::new(self.organization, self.user, role, self.joined)
     }
 
     /// True if a role is no promotion for the member. Custom roles have no order, so their permissions decide.
@@ -159,10 +180,13 @@ impl Member {
         if self.role.is_system() && rank(self.role) >= rank(role) {
             return Ok(true);
         }
+        self.has_permissions_of(view, role)
+    }
+
+    fn has_permissions_of(&self, view: &View<'_>, role: RoleId) -> Result<bool, StorageError> {
         let known = view.known_permissions()?;
-        let holder = Self::new(self.organization, self.user, role, self.joined);
         let held = BTreeSet::from_iter(view.grants(self)?.expand(&known));
-        let given = BTreeSet::from_iter(view.grants(&holder)?.expand(&known));
+        let given = BTreeSet::from_iter(view.grants(&self.with_only(role))?.expand(&known));
         Ok(given.is_subset(&held))
     }
 

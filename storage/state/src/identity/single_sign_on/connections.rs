@@ -82,7 +82,12 @@ impl Connection {
         if before.as_ref().is_some_and(|before| before.is_enabled) != self.is_enabled {
             ProviderEnd::switch(context, &self.id.to_string(), self.is_enabled)?;
         }
-        if before.as_ref().map_or(&[][..], Self::active_mapping) != self.active_mapping() {
+        // Members keep the groups of a disabled connection only while it has a mapping.
+        let is_cleared = self.role_mapping.is_empty()
+            && before.as_ref().is_some_and(|before| !before.role_mapping.is_empty());
+        if before.as_ref().map_or(&[][..], Self::active_mapping) != self.active_mapping()
+            || (is_cleared && context.version()? >= 2)
+        {
             Remapping::start(context, self.organization)?;
         }
         let known = before.as_ref().and_then(Self::metadata);
@@ -293,7 +298,9 @@ impl Command for DeleteConnection {
         let connection = find(context, self.id)?;
         connection.delete(context)?;
         ProviderEnd::switch(context, &self.id.to_string(), false)?;
-        if !connection.active_mapping().is_empty() {
+        // From data version 2, members keep the groups of a disabled connection.
+        if !connection.role_mapping.is_empty() && (connection.is_enabled || context.version()? >= 2)
+        {
             Remapping::start(context, connection.organization)?;
         }
         TestLogin::forget(context, &connection)?;

@@ -29,17 +29,29 @@ pub(crate) fn enabled_connection(
 }
 
 /// The groups of a member's logins, with the roles that these connections map to them now.
+///
+/// A disabled connection keeps its groups. It also takes over the roles of its mapping that `scim` no longer has.
 pub(crate) fn remap(
     context: &ApplyContext<'_, '_>,
     connections: &[Connection],
     member: &Member,
+    scim: &[RoleId],
 ) -> Result<Vec<LoginGroup>, StorageError> {
-    let mut groups = Vec::new();
+    let mut groups: Vec<LoginGroup> = Vec::new();
     for login in member.sources.logins.chunk_by(|one, next| one.connection == next.connection) {
         let id = login.first().map(|group| group.connection);
-        if let Some(connection) = connections.iter().find(|one| Some(one.id) == id) {
-            let has_group = |name: &String| login.iter().any(|group| group.name == *name);
-            groups.extend(connection.mapped_groups(context, has_group)?);
+        match connections.iter().find(|one| Some(one.id) == id) {
+            Some(one) if one.is_enabled => groups.extend(one.merge_groups(context, &[], login)?),
+            Some(one) if !one.role_mapping.is_empty() => groups.extend_from_slice(login),
+            _ => {}
+        }
+    }
+    for &role in member.sources.scim.iter().filter(|role| !scim.contains(role)) {
+        let maps_role = |one: &Connection| one.role_mapping.iter().any(|entry| entry.1 == role);
+        if let Some(disabled) = connections.iter().find(|one| !one.is_enabled && maps_role(one)) {
+            groups.retain(|group| !(group.is_of_directory && group.role == role));
+            groups.push(LoginGroup { is_of_directory: true, ..disabled.group("", role) });
+            groups.sort_by_key(|group| group.connection);
         }
     }
     Ok(groups)
@@ -68,9 +80,36 @@ impl Connection {
         for (name, mapped) in self.role_mapping.iter().filter(|(name, _)| has_group(name)) {
             let role = context.view().role_or_viewer(self.organization, *mapped)?;
             let list = if role == *mapped { &mut groups } else { &mut deleted };
-            list.push(LoginGroup { connection: self.id, name: name.clone(), role });
+            list.push(self.group(name, role));
         }
         Ok(if groups.is_empty() && context.version()? >= 2 { deleted } else { groups })
+    }
+
+    fn group(&self, name: &str, role: RoleId) -> LoginGroup {
+        LoginGroup {
+            connection: self.id,
+            name: name.into(),
+            role,
+            is_hidden: false,
+            is_of_directory: false,
+        }
+    }
+
+    /// The mapped groups among the reported ones and those of an earlier login. Only a report reveals a hidden group.
+    fn merge_groups(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        reported: &[String],
+        earlier: &[LoginGroup],
+    ) -> Result<Vec<LoginGroup>, StorageError> {
+        let find = |name: &str| earlier.iter().find(|one| !one.is_of_directory && one.name == name);
+        let mut groups = self.mapped_groups(context, |name| {
+            reported.contains(name) || find(name.as_str()).is_some()
+        })?;
+        for group in groups.iter_mut().filter(|group| !reported.contains(&group.name)) {
+            group.is_hidden = find(group.name.as_str()).is_some_and(|one| one.is_hidden);
+        }
+        Ok(groups)
     }
 
     /// The default role; `viewer` if it was deleted.
@@ -109,14 +148,12 @@ impl Connection {
     ) -> Result<RoleSources, StorageError> {
         let last: Vec<_> =
             sources.logins.extract_if(.., |group| group.connection == self.id).collect();
-        let has_group = |name: &String| {
-            account.groups.contains(name)
-                || (account.has_more_groups && last.iter().any(|group| group.name == *name))
-        };
-        sources.logins.extend(self.mapped_groups(context, has_group)?);
+        let earlier: &[LoginGroup] = if account.has_more_groups { &last } else { &[] };
+        sources.logins.extend(self.merge_groups(context, &account.groups, earlier)?);
         sources.logins.sort_by_key(|group| group.connection);
         // An account lists only mapped groups, so the absence of another one proves nothing.
         let is_mapped = |name: &String| self.role_mapping.iter().any(|(mapped, _)| mapped == name);
+        let has_group = |name: &String| account.has_more_groups || account.groups.contains(name);
         let left = last.iter().filter(|group| is_mapped(&group.name) && !has_group(&group.name));
         sources.end_overruling(&Vec::from_iter(left.map(|group| group.role)));
         Ok(sources)
@@ -147,7 +184,12 @@ impl Connection {
                 return Ok(());
             }
             if account.lacks_groups_claim && !account.has_more_groups {
-                return member.drop_login_groups(context, self.id, default);
+                return member.hide_groups(
+                    context,
+                    member.sources.clone(),
+                    &[self.id],
+                    Some(default),
+                );
             }
             let sources = self.sources_after(context, member.sources.clone(), account)?;
             return member.set_group_roles(context, sources, Some(default));
