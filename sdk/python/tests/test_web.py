@@ -3,6 +3,7 @@
 import asyncio
 import secrets
 import time
+import zlib
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Annotated, Any
@@ -320,16 +321,19 @@ def test_a_late_switch_undoes_no_logout_even_with_a_refresh(monkeypatch: pytest.
     assert auth.authenticate(RequestHead("GET", "/", "", {"cookie": late})).user is None
 
 
-def test_an_outage_extends_no_right_to_another_address(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("is_member", [True, False])
+def test_an_outage_extends_no_right_to_another_address(is_member: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     (user, headers), now = signed_in(), time.time
     options: AuthOptions = {**OPTIONS, "max_retries": 0}
     auth, office = WebAuth(**options), RequestHead("GET", "/", "", {"cookie": headers["Cookie"]}, "10.1.2.3")
-    SERVER.organizations.create(name="Acme", owner_id=user)
+    if is_member:
+        SERVER.organizations.create(name="Acme", owner_id=user)
     cookie = updated(headers["Cookie"], auth.authenticate(office).prepare_response({}))
     office = replace(office, headers={"cookie": cookie})
     monkeypatch.setattr(httpx.HTTPTransport, "handle_request", lambda *_: httpx.Response(503))
     monkeypatch.setattr(time, "time", lambda: now() + 60)
-    assert auth.authenticate(office).organization
+    visitor = auth.authenticate(office)
+    assert visitor.user and bool(visitor.organization) == is_member
     assert auth.authenticate(replace(office, client_address="10.2.2.3")).error
 
 
@@ -453,6 +457,30 @@ def test_a_rejected_key_admits_nobody_and_loses_no_session(caplog: pytest.LogCap
     assert status_of(wrong, "POST", "logout") == 503
     assert status_of(right, "POST", "logout") == 303
     assert WebAuth(**OPTIONS).authenticate(kept).user is None
+
+
+def test_a_rejected_key_is_not_reported_as_an_invalid_access_key(caplog: pytest.LogCaptureFixture) -> None:
+    key = "jak_1_" + "a" * 43
+    request = RequestHead("GET", "/", "", {"authorization": f"Bearer {key}{zlib.crc32(key.encode()):08x}"})
+    for api_key, status in ((API_KEY, 401), (f"jsk_{secrets.token_hex(32)}", 503)):
+        options: AuthOptions = {**OPTIONS, "api_key": api_key}
+        reply = WebAuth(**options).authenticate(request).guard("content:write")
+        assert reply and reply.status == status
+    assert "JANUA_APP_KEY" in caplog.text
+
+
+def test_only_the_last_cookies_of_a_request_count() -> None:
+    user, headers = signed_in()
+    forged = "".join(f"__Host-janua-app.session-{number}=AA; " for number in range(400))
+    visitor = WebAuth(**OPTIONS).authenticate(RequestHead("GET", "/", "", {"cookie": forged + headers["Cookie"]}))
+    assert visitor.user and visitor.user.id == user
+    assert len(visitor.prepare_response({})) <= 16
+
+
+def test_a_login_deletes_an_unreadable_logout() -> None:
+    cookie = "__Host-janua-app.logout-12345678=AA"
+    reply = WebAuth(**OPTIONS).handle(RequestHead("GET", "/auth/login", "", {"cookie": cookie}))
+    assert reply and reply.status == 303 and cookie not in updated(cookie, reply.cookies)
 
 
 def test_a_guard_tells_a_user_without_an_organization_to_choose_one() -> None:

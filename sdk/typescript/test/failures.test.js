@@ -1,8 +1,9 @@
-/** The middleware with a rejected key and with hanging nodes. */
+/** The middleware with a rejected key, unreadable cookies and hanging nodes. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import test, { after } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { crc32 } from 'node:zlib';
 
 import { createAuth } from '@janua/sdk/server';
 import { startTrial } from '@janua/sdk/testing';
@@ -37,6 +38,34 @@ test('a rejected key admits nobody and loses no session', async (context) => {
   assert.equal(await post('/auth/logout'), 303);
   deploy();
   assert.equal(await statusOf('/', kept), 401);
+});
+
+test('a rejected key is not reported as an invalid access key', async (context) => {
+  const log = context.mock.method(console, 'error', () => {});
+  const key = `jak_1_${'a'.repeat(43)}`;
+  const headers = { Authorization: `Bearer ${key}${crc32(key).toString(16).padStart(8, '0')}` };
+  deploy();
+  assert.equal(await statusOf('/', headers), 401);
+  deploy({ apiKey: `jsk_${'0'.repeat(64)}` });
+  assert.equal(await statusOf('/', headers), 503);
+  assert.match(log.mock.calls[0].arguments[0], /JANUA_APP_KEY/);
+});
+
+test('only the last cookies of a request count', async () => {
+  deploy({ cookieName: 'app' });
+  const forged = Array.from({ length: 400 }, (_, number) => `app.session-${number}=AA; `).join('');
+  const Cookie = forged + (await trial.signIn({ role: 'owner' })).headers.Cookie;
+  const response = await handler(new Request(trial.appUrl, { headers: { Cookie } }));
+  assert.equal(response.status, 200);
+  assert.ok(response.headers.getSetCookie().length <= 16);
+});
+
+test('a login deletes an unreadable logout', async () => {
+  deploy({ cookieName: 'app' });
+  const headers = { Cookie: 'app.logout-12345678=AA' };
+  const response = await handler(new Request(`${trial.appUrl}/auth/login`, { headers }));
+  assert.equal(response.status, 303);
+  assert.match(response.headers.getSetCookie().join(), /logout-12345678=;/);
 });
 
 test('a guard tells a user without an organization to choose one', async () => {

@@ -4,6 +4,9 @@ import type { Settings } from './settings.js';
 /** Name of the cookie with the result of the last check. */
 export const RIGHTS = 'rights';
 
+/** Cookies that count in one request. Each costs a decryption, even a forged one. Browsers send the newest last. */
+const MAX_COOKIES = 16;
+
 /** Cookies of version 0.2.0 that one response deletes. More could exceed a proxy's limit for headers. */
 const MAX_LEGACY_DELETIONS = 8;
 
@@ -31,9 +34,10 @@ export class Cookies {
     this.#rightsCipher = new Cipher(secrets, `${context} ${client.tenantId} ${apiKey}`);
     for (const pair of header?.split(';') ?? []) {
       // Only spaces are removed: other white space before `__Host-` evades the browser's rule for that prefix.
-      const [, name, value] = pair.match(/^ *([\w.-]+)=([\w.-]*) *$/) ?? [];
+      const [, name, value] = pair.match(/^ *([\w.-]+)=([\w.-]+) *$/) ?? [];
       if (name?.startsWith(this.#prefix)) this.#values.set(name.slice(this.#prefix.length), value!);
     }
+    for (const name of this.names('').slice(0, -MAX_COOKIES)) this.#values.delete(name);
     const legacyNames = this.names('').filter((name) => /\.\d$/.test(name));
     for (const name of legacyNames.slice(0, MAX_LEGACY_DELETIONS)) this.delete(name);
   }

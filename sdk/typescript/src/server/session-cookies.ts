@@ -113,7 +113,9 @@ export async function startLogouts(cookies: Cookies): Promise<void> {
   deleteSessions(cookies);
 }
 
-export function readLogouts(cookies: Cookies): Promise<Credentials[]> {
+/** Returns the credentials of started logouts. It deletes unreadable ones, which would take the room of the rights. */
+export async function readLogouts(cookies: Cookies): Promise<Credentials[]> {
+  for (const name of cookies.names(LOGOUT)) if (!(await cookies.get(name))) cookies.delete(name);
   return readCredentials(cookies, LOGOUT);
 }
 

@@ -207,8 +207,13 @@ export class Sessions {
 
   /** Returns an access key if it is valid. */
   async verifyKey(key: string, caller: Caller) {
-    const result = await this.server.accessKeys.verify({ key, ipAddress: caller.ipAddress }, optionsOf(caller));
-    return result.valid ? result : undefined;
+    try {
+      const result = await this.server.accessKeys.verify({ key, ipAddress: caller.ipAddress }, optionsOf(caller));
+      return result.valid ? result : undefined;
+    } catch (error) {
+      await this.ruleOutWrongKey(error, caller);
+      throw error;
+    }
   }
 
   /** Joins a running call that is younger than `maxAge`. With an open breaker, that call could wait too long. */

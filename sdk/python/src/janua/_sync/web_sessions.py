@@ -109,7 +109,11 @@ class WebSessions:
 
     def verify_access_key(self, key: str, address: str | None) -> ValidAccessKey | None:
         """Returns `None` for an invalid key."""
-        return self.server_for(address).access_keys.verify(key=key, ip_address=address)
+        try:
+            return self.server_for(address).access_keys.verify(key=key, ip_address=address)
+        except APIError as error:
+            self._rule_out_wrong_key(error)
+            raise
 
     def start(self, code: str, code_verifier: str, address: str | None) -> CookieSession:
         """Exchanges the code of a login."""
@@ -262,7 +266,7 @@ class WebSessions:
         """
         now = time.time()
         is_recent = now - rights.checked_at < self._settings.check_interval
-        return now < rights.expires_at and (rights.address == address or rights.organization is None or is_recent)
+        return now < rights.expires_at and (rights.address == address or is_recent)
 
     def _postpone_check(self, session: CookieSession, rights: Rights, *, is_early: bool = False) -> CookieSession:
         return self._store(session, rights.model_copy(update={"attempted_at": time.time(), "is_early": is_early}))

@@ -20,6 +20,8 @@ M = TypeVar("M", bound=Model)
 
 SALT_BYTES = 16
 NONCE = bytes(12)
+MAX_COOKIES = 16
+"""Cookies that count in one request. Each costs a decryption, even a forged one. Browsers send the newest last."""
 RIGHTS = "rights"
 """Name of the cookie with the result of the last check."""
 
@@ -49,11 +51,12 @@ class Cookies:
         self._prefix = f"{'__Host-' if self._is_secure else ''}{settings.cookie_name}."
         # Only spaces are removed: other white space before `__Host-` evades the browser's rule for that prefix.
         pairs = (pair.strip(" ").partition("=") for pair in header.split(";"))
-        self._received = {
-            name.removeprefix(self._prefix): value
+        own = [
+            (name.removeprefix(self._prefix), value)
             for name, _, value in pairs
             if name.startswith(self._prefix) and re.fullmatch(r"[\w.-]+", name, re.ASCII)
-        }
+        ]
+        self._received = dict(own[-MAX_COOKIES:])
         self._values = dict(self._received)
         """The encrypted values that the browser has after the response."""
 

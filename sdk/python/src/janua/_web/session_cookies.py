@@ -44,9 +44,9 @@ class SessionCookies:
 
     def read(self) -> CookieSession | None:
         """Returns the session of the newest login. It deletes the cookies that this session does not use."""
-        cookies = self._cookies
+        cookies, newest = self._cookies, self._credentials(REFRESH)
         for choice in sorted(cookies.get_all(Choice, SESSION), key=lambda one: -one.signed_in_at):
-            credentials = self._credentials(REFRESH).get(choice.session_id)
+            credentials = newest.get(choice.session_id)
             if credentials is None or cookies.names(_name_of(LOGOUT, choice)):
                 continue
             firsts = [] if choice.organization_id else cookies.get_all(FirstOrganization, _name_of(FIRST, choice))
@@ -77,6 +77,10 @@ class SessionCookies:
         self.update(None)
 
     def read_logouts(self) -> list[Credentials]:
+        """Returns the credentials of started logouts. It deletes unreadable ones, which take the room of the rights."""
+        for name in self._cookies.names(LOGOUT):
+            if self._cookies.get(name, Credentials) is None:
+                self._cookies.delete(name)
         return self._cookies.get_all(Credentials, LOGOUT)
 
     def delete_logout(self, credentials: Credentials) -> None:
