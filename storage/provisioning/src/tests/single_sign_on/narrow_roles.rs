@@ -129,8 +129,9 @@ fn a_deleted_default_role_gives_viewer() {
         assert_eq!(roles_of(&world, number), [VIEWER], "user {number}");
     }
     world.set_up(1, create_link());
-    let changed = world.act_in(SetupLink::holder(SETUP), 1, new_issuer()).expect("a change");
-    assert_eq!(changed.default_role, VIEWER);
+    world.act_in(SetupLink::holder(SETUP), 1, new_issuer()).expect("a change");
+    world.set_up(1, creation(9, "erin"));
+    assert_eq!(roles_of(&world, 9), [VIEWER]);
 }
 
 #[test]

@@ -129,9 +129,11 @@ impl Connection {
         context: &ApplyContext<'_, '_>,
     ) -> Result<(), StorageError> {
         self.role_mapping.clear();
-        if context.version()? >= 2 {
-            self.default_role =
-                context.view().role_or_viewer(self.organization, self.default_role)?;
+        // From data version 2, a deleted role gives `viewer`.
+        if context.version()? >= 2
+            && !context.view().has_role(self.organization, self.default_role)?
+        {
+            return Ok(());
         }
         let definitions = context.view().definitions()?;
         let of_members = Grants::of_role(SystemRole::Member, &definitions);
