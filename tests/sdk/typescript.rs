@@ -32,6 +32,14 @@ async fn the_example_applications_pass_their_tests() {
     pass_with_node(command("npm", &["run", "test:applications"])).await;
 }
 
+/// One table against Express, Next.js, FastAPI and Django. It limits durations, so it runs alone.
+#[tokio::test]
+#[ignore = "needs Node.js and Python"]
+async fn each_framework_passes_the_situations_of_production() {
+    require(Requirement::Pip);
+    pass_with_node(command("node", &["--test", "test/frameworks/situations.test.js"])).await;
+}
+
 #[tokio::test]
 #[ignore = "needs Node.js"]
 async fn the_typescript_sdk_loses_no_call_when_a_node_is_killed() {
