@@ -31,7 +31,10 @@ impl Lines {
 
     /// Waits for a line that contains `part`. The program logs without waiting for its output.
     pub async fn wait_for(&self, part: &str) {
-        wait::until(part, async || self.text().contains(part).then_some(())).await;
+        let found =
+            wait::within(Duration::MAX, part, async || self.text().contains(part).then_some(()));
+        let result = tokio::time::timeout(wait::TIMEOUT, found).await;
+        assert!(result.is_ok(), "still waiting for {part:?} in:\n{}", self.text());
     }
 
     /// Returns the first JSON line with this `event`.
