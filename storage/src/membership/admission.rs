@@ -106,7 +106,10 @@ impl Inner {
                     problem.unwrap_or_else(|| format!("{rejection:?}")),
                 );
             }
-            Err(undecided) => return ControlResponse::Unavailable(undecided.to_string()),
+            Err(undecided) => {
+                let problem = format!("its cluster has no quorum, or is overloaded: {undecided}");
+                return ControlResponse::Unavailable(problem);
+            }
         };
         tracing::info!(node = node.id, name, "adding a node to the cluster");
         let (cluster, shards) = {
