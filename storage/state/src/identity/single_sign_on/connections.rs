@@ -8,7 +8,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
 use serde::{Deserialize, Serialize};
 
-use super::records::MAX_CONNECTIONS;
+use super::records::{FailingConnection, MAX_CONNECTIONS};
 use super::{
     CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, Connection, ConnectionChanges,
     ConnectionOwner, OidcSettings, Protocol, TestLogin, saml,
@@ -66,6 +66,7 @@ impl Connection {
             trusts_mfa: false,
             is_enabled: false,
             created,
+            fault: None,
         }
     }
 
@@ -90,6 +91,11 @@ impl Connection {
         {
             Remapping::start(context, self.organization)?;
         }
+        if self.is_failing() {
+            context.put::<FailingConnection>(self.id, &FailingConnection(self.id))?;
+        } else if before.as_ref().is_some_and(Self::is_failing) {
+            context.delete::<FailingConnection>(self.id);
+        }
         let known = before.as_ref().and_then(Self::metadata);
         saml::update_timers(context, self.id, known, self.metadata())?;
         context.put::<Self>((self.organization, self.id), self)
@@ -102,6 +108,9 @@ impl Connection {
     pub(super) fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.delete::<Self>((self.organization, self.id));
         context.delete::<ConnectionOwner>(self.id);
+        if self.is_failing() {
+            context.delete::<FailingConnection>(self.id);
+        }
         saml::update_timers(context, self.id, self.metadata(), None)
     }
 

@@ -38,6 +38,7 @@ pub const CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<Connection>(),
         RecordType::of::<ConnectionOwner>(),
+        RecordType::of::<records::FailingConnection>(),
         RecordType::of::<Domain>(),
         RecordType::of::<DomainOwner>(),
         RecordType::of::<TestLogin>(),

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
@@ -44,6 +45,9 @@ pub struct Connection {
     pub is_enabled: bool,
     /// Time of creation.
     pub created: Timestamp,
+    /// The last failure that the connection itself has caused, until a login succeeds. No stranger can set it.
+    #[serde(with = "Since::<2>")]
+    pub fault: Option<Failure>,
 }
 
 impl Record for Connection {
@@ -104,6 +108,11 @@ impl Connection {
         !self.issuer().is_empty() && self.oidc().is_none_or(|oidc| !oidc.client_id.is_empty())
     }
 
+    /// True if the connection is enabled, and has a fault.
+    pub fn is_failing(&self) -> bool {
+        self.is_enabled && self.fault.is_some()
+    }
+
     /// The claim or attribute with the groups, unless the usual ones apply.
     pub(super) fn groups_source(&self) -> Option<&str> {
         match &self.protocol {
@@ -119,6 +128,16 @@ pub struct ConnectionOwner(pub OrganizationId);
 
 impl Record for ConnectionOwner {
     const KIND: u16 = 54;
+    const BOUND: Bound = Bound::Per("Connection");
+    type Key<'a> = ConnectionId;
+}
+
+/// Index of the failing connections of a tenant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailingConnection(pub ConnectionId);
+
+impl Record for FailingConnection {
+    const KIND: u16 = 310;
     const BOUND: Bound = Bound::Per("Connection");
     type Key<'a> = ConnectionId;
 }
@@ -338,6 +357,12 @@ impl View<'_> {
     /// The connections with which members can sign in.
     pub fn enabled_connections(&self, id: OrganizationId) -> Result<Vec<Connection>, StorageError> {
         Ok(self.connections_of(id)?.into_iter().filter(|one| one.is_enabled).collect())
+    }
+
+    /// At most `max` failing connections of the tenant. The `fault` of each one has the cause.
+    pub fn failing_connections(&self, max: usize) -> Result<Vec<Connection>, StorageError> {
+        let index = self.list_after::<FailingConnection>((), None, max)?;
+        index.iter().filter_map(|entry| self.connection(entry.0).transpose()).collect()
     }
 
     /// Adds the organization to the connection of a login, if it has one. The connection must still exist.
