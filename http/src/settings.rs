@@ -47,6 +47,8 @@ pub struct Settings {
     pub local_token: Option<SecretHash>,
     /// Advice on the settings that this node lacks for production.
     pub advice: Vec<String>,
+    /// Advice that applies only if the cluster has further nodes.
+    pub member_advice: Option<String>,
 }
 
 impl Default for Settings {
@@ -69,6 +71,7 @@ impl Default for Settings {
             has_sample_figures: false,
             local_token: None,
             advice: Vec::new(),
+            member_advice: None,
         }
     }
 }

@@ -96,12 +96,25 @@ impl Builder {
         self
     }
 
+    /// Allows the next start to create a cluster, as `janua cluster init` does. A node needs this unless its public URL
+    /// and its cluster port are on loopback.
+    ///
+    /// Call it from a setup command of your application. At a regular start, it would replace a lost disk by an empty cluster.
+    ///
+    /// # Errors
+    ///
+    /// The configuration is invalid, or the data directory has data or cannot be written.
+    pub fn init_cluster(&self) -> Result<(), Error> {
+        serve::permission::grant(&self.load()?.node.data_dir)
+    }
+
     /// Starts the node in the current runtime. With an empty data directory, it creates a cluster, or waits until it
     /// has joined the one in `cluster.join`. Dropping the future ends that wait, or shuts the node down.
     ///
     /// # Errors
     ///
     /// The configuration is invalid, a port or the data directory cannot be used, or the cluster rejects the node.
+    /// An empty data directory is an error if it needs [`init_cluster`](Self::init_cluster).
     ///
     /// # Panics
     ///

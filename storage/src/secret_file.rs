@@ -21,8 +21,10 @@ pub struct SecretFile {
 pub const CLUSTER_KEY: SecretFile = SecretFile { name: "cluster.key" };
 /// The secret that the members of the cluster share, if it was generated.
 pub const CLUSTER_SECRET: SecretFile = SecretFile { name: "cluster.secret" };
+/// The keys with which a new cluster writes its backups, from `janua init` until the first start.
+pub const BACKUP_RECIPIENT: SecretFile = SecretFile { name: "backup.recipient" };
 /// All secret files of a data directory.
-pub const ALL: [SecretFile; 2] = [CLUSTER_KEY, CLUSTER_SECRET];
+pub const ALL: [SecretFile; 3] = [CLUSTER_KEY, CLUSTER_SECRET, BACKUP_RECIPIENT];
 
 /// The keys that wrap the secret files of a data directory.
 #[derive(Debug, Clone, Default)]

@@ -9,6 +9,7 @@ mod durability;
 mod enumeration;
 mod fixtures;
 mod idempotency;
+mod lost_machine;
 mod offline;
 mod one_file;
 mod operators;

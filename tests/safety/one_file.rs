@@ -16,32 +16,32 @@ use serde_json::{Value, json};
 use tempfile::tempdir;
 
 /// A user other than root.
-const USER: u32 = 54321;
+pub const USER: u32 = 54321;
 
-fn janua(directory: &Path, line: &str) -> Janua {
+pub fn janua(directory: &Path, line: &str) -> Janua {
     Janua::command(line.split_whitespace()).within(directory)
 }
 
-async fn succeed(directory: &Path, line: &str) -> Done {
+pub async fn succeed(directory: &Path, line: &str) -> Done {
     janua(directory, line).run().await.expect_success()
 }
 
-async fn settings(directory: &Path) -> Value {
+pub async fn settings(directory: &Path) -> Value {
     succeed(directory, "config check --json").await.json()["settings"].take()
 }
 
-/// Writes the file of a node with free ports.
-async fn init(directory: &Path, flags: &str) {
+/// Writes the file of a node with free ports, and returns the output.
+pub async fn init(directory: &Path, flags: &str) -> String {
     let line = format!(
         "init id.example.com --behind-proxy --set http.listen=127.0.0.1:0 --set cluster.shards=2 \
          --set cluster.listen=127.0.0.1:{} {flags}",
         free_port()
     );
-    succeed(directory, &line).await;
+    succeed(directory, &line).await.stdout
 }
 
 /// Starts a node, and returns it with its event `listening`.
-async fn serve(directory: &Path, flags: &str) -> (Process, Value) {
+pub async fn serve(directory: &Path, flags: &str) -> (Process, Value) {
     let mut node = janua(directory, &format!("serve --json {flags}")).start(directory);
     let listening = node.wait_for_event("listening").await;
     (node, listening)
@@ -147,8 +147,12 @@ async fn one_invitation_adds_two_nodes_with_the_settings_of_the_cluster() {
     let invited = succeed(first, "cluster invite").await;
     assert!(invited.stderr.contains("secrets") && invited.stderr.contains("cluster.listen"));
     let key = |home: &Path| fs::read(home.join("janua.key")).unwrap();
+    succeed(homes[1].path(), invited.stdout.strip_prefix("janua ").unwrap()).await;
+    fs::write(first.join("invitation"), &invited.stdout).unwrap();
+    let piped = janua(homes[2].path(), "init --join -").reading(&first.join("invitation"));
+    piped.run().await.expect_success();
     for home in &homes[1..] {
-        succeed(home.path(), invited.stdout.strip_prefix("janua ").unwrap()).await;
+        assert!(!home.path().join("data/create-cluster").exists());
         assert_ne!(key(home.path()), key(first));
         assert_eq!(settings(home.path()).await["tokens"], settings(first).await["tokens"]);
         nodes.push(serve(home.path(), "").await);
@@ -157,7 +161,11 @@ async fn one_invitation_adds_two_nodes_with_the_settings_of_the_cluster() {
         let status = janua(homes[2].path(), "cluster status --json").run().await.json();
         (status["toleratedFailures"] == 1 && status["balanced"] == true).then_some(status)
     });
-    assert!(!status.await["advice"].to_string().contains("failure"));
+    let advice = status.await["advice"].to_string();
+    assert!(!advice.contains("failure") && !advice.contains("cluster.join"), "{advice}");
+    for of_first in [invited.stderr, janua(first, "cluster status").run().await.stdout] {
+        assert!(of_first.contains("advice: node-1 cannot be replaced"), "{of_first}");
+    }
     // At least two of these requests are forwarded.
     for (number, home) in homes.iter().enumerate() {
         succeed(home.path(), &format!("group create group-{number}")).await;
@@ -269,7 +277,8 @@ fn init_replaces_only_the_untouched_example_of_the_package() {
     chown(&file, None, Some(USER)).unwrap();
     chown(&home, Some(USER), Some(USER)).unwrap();
     let script = format!(
-        "mount --bind lib /var/lib; mount --bind etc /etc; $0 init a.example; \
+        "mount -t tmpfs none /run; mount --bind lib /var/lib; mount --bind etc /etc; $0 init a.example --backup /var/lib/backups; \
+         grep ReadWritePaths=-/var/lib/backups /etc/systemd/system/janua.service.d/backup.conf; \
          setpriv --reuid {USER} --regid {USER} --clear-groups cat /etc/janua/janua.toml /etc/janua/janua.key; \
          ! $0 init b.example"
     );

@@ -78,6 +78,7 @@ impl TestNode {
             .set("limits.authentication", 0)
             .set("passwords.memory_kib", 64)
             .set("outbound.allow_private_addresses", true);
+        builder.init_cluster().unwrap();
         let node = builder.start().await.unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let api = Api::new(&format!("http://{}", listener.local_addr().unwrap()));

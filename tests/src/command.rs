@@ -54,6 +54,12 @@ impl Janua {
         self
     }
 
+    /// Takes standard input from a file.
+    pub fn reading(mut self, file: &Path) -> Self {
+        self.0.stdin(std::fs::File::open(file).expect("a file"));
+        self
+    }
+
     /// Redirects standard output into a new file.
     pub fn writing_to(mut self, file: &Path) -> Self {
         self.0.stdout(std::fs::File::create(file).expect("a file"));

@@ -47,7 +47,10 @@ impl Setup {
     }
 
     /// Starts the node, and does not wait.
-    pub fn start_unobserved(self) -> Node {
+    pub fn start_unobserved(mut self) -> Node {
+        if self.needs_permission() {
+            self = self.creates_cluster();
+        }
         let log = Lines::default();
         let process = self.run_with(&[], log.clone());
         let api = Api { base: Arc::default(), http: client(), tenant: None };

@@ -164,7 +164,14 @@ impl Setup {
         self
     }
 
-    /// Allows the node to create a cluster although its cluster port is not on loopback.
+    /// True for the first node of a cluster with a public domain.
+    pub(crate) fn needs_permission(&self) -> bool {
+        self.setting("http.public_url").is_some_and(|url| !url.contains("localhost"))
+            && self.setting("cluster.join").is_none_or(str::is_empty)
+            && !self.data_dir().join("format").exists()
+    }
+
+    /// Allows the node to create a cluster although it is not on loopback.
     pub fn creates_cluster(self) -> Self {
         let mut init = Command::new(program::janua());
         init.args(["cluster", "init", "--data-dir"]).arg(self.data_dir());

@@ -371,6 +371,17 @@ pub fn advice(config: &Config) -> Vec<String> {
     all.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.into()).collect()
 }
 
+/// Returns advice for one of several nodes, if it cannot join the others again with an empty disk.
+pub fn member_advice(config: &Config) -> Option<String> {
+    (config.cluster.join.is_empty() || config.cluster.secret.is_none()).then(|| {
+        format!(
+            "{} cannot be replaced with its configuration: list the other nodes in its cluster.join, \
+             and set its cluster.secret, which `janua cluster secret` prints",
+            config.node.name
+        )
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,6 +1,7 @@
 //! Checks of the files that the configuration names, before a node starts.
 
 use std::fs;
+use std::io::ErrorKind;
 use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
 
@@ -85,5 +86,11 @@ fn is_pipe(file: &Path) -> bool {
 }
 
 fn read(file: &Path) -> Result<Vec<u8>, String> {
-    fs::read(file).map_err(|error| format!("{} cannot be read: {error}", file.display()))
+    fs::read(file).map_err(|error| {
+        let problem = format!("{} cannot be read: {error}", file.display());
+        if error.kind() != ErrorKind::PermissionDenied {
+            return problem;
+        }
+        format!("{problem}; the node runs as user {}", rustix::process::geteuid().as_raw())
+    })
 }

@@ -130,11 +130,12 @@ impl Layers {
         self.entries.get(key).is_some_and(|entry| entry.value.as_str() != Some(""))
     }
 
-    /// Returns the values above the defaults. The `AWS_` variables belong to the machine, and are omitted.
-    pub fn given(&self) -> Table {
+    /// Returns the values above the defaults, with or without those of `AWS_` variables.
+    pub fn given(&self, includes_aws: bool) -> Table {
         let is_aws =
             |source: &Source| matches!(source, Source::Variable(name) if name.starts_with("AWS_"));
-        let entries = self.entries.iter().filter(|(_, entry)| !is_aws(&entry.source));
+        let entries =
+            self.entries.iter().filter(|(_, entry)| includes_aws || !is_aws(&entry.source));
         let values = entries.map(|(key, Entry { value, .. })| {
             (key.clone(), self.for_file(key, value).unwrap_or_else(|| value.clone()))
         });

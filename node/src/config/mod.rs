@@ -25,7 +25,7 @@ use janua_state::identity::tenants::Algorithm;
 use janua_state::space::MAX_QUOTA;
 use serde::Serialize;
 
-pub use self::check::{advice, warnings};
+pub use self::check::{advice, member_advice, warnings};
 use self::layers::Layers;
 use self::memory::CacheBytes;
 pub use self::oauth::{MailOauth, OauthProvider};
@@ -350,10 +350,15 @@ pub enum Input {
 impl Input {
     /// Returns the variables of this process that begin with `JANUA_` or `AWS_`.
     pub fn environment() -> Self {
+        Self::variables(&["JANUA_", "AWS_"])
+    }
+
+    /// Returns the variables of this process that begin with one of the prefixes.
+    pub fn variables(prefixes: &[&str]) -> Self {
         let variables = std::env::vars_os().filter_map(|(name, value)| {
             Some((name.into_string().ok()?, value.into_string().ok()?))
         });
-        let is_read = |name: &str| name.starts_with("JANUA_") || name.starts_with("AWS_");
+        let is_read = |name: &str| prefixes.iter().any(|prefix| name.starts_with(*prefix));
         Self::Variables(variables.filter(|(name, _)| is_read(name)).collect())
     }
 }
@@ -370,15 +375,28 @@ pub fn load(inputs: &[Input]) -> Result<Config, Vec<Problem>> {
 }
 
 /// Loads the configuration, and also returns the given values by their dotted keys, with absolute paths.
-pub fn load_given(inputs: &[Input]) -> Result<(Config, toml::Table), Vec<Problem>> {
+/// Those of `AWS_` variables belong to the machine, and need `includes_aws`.
+pub fn load_given(
+    inputs: &[Input],
+    includes_aws: bool,
+) -> Result<(Config, toml::Table), Vec<Problem>> {
     let (config, layers) = read(inputs);
-    let given = layers.given();
+    let given = layers.given(includes_aws);
     Ok((into_result(config, layers)?, given))
 }
 
 /// Loads the configuration of a node that starts, and also checks the files that it names.
 pub fn load_to_serve(inputs: &[Input]) -> Result<Config, Vec<Problem>> {
+    load_to_serve_after(inputs, |_| {})
+}
+
+/// Loads the configuration like [`load_to_serve`], and calls `prepare` before the check of the files.
+pub fn load_to_serve_after(
+    inputs: &[Input],
+    prepare: impl FnOnce(&Config),
+) -> Result<Config, Vec<Problem>> {
     let (config, mut layers) = read(inputs);
+    prepare(&config);
     files::check(&config, &mut layers);
     into_result(config, layers)
 }

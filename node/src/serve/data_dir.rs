@@ -1,7 +1,6 @@
 //! The files in a data directory that the node shares with the commands of the program.
 
-use std::fs::{self, DirBuilder};
-use std::io;
+use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
@@ -11,8 +10,8 @@ use janua_storage::secret_file::{self, WrappingKeys};
 
 use crate::error::{Error, failed};
 
-/// File that allows the node to create a cluster.
-pub const PERMISSION: &str = "create-cluster";
+/// File that makes repeated join requests idempotent.
+pub const JOIN_TICKET: &str = "join.ticket";
 /// Temporary subdirectory of a data directory that is not complete yet.
 pub const INCOMPLETE: &str = ".unfinished";
 /// Subdirectory that keeps the files that a recovery has replaced.
@@ -33,18 +32,9 @@ pub fn make_private(directory: &Path) -> Result<(), Error> {
     })
 }
 
-/// Checks whether the node may create a cluster.
-pub(super) fn is_permitted(directory: &Path) -> bool {
-    directory.join(PERMISSION).exists()
-}
-
-/// Removes the permission, once the node is a member of a cluster.
-pub(super) fn end_permission(directory: &Path) {
-    if let Err(error) = fs::remove_file(directory.join(PERMISSION))
-        && error.kind() != io::ErrorKind::NotFound
-    {
-        tracing::warn!(%error, "the permission to create a cluster was not removed");
-    }
+/// Checks whether the directory has files of a cluster, even incomplete ones.
+pub fn has_data(directory: &Path) -> bool {
+    ["format", "node", "log", "state", INCOMPLETE].iter().any(|name| directory.join(name).exists())
 }
 
 /// Returns the clusters from which the one in this directory was recovered.

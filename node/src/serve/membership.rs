@@ -26,13 +26,12 @@ use tokio::time::timeout;
 use zeroize::Zeroizing;
 
 use super::ports::Port;
-use super::{data_dir, rejoin, wiring};
+use super::{data_dir, permission, rejoin, wiring};
 use crate::config::Config;
 use crate::error::{Error, failed};
 
 /// Error if neither the configuration nor the data directory contains a secret.
 pub const NO_SECRET: &str = "cluster.secret is neither configured nor in the data directory";
-const TICKET: &str = "join.ticket";
 /// Time in which the members of an earlier cluster connect to a node that they miss.
 const SEARCH: Duration = Duration::from_millis(400);
 
@@ -134,7 +133,7 @@ impl ClusterPort {
                 secrets: &secrets,
                 run: process.run,
                 now: &|| self.clock.system_time(),
-                rank: &|| data_dir::is_permitted(directory).then_some(process.run),
+                rank: &|| permission::is_granted(directory).then_some(process.run),
             };
             node_identity = self.join(config, wrapping, &members, &lobby, replace, clock).await?;
         }
@@ -150,21 +149,24 @@ impl ClusterPort {
 
     /// Checks that a node without data and without `cluster.join` may create a cluster.
     ///
-    /// Decision: without an explicit step, a node creates a cluster only if its cluster port is on
+    /// Decision: without an explicit step, a node creates a cluster only if its public URL and cluster port are on
     /// loopback. Elsewhere an empty directory is more often a lost disk than a new cluster. On loopback
     /// a short wait shows whether members of an earlier cluster look for this node. Without a
     /// configured secret the node does not wait, so that the first start of a trial is immediate.
     async fn check_founding(&self, config: &Config, run: u64) -> Result<(), Error> {
         let directory = config.node.data_dir.display();
-        if data_dir::is_permitted(&config.node.data_dir) {
+        // A replacement never wants a new cluster, although `janua init` has permitted one.
+        if permission::is_granted(&config.node.data_dir) && !self.replace {
             return Ok(());
         }
-        if !config.cluster.listen.ip().is_loopback() {
+        let is_local =
+            config.http.public_url.is_loopback() && config.cluster.listen.ip().is_loopback();
+        if !is_local && !data_dir::is_trial(&config.node.data_dir) {
             return Err(failed(format!(
-                "data directory {directory} is empty. If this node has lost its data, start it with \
-                 --replace and with the address of another member in cluster.join; it receives a copy \
-                 of the data. To create a new cluster, run `janua cluster init` with the same settings \
-                 once"
+                "data directory {directory} is empty. If this node has lost its data, run \
+                 `janua restore` with a backup. If other nodes still run, start it instead with \
+                 --replace, cluster.secret, and their addresses in cluster.join. To create a new \
+                 cluster, run `janua cluster init` with the same settings once"
             )));
         }
         let Some(secret) = wiring::secret(config.cluster.secret.as_ref()) else { return Ok(()) };
@@ -239,7 +241,7 @@ impl ClusterPort {
         node_identity.write(directory).map_err(|error| unusable(directory, &error))?;
         rejoin::finish(directory);
         // The ticket is no longer needed, and harmless if it remains.
-        drop(fs::remove_file(directory.join(TICKET)));
+        drop(fs::remove_file(directory.join(data_dir::JOIN_TICKET)));
         tracing::info!(node = node_identity.node, "joined the cluster");
         Ok(Some(node_identity))
     }
@@ -247,7 +249,7 @@ impl ClusterPort {
 
 /// Returns the ticket that makes repeated join requests idempotent.
 fn ticket(directory: &Path, clock: &SharedClock) -> Result<SecretHash, Error> {
-    let path = directory.join(TICKET);
+    let path = directory.join(data_dir::JOIN_TICKET);
     let known = fs::read_to_string(&path).ok().filter(|known| known.len() == 64);
     let text = known.unwrap_or_else(|| hex(&clock.random::<32>()));
     write_durably(&RealDisk, &path, text.as_bytes())

@@ -6,6 +6,7 @@ mod gauges;
 pub mod local_access;
 pub mod membership;
 mod monitoring;
+pub mod permission;
 pub mod ports;
 mod rejoin;
 mod running;
@@ -17,8 +18,10 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use janua_actors::cluster::backup::ClusterBackups;
 use janua_actors::cluster::bootstrap::{Bootstrap, ClusterSecrets, cluster_exists};
 use janua_actors::gateway::MemberLinks;
+use janua_actors::request::context::Context;
 use janua_actors::runtime::Runtime;
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
@@ -231,6 +234,29 @@ impl Storage {
         Ok((runtime.await.map_err(failed)?, key))
     }
 
+    /// Creates the cluster unless it exists, and sets the recovery key from `janua init`.
+    async fn create_cluster(
+        &self,
+        config: &Config,
+        runtime: &Runtime,
+    ) -> Result<Option<ClusterSecrets>, Error> {
+        let recipient = permission::read_recipient(&config.node.data_dir, &self.wrapping)?;
+        let bootstrap = Bootstrap {
+            publishable_key: wiring::secret(config.bootstrap.publishable_key.as_ref()),
+            secret_key: wiring::secret(config.bootstrap.secret_key.as_ref()),
+            operator_token: wiring::secret(config.bootstrap.operator_token.as_ref()),
+        };
+        let keys = runtime.create_cluster(bootstrap).await.map_err(failed)?;
+        if let Some(recipient) = recipient {
+            let backups = ClusterBackups::of(runtime.node());
+            backups
+                .set_recovery_key(&Context::system(), &recipient, false)
+                .await
+                .map_err(failed)?;
+        }
+        Ok(keys)
+    }
+
     /// Creates the cluster if necessary, and connects to its other nodes. Returns the keys of a new cluster.
     async fn enter_cluster(
         &self,
@@ -242,13 +268,7 @@ impl Storage {
     ) -> Result<Option<ClusterSecrets>, Error> {
         let (directory, shards) = (&config.node.data_dir, &self.shards);
         let founds = self.identity.is_none();
-        let bootstrap = Bootstrap {
-            publishable_key: wiring::secret(config.bootstrap.publishable_key.as_ref()),
-            secret_key: wiring::secret(config.bootstrap.secret_key.as_ref()),
-            operator_token: wiring::secret(config.bootstrap.operator_token.as_ref()),
-        };
-        let keys =
-            if founds { runtime.create_cluster(bootstrap).await.map_err(failed)? } else { None };
+        let keys = if founds { self.create_cluster(config, runtime).await? } else { None };
         let about = NodeOptions {
             name: config.node.name.clone(),
             zone: config.node.zone.clone(),
@@ -268,7 +288,9 @@ impl Storage {
         let stamp: TimeAndSeed = Arc::new(move || (clock.now(), clock.random()));
         let membership = Membership::start(shards.clone(), about, key, stamp);
         let membership = membership.map_err(membership::unable)?;
-        data_dir::end_permission(directory);
+        if let Err(error) = permission::discard(directory) {
+            tracing::warn!(%error, "the permission to create a cluster was not removed");
+        }
         let Some(membership) = membership else { return Ok(keys) };
         if let Some(links) = MemberLinks::of(shards, membership.known()) {
             runtime.connect(links).await.map_err(failed)?;

@@ -25,6 +25,18 @@ async fn an_invalid_configuration_names_each_key_and_its_source() {
 }
 
 #[tokio::test]
+async fn a_public_node_creates_a_cluster_only_after_a_single_step() {
+    let directory = tempfile::tempdir().unwrap();
+    let builder = builder(directory.path());
+    let Err(error) = builder.clone().start().await else { panic!("it starts") };
+    assert!(error.to_string().contains("janua cluster init"), "{error}");
+    builder.init_cluster().unwrap();
+    let node = wait::until("it starts", async || builder.clone().start().await.ok()).await;
+    node.shutdown().await.unwrap();
+    assert!(builder.init_cluster().is_err(), "the step cannot be part of each start");
+}
+
+#[tokio::test]
 async fn a_node_starts_again_after_its_shutdown() {
     let address = free_address();
     let first = Application::with(|builder| builder.set("cluster.listen", &address)).await;
@@ -54,6 +66,7 @@ async fn a_node_starts_again_after_its_shutdown() {
 async fn a_dropped_node_releases_its_listener_and_its_directory() {
     let directory = tempfile::tempdir().unwrap();
     let listening = builder(directory.path()).set("http.listen", free_address()).listen(true);
+    listening.init_cluster().unwrap();
     let node = listening.clone().start().await.unwrap();
     Api::new(&format!("http://{}", node.http_address())).get("/health/live").await.expect_http(200);
     drop(node);
@@ -64,6 +77,7 @@ async fn a_dropped_node_releases_its_listener_and_its_directory() {
 #[tokio::test]
 async fn a_start_can_be_cancelled_at_any_time() {
     let directory = tempfile::tempdir().unwrap();
+    builder(directory.path()).init_cluster().unwrap();
     let mut limit = Duration::ZERO;
     let node = wait::until("a start completes", async || {
         limit = limit * 2 + Duration::from_millis(1);

@@ -14,6 +14,7 @@ use std::path::Path;
 use axum::Router;
 use axum::extract::ConnectInfo;
 use http::{HeaderMap, HeaderName};
+use janua::serve::data_dir::has_data;
 use janua::{Builder, Node};
 use janua_tests::Response;
 use janua_tests::node::Api;
@@ -58,8 +59,12 @@ impl Application {
     }
 
     async fn in_directory(directory: TempDir, change: impl FnOnce(Builder) -> Builder) -> Self {
+        let builder = change(builder(directory.path()));
+        if builder.load().unwrap().cluster.join.is_empty() && !has_data(directory.path()) {
+            builder.init_cluster().unwrap();
+        }
         // In a task, because applications need a future that is `Send`.
-        let starting = Handle::current().spawn(change(builder(directory.path())).start());
+        let starting = Handle::current().spawn(builder.start());
         let node = starting.await.unwrap().unwrap();
         let janua = node.service::<ConnectInfo<SocketAddr>>();
         let router = Router::new().nest_service("/auth", janua.clone());

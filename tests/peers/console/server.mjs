@@ -1,7 +1,7 @@
 /** Nodes under test. `JANUA_PROGRAM` names the program; the default is the debug build. */
 
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -94,6 +94,9 @@ export class Node {
       ...(isShipped ? {} : TEST_SETTINGS),
       ...settings,
     };
+    if (!node.settings['cluster.join'] && new URL(node.settings['http.public_url']).hostname !== 'localhost') {
+      execFileSync(PROGRAM, ['cluster', 'init'], { cwd: node.directory, env: {} });
+    }
     process.on('exit', () => {
       node.#process.kill('SIGKILL');
       rmSync(node.directory, { recursive: true, maxRetries: 5 });

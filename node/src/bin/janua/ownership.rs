@@ -24,6 +24,16 @@ pub fn become_owner(directory: &Path) -> Result<(), Failure> {
     })
 }
 
+/// Runs `work` as the owner of a data directory, in a thread of its own. The caller keeps its user.
+pub fn as_owner<T: Send>(
+    directory: &Path,
+    work: impl FnOnce() -> Result<T, Failure> + Send,
+) -> Result<T, Failure> {
+    let work = move || become_owner(directory).and_then(|()| work());
+    let ended = std::thread::scope(|scope| scope.spawn(work).join());
+    ended.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
+
 /// Returns an entry of the user to which [`become_owner`] changes, if it changes the user.
 pub fn next_user(directory: &Path) -> Result<Option<Metadata>, Failure> {
     if !rustix::process::geteuid().is_root() {

@@ -23,7 +23,7 @@ const OWN_KEYS: [&str; 6] = [
 /// Prints the command, whose argument contains the settings of this node.
 pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
     let (config, mut given) =
-        config::load_given(&settings.inputs()?).map_err(Failure::Configuration)?;
+        config::load_given(&settings.inputs()?, false).map_err(Failure::Configuration)?;
     let (cluster, listen) = (&config.cluster, config.cluster.listen);
     let mut members = vec![cluster.advertise.clone().unwrap_or_else(|| listen.to_string())];
     members.extend(cluster.join.iter().cloned());
@@ -38,13 +38,22 @@ pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
              Set it to this machine's private address, restart the node, and invite again."
         ));
     }
-    print_error("Run this command on the next machine. It contains secrets: keep it private.");
+    if let Some(advice) = config::member_advice(&config) {
+        print_error(&format!("advice: {advice}"));
+    }
+    print_error(
+        "Run this command on the next machine; with sudo, if it has the package. It contains secrets: keep it private.\n\
+         `janua init --join -` reads it from standard input, which keeps it out of the shell's history.",
+    );
     let command = format!("janua init --join {text}");
     let object = json!({ "event": "clusterInvite", "command": command });
     print_result(as_json, &object, &format!("{command}\n"))
 }
 
-/// Returns the settings in the argument of that command.
+/// Returns the settings in that command, or in its argument alone.
 pub fn parse(text: &str) -> Option<Table> {
-    serde_json::from_slice(&BASE64_URL_SAFE_NO_PAD.decode(text.trim()).ok()?).ok()
+    serde_json::from_slice(
+        &BASE64_URL_SAFE_NO_PAD.decode(text.split_whitespace().next_back()?).ok()?,
+    )
+    .ok()
 }

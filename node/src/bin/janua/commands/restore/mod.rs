@@ -11,15 +11,18 @@ use std::path::Path;
 
 use clap::Args;
 use janua::config::Config;
-use janua::serve::data_dir::{INCOMPLETE, make_private};
-use janua::serve::wiring;
+use janua::serve::data_dir::{INCOMPLETE, JOIN_TICKET, make_private};
+use janua::serve::{permission, wiring};
+use janua_actors::cluster::backup::ClusterBackups;
+use janua_actors::request::context::Context;
+use janua_actors::runtime::Runtime;
 use janua_base::encryption::Key;
 use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
-use janua_engine::Options;
 use janua_engine::backup::archive::ClusterHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::recovery::RecoveredShard;
+use janua_engine::{Options, is_in_use};
 use janua_identity::tenants::{ForkReport, Tenants};
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::identity::tenants::Cause;
@@ -144,22 +147,25 @@ fn lost_tenants(
     Ok(inventories(&unpacked.shards).map_err(failed)?.lost())
 }
 
+/// Checks that a directory has only the files of a new volume, of `janua init` and of a start without a cluster.
 fn ensure_empty(directory: &Path) -> Result<(), Failure> {
-    let unusable = |error| failed(format!("{} cannot be used: {error}", directory.display()));
-    match fs::read_dir(directory) {
-        // The root directory of a new volume contains `lost+found`.
-        Ok(mut entries) => match entries
-            .find(|entry| entry.as_ref().is_ok_and(|entry| entry.file_name() != "lost+found"))
-        {
-            None => Ok(()),
-            Some(_) => Err(failed(format!(
-                "{} is not empty: restore into an empty directory",
-                directory.display()
-            ))),
-        },
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
-        Err(error) => Err(unusable(error)),
+    let shown = directory.display();
+    let unusable = |error: std::io::Error| failed(format!("{shown} cannot be used: {error}"));
+    let entries = match fs::read_dir(directory) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
+        entries => entries.map_err(unusable)?,
+    };
+    let mut ignored = permission::files(directory).to_vec();
+    ignored.extend(["lost+found", "lock", JOIN_TICKET].map(|name| directory.join(name)));
+    for entry in entries {
+        if !ignored.contains(&entry.map_err(unusable)?.path()) {
+            return Err(failed(format!("{shown} is not empty: restore into an empty directory")));
+        }
     }
+    if directory.join("lock").exists() && is_in_use(directory) {
+        return Err(failed(format!("{shown} is in use: stop its node")));
+    }
+    Ok(())
 }
 
 async fn restore(
@@ -173,6 +179,7 @@ async fn restore(
     let directory = &config.node.data_dir;
     let unfinished = directory.join(INCOMPLETE);
     make_private(directory)?;
+    permission::discard(directory)?;
     make_private(&unfinished)?;
     let options = Options {
         data_dir: unfinished.clone(),
@@ -181,22 +188,35 @@ async fn restore(
     };
     let reached = unpack(file, key, cut, &options).await.map_err(failed)?;
     let clock: &dyn Clock = &SystemClock::default();
-    let key = Key::new(contents.cluster.key);
-    cluster_key::write(&unfinished, &key, wrapping, clock.random()).map_err(failed)?;
-    let report = fork_cluster(config, &unfinished, wrapping, Cause::Restored).await?;
+    let restored_key = Key::new(contents.cluster.key);
+    cluster_key::write(&unfinished, &restored_key, wrapping, clock.random()).map_err(failed)?;
+    let offline = OfflineNode::open(config, &unfinished, wrapping).await?;
+    let report = fork_with_key(&offline.runtime, key).await;
+    offline.close().await;
+    let report = report?;
     move_into_place(&unfinished, directory)?;
     Ok((reached, report))
 }
 
-/// Ends sessions and replaces keys before the restored or recovered cluster serves requests.
+/// Forks a restored cluster, and gives it the recovery key of its backup. The restored state may precede that key.
+async fn fork_with_key(runtime: &Runtime, key: &RecoveryKey) -> Result<ForkReport, Failure> {
+    let report = Tenants::of(runtime).fork_cluster(Cause::Restored).await.map_err(failed)?;
+    let (backups, recipient) =
+        (ClusterBackups::of(runtime.node()), key.recipient().map_err(failed)?);
+    if backups.recovery_key().await.map_err(failed)? != Some(recipient.public) {
+        backups.set_recovery_key(&Context::system(), &recipient, true).await.map_err(failed)?;
+    }
+    Ok(report)
+}
+
+/// Ends sessions and replaces keys before a recovered cluster serves requests.
 pub async fn fork_cluster(
     config: &Config,
     directory: &Path,
     wrapping: &WrappingKeys,
-    cause: Cause,
 ) -> Result<ForkReport, Failure> {
     let offline = OfflineNode::open(config, directory, wrapping).await?;
-    let report = Tenants::of(&offline.runtime).fork_cluster(cause).await;
+    let report = Tenants::of(&offline.runtime).fork_cluster(Cause::Recovered).await;
     offline.close().await;
     report.map_err(failed)
 }

@@ -11,27 +11,32 @@ use janua::config::Config;
 use janua::serve::data_dir::{INCOMPLETE, REPLACED_FILES, make_private};
 use janua::serve::membership::known_secrets;
 use janua::serve::wiring;
-use janua_base::ids::ShardId;
-use janua_base::timestamp::Timestamp;
-use janua_engine::recovery::{RecoverableShard, RecoveredShard, RecoverySource, RecoveryTarget};
+use janua_base::error::StorageError;
+use janua_engine::recovery::{RecoveredShard, RecoveryTarget};
+use janua_engine::stopped_node::{RecoverableShard, StoppedNode};
 use janua_engine::{Options, shards_of};
 use janua_identity::tenants::ForkReport;
 use janua_services::clock::{Clock, SystemClock};
-use janua_state::cluster::FOUNDER;
+use janua_state::cluster::{FOUNDER, nodes};
 use janua_state::cluster::copies::Setback;
-use janua_state::identity::tenants::Cause;
 use janua_storage::membership::liveness::{self, LiveMember};
 use janua_storage::membership::node_identity::{NodeIdentity, hex};
+use janua_storage::membership::recovery::DecidedDispute;
 use janua_storage::replication::StateMachine;
 use janua_storage::restore::inventories;
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 
-use super::{Recover, setbacks_as_json, setbacks_as_text};
+use super::{Recover, disputes_as_text, setbacks_as_json, setbacks_as_text};
+use crate::commands::restore::tenant::remove_on_interruption;
 use crate::commands::restore::{fork_cluster, move_into_place, removed_tenants};
 use crate::failure::{Failure, failed};
-use crate::offline::block_on;
+use crate::offline::{block_on, damage_as_json, damage_as_text, last_time};
 use crate::output::print;
+
+/// The subdirectory with the copy from which the files are read.
+const COPY: &str = ".copy";
+
 /// The replaced files, including the identity of the node in the old cluster.
 ///
 /// Decision: the secret remains. With it, nodes of the old cluster learn that it was superseded, and
@@ -58,14 +63,17 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
     // Incomplete files of an earlier run.
     drop(fs::remove_dir_all(directory.join(INCOMPLETE)));
     block_on(async {
-        let source = RecoverySource::open(&options, StateMachine).map_err(failed)?;
-        let survived = inspect_shards(&source, options.shards).await?;
+        remove_on_interruption(directory.join(COPY))?;
+        let source = StoppedNode::open(&options, &StateMachine, &directory.join(COPY));
+        let source = source.map_err(failed)?;
+        let survived = inspect_shards(&source)?;
         let node_identity = NodeIdentity::read(directory).map_err(failed)?;
         let living = responding_nodes(config, wrapping, node_identity.as_ref()).await?;
         let me = node_identity.map_or(FOUNDER, |identity| identity.node);
-        let setbacks = find_setbacks(&source, &options, &survived);
+        make_private(&directory.join(INCOMPLETE))?;
+        let forecast = Forecast::of(&source, &options, me);
         drop(fs::remove_dir_all(directory.join(INCOMPLETE)));
-        print(&report(&survived, &setbacks?, me, &living, command))?;
+        print(&report(&survived, &forecast?, me, &living, command))?;
         if !command.yes {
             return Err(command.not_confirmed());
         }
@@ -78,36 +86,47 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
 }
 
 /// Returns the state of every shard on this node.
-async fn inspect_shards(
-    source: &RecoverySource,
-    shards: u16,
-) -> Result<Vec<RecoverableShard>, Failure> {
+fn inspect_shards(source: &StoppedNode) -> Result<Vec<RecoverableShard>, Failure> {
     let mut survived = Vec::new();
-    for shard in (0..shards).map(ShardId) {
-        let found = source.inspect(shard).await.map_err(failed)?;
+    for (shard, replica) in source.replicas.iter().enumerate() {
         let absent = || {
             failed(format!(
-                "this node is stopped, and has no replica of shard {shard}: keep all remaining nodes running, and give this command the --config of one"
+                "this node is stopped, and has no replica of shard {shard}: keep all remaining nodes running, and give this \
+                 command the --config of one; if none starts, `janua backup FILE --data-dir DIR` saves the other shards"
             ))
         };
-        survived.push(found.ok_or_else(absent)?);
+        survived.push(replica.as_ref().ok_or_else(absent)?.summary.clone());
     }
     Ok(survived)
 }
 
-/// Replays all shards in a temporary directory, and returns the tenants that go back to a former copy.
-fn find_setbacks(
-    source: &RecoverySource,
-    options: &Options,
-    survived: &[RecoverableShard],
-) -> Result<Vec<Setback>, Failure> {
-    let options = Options { data_dir: options.data_dir.join(INCOMPLETE), ..options.clone() };
-    make_private(&options.data_dir)?;
-    let target = RecoveryTarget::begin(&options, StateMachine).map_err(failed)?;
-    let shards = survived.iter().map(|one| source.recover(one.shard, &target)?.into_records());
-    let all = shards.collect::<Result<Vec<_>, _>>().and_then(|shards| inventories(&shards));
-    target.close().map_err(failed)?;
-    Ok(all.map_err(failed)?.setbacks(&survived.iter().map(|one| (one.shard, one.time)).collect()))
+/// The effects of a recovery on moved tenants and on disputes.
+struct Forecast {
+    setbacks: Vec<Setback>,
+    disputes: Vec<DecidedDispute>,
+}
+
+impl Forecast {
+    /// Replays all shards in a temporary directory.
+    fn of(source: &StoppedNode, options: &Options, me: u64) -> Result<Self, Failure> {
+        let options = Options { data_dir: options.data_dir.join(INCOMPLETE), ..options.clone() };
+        let target = RecoveryTarget::begin(&options, StateMachine).map_err(failed)?;
+        let forecast = Self::replay(source, &target, me);
+        target.close().map_err(failed)?;
+        forecast.map_err(failed)
+    }
+
+    fn replay(source: &StoppedNode, target: &RecoveryTarget, me: u64) -> Result<Self, StorageError> {
+        let (mut shards, mut times, mut disputes) = (Vec::new(), BTreeMap::new(), Vec::new());
+        for replica in source.replicas.iter().flatten() {
+            let RecoverableShard { shard, time, findings, .. } = &replica.summary;
+            shards.push(replica.recover(target)?.into_records());
+            times.insert(*shard, *time);
+            let members = nodes(&shards[0])?;
+            disputes.extend(DecidedDispute::of(*shard, findings, &members, |node| node != me));
+        }
+        Ok(Self { setbacks: inventories(&shards)?.setbacks(&times), disputes })
+    }
 }
 
 /// Returns the other nodes of the cluster that respond.
@@ -151,7 +170,7 @@ async fn recover(
     config: &Config,
     wrapping: &WrappingKeys,
     options: &Options,
-    source: RecoverySource,
+    source: StoppedNode,
 ) -> Result<Recovered, Failure> {
     let directory = &options.data_dir;
     let unfinished = directory.join(INCOMPLETE);
@@ -159,15 +178,15 @@ async fn recover(
     let revived = Options { data_dir: unfinished.clone(), ..options.clone() };
     let target = RecoveryTarget::begin(&revived, StateMachine).map_err(failed)?;
     let mut reached = Vec::new();
-    for shard in (0..options.shards).map(ShardId) {
-        let shard = source.recover(shard, &target).map_err(failed)?;
+    for replica in source.replicas.iter().flatten() {
+        let shard = replica.recover(&target).map_err(failed)?;
         reached.push(target.finish(shard).await.map_err(failed)?);
     }
     target.close().map_err(failed)?;
     drop(source);
     let unusable = |error: std::io::Error| failed(format!("{}: {error}", directory.display()));
     fs::copy(directory.join("cluster.key"), unfinished.join("cluster.key")).map_err(unusable)?;
-    let report = fork_cluster(config, &unfinished, wrapping, Cause::Recovered).await?;
+    let report = fork_cluster(config, &unfinished, wrapping).await?;
     make_private(&directory.join(REPLACED_FILES))?;
     replace_files(directory)?;
     Ok(Recovered { reached, report })
@@ -186,7 +205,7 @@ fn replace_files(directory: &Path) -> Result<(), Failure> {
 
 fn report(
     survived: &[RecoverableShard],
-    setbacks: &[Setback],
+    Forecast { setbacks, disputes }: &Forecast,
     me: u64,
     living: &[LiveMember],
     command: &Recover,
@@ -203,6 +222,8 @@ fn report(
             "shards": shards,
             "living": living,
             "formerCopies": setbacks_as_json(setbacks),
+            "disputes": disputes,
+            "damaged": damage_as_json(survived),
         });
         return format!("{all}\n");
     }
@@ -212,7 +233,9 @@ fn report(
         "Writes that other nodes acknowledged after these positions are lost. All writes up to these \
         positions are kept, even if no client received a response.\n",
     );
+    text.push_str(&damage_as_text(survived));
     text.push_str(&setbacks_as_text(setbacks));
+    text.push_str(&disputes_as_text(disputes));
     if !living.is_empty() {
         text.push_str(&format!("Other nodes of the cluster that respond: {}.\n", names(living)));
     }
@@ -232,17 +255,12 @@ fn unconfirmed(one: &RecoverableShard) -> u64 {
     one.last.index.saturating_sub(committed)
 }
 
-/// Returns the time of the last entry; `None` for an empty log.
-fn time_of(one: &RecoverableShard) -> Option<Timestamp> {
-    (one.time > Timestamp::default()).then_some(one.time)
-}
-
 fn shard_as_json(one: &RecoverableShard, me: u64) -> Value {
     json!({
         "shard": one.shard.0,
         "term": one.last.term,
         "last": one.last.index,
-        "lastTime": time_of(one).map(|time| time.to_string()),
+        "lastTime": last_time(one),
         "acknowledged": one.committed.map(|committed| committed.index),
         "unconfirmed": unconfirmed(one),
         "voters": one.voters.iter().flatten().collect::<BTreeSet<_>>(),
@@ -254,7 +272,7 @@ fn shard_as_json(one: &RecoverableShard, me: u64) -> Value {
 fn shard_as_text(one: &RecoverableShard, me: u64) -> String {
     let (shard, position, term) = (one.shard, one.last.index, one.last.term);
     let mut text = format!("  shard {shard}: up to position {position} of term {term}");
-    if let Some(time) = time_of(one) {
+    if let Some(time) = last_time(one) {
         text.push_str(&format!(", until {time}"));
     }
     match unconfirmed(one) {
