@@ -18,13 +18,19 @@ use crate::runtime::{LocalNode, Runtime};
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Warning during the pause.
-const PAUSED: &str = "webhooks, mail and other deliveries are paused since a restore: run `janua cluster resume` if \
-    this cluster replaces the original one";
+const PAUSED: &str = "this restored cluster makes no backups, and webhooks, mail and other deliveries are paused: \
+    run `janua cluster resume` if this cluster replaces the original one";
 
 impl LocalNode {
+    /// True from a restore until `janua cluster resume`, and while this node's replica cannot rule that out.
+    /// A passive cluster sends nothing, changes nothing in the backup store, and keeps expired events and deleted tenants.
+    pub fn is_passive(&self) -> bool {
+        self.may_deliver() != Ok(true)
+    }
+
     /// True while this node must send nothing for a tenant. This includes a node whose replica cannot rule out a pause.
     pub fn are_deliveries_paused(&self, tenant: TenantNumber) -> bool {
-        self.may_deliver() != Ok(true) || self.is_tenant_paused(tenant) != Ok(false)
+        self.is_passive() || self.is_tenant_paused(tenant) != Ok(false)
     }
 
     fn is_tenant_paused(&self, tenant: TenantNumber) -> Result<bool, RequestError> {

@@ -15,6 +15,7 @@ use janua_state::frame::idempotency::RecordedOutcome;
 use janua_state::frame::record::Record;
 use janua_state::frame::residence::Residence;
 use janua_state::frame::{expiry, job, record};
+use janua_state::identity::audit::RETENTION_KIND;
 use janua_state::identity::tenants::Suspension;
 
 use crate::error::RequestError;
@@ -69,7 +70,12 @@ impl Sweeper {
         shard: &ShardHandle,
         settled: Timestamp,
     ) -> Result<(), RequestError> {
-        let is_kept = |kind, at| kind == RecordedOutcome::KIND && at > settled;
+        // An operator may have restored an old backup for exactly these events and tenants.
+        let is_passive = self.node.is_passive();
+        let is_kept = |kind: u16, at: Timestamp| {
+            (kind == RecordedOutcome::KIND && at > settled)
+                || (is_passive && [RETENTION_KIND, Suspension::KIND].contains(&kind))
+        };
         let begun = Instant::now();
         while begun.elapsed() < TURN {
             // A linearizable read would keep the shard from becoming idle.

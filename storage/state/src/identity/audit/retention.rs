@@ -16,6 +16,9 @@ use crate::frame::event::Event;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 
+/// Kind of the record whose expiry removes old events.
+pub const RETENTION_KIND: u16 = Retention::KIND;
+
 /// Default of the setting `auditRetentionDays`.
 pub const DEFAULT_RETENTION_DAYS: u32 = 90;
 

@@ -79,7 +79,7 @@ pub enum ClusterCommand {
     Secret(LocalOptions),
     /// Reset the time of all shards to the clocks of the nodes, after these were wrong
     SetTime(Options),
-    /// Resume webhooks, mail and other deliveries, which are paused after a restore
+    /// Resume webhooks, mail, backups and erasures, which are paused after a restore
     Resume(Options),
     /// Continue without nodes that are lost for good, after shards have lost their quorum; run it on a remaining node
     Recover(Recover),

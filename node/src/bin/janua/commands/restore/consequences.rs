@@ -19,7 +19,8 @@ pub const RETURNING: [&str; 12] = [
 ];
 
 /// The pause, and the command that ends it.
-pub const PAUSED: &str = "Webhooks, mail, text messages and back-channel logouts are paused. If this cluster \
+pub const PAUSED: &str = "Webhooks, mail, text messages and back-channel logouts are paused. So are backups, \
+    and the erasure of expired events and deleted tenants. If this cluster \
     replaces the original one, start it and resume them with `janua cluster resume`.";
 
 /// The way to more nodes.
