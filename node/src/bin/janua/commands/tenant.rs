@@ -65,6 +65,7 @@ A backup of the cluster is unpacked in TMPDIR, which needs room for all its tena
 
 Examples:
   janua tenant restore acme nightly.backup
+  janua tenant restore acme --scheduled latest --as acme-copy
   janua tenant restore acme nightly.backup --replace --at 2026-01-15T10:30:00Z
   janua tenant restore acme acme.backup --as staging";
 

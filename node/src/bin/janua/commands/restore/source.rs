@@ -1,8 +1,9 @@
 //! The backup that a restore reads: a file, or a scheduled backup from the configured directory or bucket.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use janua::config::Config;
@@ -12,13 +13,15 @@ use janua_engine::backup::archive::ClusterHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::backup::stream::START_BYTES;
 use janua_services::backup_store::{BackupName, BackupStore};
+use janua_storage::membership::node_identity::hex;
 use janua_storage::restore::read_head;
 use serde_json::json;
 use tempfile::TempDir;
 
+use super::tenant::temporary;
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
-use crate::output::{print_error, print_result};
+use crate::output::{print_error, print_result, shell_word};
 
 /// Selection of the backup.
 #[derive(Debug, Args)]
@@ -58,35 +61,38 @@ impl Source {
         key: &RecoveryKey,
         opened: Option<File>,
     ) -> Result<LocalBackup, Failure> {
-        let unusable = |error| failed(format!("TMPDIR cannot be used: {error}"));
         if let Some(file) = &self.file {
             let location = file.display().to_string();
             let Some(mut opened) = opened.filter(|_| self.open().is_none()) else {
-                return Ok(LocalBackup {
-                    file: file.clone(),
-                    location,
-                    head: None,
-                    _scratch: None,
-                });
+                return Ok(LocalBackup::of_file(file.clone()));
             };
-            let scratch = tempfile::tempdir().map_err(unusable)?;
+            let scratch = tempfile::tempdir().map_err(temporary)?;
             let file = scratch.path().join("backup");
             let copied = File::create_new(&file).and_then(|mut to| io::copy(&mut opened, &mut to));
-            copied.map_err(unusable)?;
+            copied.map_err(temporary)?;
             return Ok(LocalBackup { file, location, head: None, _scratch: Some(scratch) });
         }
-        let (store, wanted) = (store(config)?, self.scheduled.as_deref().unwrap_or_default());
-        let scratch = tempfile::tempdir().map_err(unusable)?;
-        block_on(async {
-            let (name, head) = select(&store, wanted, key).await?;
-            let file = store.fetch(&name, scratch.path()).await.map_err(failed)?;
-            Ok(LocalBackup {
-                file,
-                location: store.location(name.as_str()),
-                head: Some(head),
-                _scratch: Some(scratch),
-            })
-        })
+        block_on(LocalBackup::scheduled(config, self.scheduled.as_deref().unwrap_or_default(), key))
+    }
+}
+
+impl LocalBackup {
+    /// A file that this process can open.
+    pub fn of_file(file: PathBuf) -> Self {
+        Self { location: file.display().to_string(), file, head: None, _scratch: None }
+    }
+
+    /// Finds a backup in the store by its name or as `latest`, and downloads it if necessary.
+    pub async fn scheduled(
+        config: &Config,
+        wanted: &str,
+        key: &RecoveryKey,
+    ) -> Result<Self, Failure> {
+        let (store, scratch) = (store(config)?, tempfile::tempdir().map_err(temporary)?);
+        let (name, head) = select(&store, wanted, key).await?;
+        let file = store.fetch(&name, scratch.path()).await.map_err(failed)?;
+        let location = store.location(name.as_str());
+        Ok(Self { file, location, head: Some(head), _scratch: Some(scratch) })
     }
 }
 
@@ -119,10 +125,10 @@ async fn select(
         print_error(&format!("Warning: {location} was renamed; it was begun at {}", head.begun));
     }
     // A copy may be incomplete, so the original is preferred.
-    let latest = authentic
-        .into_iter()
-        .max_by_key(|(name, head, bytes)| (head.begun, *name == name_of(head), *bytes));
-    let Some((name, head, _)) = latest else {
+    authentic.sort_by_key(|(name, head, bytes)| (head.begun, *name == name_of(head), *bytes));
+    let mut authentic: Vec<_> = authentic.into_iter().map(|(name, head, _)| (name, head)).collect();
+    refuse_overlap(&authentic)?;
+    let Some((name, head)) = authentic.pop() else {
         let missing = || format!("{} has no backup {wanted}; --list shows all", store.location(""));
         return Err(failed(
             unusable.last().map_or_else(missing, |(name, error)| about(name, error)),
@@ -144,6 +150,44 @@ async fn select(
         }
     }
     Ok((name, head))
+}
+
+/// Fails if another cluster has written a backup since the first one of the latest cluster. Either may be a drill.
+/// The backups are sorted by time.
+fn refuse_overlap(backups: &[(BackupName, ClusterHead)]) -> Result<(), Failure> {
+    let Some((_, latest)) = backups.last() else { return Ok(()) };
+    let mut newest = BTreeMap::new();
+    for (name, head) in backups.iter().skip_while(|(_, head)| head.cluster != latest.cluster) {
+        newest.insert(head.cluster, (name.as_str(), head.begun));
+    }
+    if newest.len() == 1 {
+        return Ok(());
+    }
+    for (cluster, (name, begun)) in &newest {
+        print_error(&format!("For cluster {}, as of {begun}:", hex(cluster)));
+        print_error(&format!("  {}", command_for(name)));
+    }
+    let names: Vec<_> = newest.values().map(|(name, _)| *name).collect();
+    Err(Failure::Usage(format!(
+        "the backups of {} clusters overlap in time, so choose one instead of `latest`: {}",
+        names.len(),
+        names.join(" or ")
+    )))
+}
+
+/// Returns the present command line with the name of a backup in place of `latest`.
+fn command_for(name: &str) -> String {
+    let (mut arguments, mut words) = (std::env::args_os().skip(1), vec!["janua".to_owned()]);
+    while let Some(argument) = arguments.next() {
+        if argument == "--scheduled" {
+            arguments.next();
+        } else if argument != "--scheduled=latest" {
+            words.push(shell_word(Path::new(&argument)));
+            continue;
+        }
+        words.push(format!("--scheduled {name}"));
+    }
+    words.join(" ")
 }
 
 /// Prints the scheduled backups.

@@ -35,6 +35,7 @@ use tokio::signal::unix::SignalKind;
 use tokio::time::{Instant, sleep};
 
 use super::key_change::KeyChange;
+use super::source::LocalBackup;
 use crate::commands::backup::{KeySource, save_tenant};
 use crate::failure::{Failure, failed};
 use crate::output::{print_error, shell_word};
@@ -66,7 +67,11 @@ pub struct RestoreTenant {
     #[arg(value_parser = tenant_name)]
     tenant: TenantId,
     /// A backup of this tenant, or of its cluster
-    file: PathBuf,
+    #[arg(required_unless_present = "scheduled")]
+    file: Option<PathBuf>,
+    /// A backup in the directory or bucket of [backup]: its name, or `latest`
+    #[arg(long, value_name = "NAME|latest", conflicts_with = "file")]
+    scheduled: Option<String>,
     /// Restore a copy with this id and slug, beside the original
     #[arg(long = "as", value_name = "SLUG", value_parser = new_slug)]
     copy: Option<TenantId>,
@@ -182,9 +187,10 @@ impl RestoreTenant {
         let status = node.data_with_retries(|| node.request(Method::GET, "/admin/cluster")).await?;
         let mut signers = vec![text(&status["signer"])];
         signers.extend(self.signer.clone());
+        let backup = self.fetch(remote, &key).await?;
         let scratch = tempfile::tempdir().map_err(temporary)?;
         remove_on_interruption(scratch.path().into())?;
-        let (head, mut tenant, mut spool) = self.read(&key, &signers, scratch.path())?;
+        let (head, mut tenant, mut spool) = self.read(backup, &key, &signers, scratch.path())?;
         drop(scratch);
         let at = self.at.map(|at| at.min(head.begun));
         let time = at.map(|at| format!(", with its changes up to {at}")).unwrap_or_default();
@@ -241,27 +247,37 @@ impl RestoreTenant {
         Ok((restored, lines))
     }
 
+    async fn fetch(&self, remote: &Remote, key: &RecoveryKey) -> Result<LocalBackup, Failure> {
+        let Some(wanted) = &self.scheduled else {
+            return Ok(LocalBackup::of_file(self.file.clone().unwrap_or_default()));
+        };
+        let (config, _) = remote.location.find()?;
+        LocalBackup::scheduled(&config, wanted, key).await
+    }
+
     fn read(
         &self,
+        backup: LocalBackup,
         key: &RecoveryKey,
         signers: &[String],
         scratch: &Path,
     ) -> Result<(RangeHead, Tenant, Spool), Failure> {
-        let about =
-            |error: &dyn std::fmt::Display| failed(format!("{}: {error}", self.file.display()));
+        let about = |error: &dyn std::fmt::Display| failed(format!("{}: {error}", backup.location));
         let mut spool = Spool::new().map_err(temporary)?;
         let name = self.tenant.as_str();
         let restore_point = &self.at.map_or(RestorePoint::End, RestorePoint::Time);
         let selection =
             Selection { name, restore_point, scratch: &scratch.join("backup"), signers };
         let head =
-            read_tenant(&self.file, key, &selection, &mut |key, value| spool.add(key, value));
+            read_tenant(&backup.file, key, &selection, &mut |key, value| spool.add(key, value));
         let head = head.map_err(|error| match error {
-            RestoreError::OtherSigner(_) => {
-                Failure::Usage(format!("{}: {error}", self.file.display()))
-            }
+            RestoreError::OtherSigner(_) => Failure::Usage(format!("{}: {error}", backup.location)),
             _ => about(&error),
         })?;
+        let selected = backup.head.as_ref().map(|selected| (selected.cluster, selected.begun));
+        if selected.is_some_and(|selected| selected != (head.cluster, head.begun)) {
+            return Err(about(&"it was replaced while it was read"));
+        }
         spool.write_request().map_err(temporary)?;
         let tenant = spool.tenant.take().ok_or_else(|| about(&"it has no tenant"))?;
         if ![tenant.id.as_str(), &tenant.slug].contains(&name) {
@@ -474,6 +490,6 @@ fn missing_domain(former: &PublicAddress, tenant: &Value) -> Option<String> {
     ))
 }
 
-fn temporary(error: impl std::fmt::Display) -> Failure {
+pub(super) fn temporary(error: impl std::fmt::Display) -> Failure {
     failed(format!("TMPDIR cannot be used: {error}"))
 }
