@@ -5,6 +5,7 @@ mod administrators;
 mod api_keys;
 mod apply_command;
 mod audit;
+mod backup_store;
 mod backups;
 mod break_ins;
 mod budgets;

@@ -186,6 +186,9 @@ async fn a_destroyed_cluster_is_restored_from_its_bucket_as_the_guide_says() {
             .expect_ok(200);
     }
     assert!(receiver.received().is_empty());
+    let extra = operator_at(&addresses[2]) + first_backup;
+    assert!(run(first, &extra).await.unwrap_err().contains(resume.trim()));
     run(first, &format!("{shell}{resume}")).await.unwrap();
+    assert!(run(first, &extra).await.unwrap().contains("read back"));
     assert!(receiver.call(0).await.body["epoch"].as_u64() > Some(1));
 }

@@ -135,6 +135,7 @@ async fn of_tenants() -> Vec<(u16, String)> {
         met(node.api.login(&alice.email, PASSWORD).await),
         met(answer(default.json(&json!({ "slug": "default" }))).await),
         met(answer(backup).await),
+        met(node.operator(Method::POST, "/admin/backups", None).await),
         met(answer(outdated.json(&json!({ "name": "Other" }))).await),
         met(answer(request.header("X-Tenant-ID", "ten_other")).await),
         met(answer(alice.session.request(Method::GET, "/admin/tenants/default")).await),

@@ -98,8 +98,13 @@ async fn the_backup_of_every_release_can_be_restored() {
         let restore = fixture.backup().restore(&setup.data_dir());
         let restore = restore.with("JANUA_STORAGE__KEY_SECRET", &fixture.wrapping_key);
         restore.run().await.expect_success();
-        let node = setup.start().await;
+        let store = setup.directory.path().join("store");
+        let node = setup.with("backup.directory", store.display()).start().await;
+        let back_up = || Janua::command(["backup", "--scheduled"]).against(&node).run();
+        back_up().await.expect_failure(1, "janua cluster resume");
+        assert!(!store.exists());
         Janua::command(["cluster", "resume"]).against(&node).run().await.expect_success();
+        back_up().await.expect_success();
         fixture.expect_content(&[node]).await;
     }
 }

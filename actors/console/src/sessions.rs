@@ -107,7 +107,9 @@ impl Administrators for ConsoleOptions {
     }
 
     fn link(&self, tenant: &TenantRef, page: &str) -> String {
-        format!("{}/console/#/{}/{page}", self.base_url, tenant.id().as_str())
+        // The URLs of the cluster's pages name a tenant too.
+        let id = if tenant.number() == CONSOLE { "default" } else { tenant.id().as_str() };
+        format!("{}/console/#/{id}/{page}", self.base_url)
     }
 
     fn tenant_settings(&self, defaults: &Settings) -> Settings {

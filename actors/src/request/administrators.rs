@@ -65,6 +65,7 @@ pub trait Administrators: Send + Sync {
     ) -> BoxFuture<'a, Result<Vec<Grant>, RequestError>>;
 
     /// The email addresses of a tenant's admins, from this node's replica. Operators stand in while none can sign in.
+    /// The contacts of the tenant `console` are therefore the operators.
     fn contacts(&self, tenant: &TenantRef) -> Result<Vec<String>, RequestError>;
 
     /// The URL of a tenant's page in the console.

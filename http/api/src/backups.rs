@@ -9,11 +9,12 @@ use garde::Validate;
 use http::header::CONTENT_TYPE;
 use http::{HeaderName, HeaderValue, StatusCode};
 use janua_actors::cluster::backup::{ClusterBackups, RunningBackup};
+use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Limit, get, put};
+use janua_http::endpoint::{Access, Limit, get, post, put};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::request::input::{Empty, Json, Schemas};
 use janua_http::request::json;
@@ -21,8 +22,8 @@ use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Raw, Response};
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::streams::stream::{Body, Broken};
-use janua_state::cluster::backups;
 use janua_state::cluster::backups::BackupResult;
+use janua_state::cluster::{DeliveryPause, backups};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::Page;
 use serde::{Deserialize, Serialize};
@@ -44,6 +45,10 @@ pub fn capability() -> Capability {
             .errors(&[Code::RecoveryKeyConflict]),
         get("/admin/backups", Access::Operator, Limit::Api, list)
             .describes("List the last 50 backups, newest first"),
+        post("/admin/backups", Access::Operator, Limit::Api, start)
+            .describes("Start a backup to the store; the list shows its result")
+            .answers(StatusCode::ACCEPTED)
+            .errors(&[Code::BackupsDisabled, Code::RecoveryKeyConflict, Code::RunInProgress]),
         get("/admin/backup/recovery-key", Access::Operator, Limit::Api, show)
             .describes("Get the recovery key of backups"),
         put("/admin/backup/recovery-key", Access::Operator, Limit::Api, set)
@@ -110,6 +115,9 @@ pub struct Backups {
     backups: Vec<Backup>,
     /// Configuration of scheduled backups; `null` if none are scheduled.
     schedule: Option<BackupSchedule>,
+    /// Directory or bucket of backups; `null` if none is configured.
+    #[schema(example = "s3://backups/janua/")]
+    store: Option<String>,
     #[serde(flatten)]
     page: PageInfo,
 }
@@ -121,7 +129,7 @@ pub struct BackupSchedule {
     /// Time between two scheduled backups, in seconds.
     #[schema(example = 3600)]
     interval_seconds: u64,
-    /// Number of backups that are kept.
+    /// Number of backups that are kept, apart from extra ones.
     #[schema(example = 24)]
     keep: usize,
     /// Directory or bucket.
@@ -163,6 +171,21 @@ pub struct Backup {
     /// Reason of a failure.
     #[schema(example = "the backup was interrupted")]
     error: Option<String>,
+}
+
+/// A backup to the store that has begun.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct StartedBackup {
+    /// Id of the backup in the list. It is `complete` there once the node has read it back.
+    #[schema(example = "9f86d081884c7d65")]
+    id: String,
+    /// Fingerprint of the key that signs the backup.
+    #[schema(example = "7d1a54127b222502f5b79b5fb0803061")]
+    signer: String,
+    /// Shards whose replicas differ. The backup has one replica of each.
+    #[schema(example = json!([3]))]
+    disputed_shards: Vec<u16>,
 }
 
 /// State of a backup.
@@ -231,18 +254,32 @@ async fn next_chunk(
     }
 }
 
+async fn start(call: Call, _: Empty) -> Result<Data<StartedBackup>, Error> {
+    let node = call.app.runtime()?.node();
+    let backups = ClusterBackups::of(node);
+    let schedule = backups.schedule().ok_or(Code::BackupsDisabled)?;
+    if node.get_anywhere::<DeliveryPause>(TenantNumber::CLUSTER, ()).await?.is_some() {
+        let message = "A restored cluster writes no backups until `janua cluster resume`";
+        return Err(Error::new(Code::BackupsDisabled, message));
+    }
+    let disputed_shards = node.shards.disputed().into_iter().map(|shard| shard.0).collect();
+    let id = backups.start_extra(schedule, &call.context()).await?;
+    Ok(Data(StartedBackup { id: format!("{id:016x}"), signer: signer(&call)?, disputed_shards }))
+}
+
 async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Data<Backups>, Error> {
     let (node, list) = (call.app.runtime()?.node(), ListId::new(&call, "backups", &()));
     let position = |backup: &backups::Backup| (u64::MAX - backup.started.unix_ms(), backup.id);
     let mut all = ClusterBackups::of(node).history().await?.backups;
     all.sort_by_key(position);
     let (backups, page) = list.split(Page::of(all, &list.request(query)?, position));
-    let schedule = ClusterBackups::of(node).schedule().map(|schedule| BackupSchedule {
-        interval_seconds: schedule.interval.as_secs(),
-        keep: schedule.keep,
-        location: schedule.store.location(""),
+    let schedule = ClusterBackups::of(node).schedule();
+    let store = schedule.map(|schedule| schedule.store.location(""));
+    let schedule = schedule.and_then(|schedule| {
+        let interval_seconds = schedule.interval?.as_secs();
+        Some(BackupSchedule { interval_seconds, keep: schedule.keep, location: store.clone()? })
     });
-    Ok(Data(Backups { backups, schedule, page }))
+    Ok(Data(Backups { backups, schedule, store, page }))
 }
 
 pub(crate) fn backup(call: &Call, body: Body, key: RecoveryPublicKey) -> Result<Raw, Error> {

@@ -174,6 +174,9 @@ catalogue! {
     /// The replicas of a move's source or target differ.
     ShardDisputed() = row(S::CONFLICT, "shard_disputed",
         "The replicas of a shard differ; see `janua cluster status`, and run `janua cluster repair`");
+    /// The cluster has no store for backups, or is passive after a restore.
+    BackupsDisabled() = row(S::CONFLICT, "backups_disabled",
+        "The cluster has no store for backups; set backup.directory or backup.bucket");
     /// `Last-Event-ID` is from before a restore or a recovery of the tenant.
     EpochChanged(EpochChanged) = row(S::BAD_REQUEST, "epoch_changed",
         "The tenant was restored to an earlier state; load your copy again, and start a new stream");

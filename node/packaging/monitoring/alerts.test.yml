@@ -229,6 +229,16 @@ tests:
         eval_time: 10m
         exp_samples: [{ labels: '{alertname="JanuaBackupTooOld"}', value: 1 }]
 
+  - name: backups fail
+    interval: 1m
+    input_series:
+      - { series: 'janua_backup_failing{job="janua", instance="a"}', values: 0x4 1x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{ labels: '{alertname="JanuaBackupFailing"}', value: 1 }]
+
   - name: no backup exists
     interval: 1m
     input_series:

@@ -165,6 +165,14 @@ groups:
           summary: The last complete backup is too old
           description: GET /admin/backups lists the failures.
 
+      - alert: JanuaBackupFailing
+        expr: max by (job) (janua_backup_failing) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A backup has failed or is missing, or an old one cannot be deleted
+          description: Run `janua cluster status`.
+
       - alert: JanuaBackupMissing
         expr: count by (job) (janua_ready) unless count by (job) (janua_backup_age_seconds)
         for: 1h
@@ -178,7 +186,7 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: Webhooks and mail are paused after a restore
+          summary: Backups, webhooks and mail are paused after a restore
           description: Run `janua cluster resume`.
 
       # Webhooks of organizations are left out, because anybody may be able to create one.

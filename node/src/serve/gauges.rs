@@ -61,7 +61,9 @@ pub fn update_cluster(app: &App) {
         gauge!("janua_deliveries_paused").set(u8::from(is_paused));
         let failed = Certificates::of(runtime.node()).map_or(0, |all| all.failed().len());
         gauge!("janua_certificates_failed").set(failed as f64);
-        if let Some(started) = ClusterBackups::of(runtime.node()).last_complete() {
+        let backups = ClusterBackups::of(runtime.node());
+        gauge!("janua_backup_failing").set(u8::from(backups.is_failing()));
+        if let Some(started) = backups.last_complete() {
             gauge!("janua_backup_age_seconds").set(runtime.clock().now().since(started));
         }
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use janua_actors::cluster::backup::ClusterBackups;
 use janua_actors::cluster::certificates::Certificates;
 use janua_actors::cluster::moves::Moves;
 use janua_base::space::SpaceState;
@@ -96,6 +97,7 @@ impl Monitoring {
             warnings.extend(app.membership().ok().and_then(|membership| membership.problem()));
             warnings.extend(app.warnings());
             if let Ok(runtime) = app.runtime() {
+                warnings.extend(ClusterBackups::of(runtime.node()).store_warnings());
                 warnings.extend(Moves::of(runtime.node()).warnings());
                 warnings.extend(Certificates::of(runtime.node()).and_then(Certificates::warning));
             }

@@ -155,9 +155,9 @@ pub(super) fn acme(config: &Config, file: FileCertificate) -> Result<Option<Acme
 }
 
 fn backup_schedule(config: &Config) -> Result<Option<Schedule>, Error> {
-    let Some(interval) = config.backup.interval else { return Ok(None) };
+    let interval = config.backup.interval.map(|interval| interval.0);
     let keep = saturate(config.backup.keep);
-    Ok(backup_store(config)?.map(|store| Schedule::new(interval.0, keep, store)))
+    Ok(backup_store(config)?.map(|store| Schedule::new(interval, keep, store)))
 }
 
 /// Returns the place of scheduled backups, if one is configured.

@@ -90,7 +90,7 @@ fn check_text(key: &str, text: &str, original: &str) -> Result<(), String> {
 fn editable(catalogue: &Catalogue, language: &str) -> Entries {
     let texts = catalogue.select([language]);
     let entries = texts.entries().filter(|(key, _)| {
-        !["console.", "mail.administrator_link.", "mail.ldap_run_held."]
+        !["console.", "mail.administrator_link.", "mail.backup_warning.", "mail.ldap_run_held."]
             .iter()
             .any(|start| key.starts_with(start))
     });

@@ -17,7 +17,7 @@ use url::Url;
 use super::credentials::{BucketCredentials, CredentialSource};
 use super::directory::failure;
 use super::request::{self, error_code};
-use super::{Chunks, StoreError};
+use super::{Chunks, StoreError, Visit};
 use crate::outbound::{OutboundSettings, Trust, root};
 
 /// Validity of the signature of a request.
@@ -204,6 +204,14 @@ impl Bucket {
         Ok(start)
     }
 
+    pub(super) async fn read(&self, name: &str, visit: Visit<'_>) -> Result<(), StoreError> {
+        let mut response = self.get(name).await?;
+        while let Some(chunk) = response.chunk().await.map_err(|error| self.error(root(&error)))? {
+            visit(&chunk);
+        }
+        Ok(())
+    }
+
     pub(super) async fn download(&self, name: &str, path: &Path) -> Result<(), StoreError> {
         let mut response = self.get(name).await?;
         let mut file = File::create(path).await.map_err(failure(path))?;
@@ -217,7 +225,8 @@ impl Bucket {
         let key = self.key(name);
         let credentials = self.credentials().await?;
         let url = self.bucket.delete_object(Some(&credentials), &key).sign(SIGNED_FOR);
-        self.send(Method::DELETE, url, &[]).await.map(drop)
+        let deleted = self.send(Method::DELETE, url, &[]).await;
+        deleted.map(drop).map_err(|error| StoreError(format!("{error}, for {name}")))
     }
 
     async fn text(&self, method: Method, url: Url, body: &[u8]) -> Result<String, StoreError> {

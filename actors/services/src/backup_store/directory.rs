@@ -1,16 +1,20 @@
 //! Backups in a directory of the node that writes them.
 
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use futures::StreamExt;
 use tokio::fs::{self, DirBuilder, File, OpenOptions};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use super::{BackupName, Chunks, StoreError};
+use super::{BackupName, Chunks, StoreError, Visit};
 
 /// End of the name of a file that is being written.
 const PARTIAL: &str = ".partial";
+
+/// Number of bytes read at once.
+const BLOCK: usize = 256 * 1024;
 
 pub(super) fn failure(path: &Path) -> impl Fn(io::Error) -> StoreError {
     move |error| StoreError(format!("{}: {error}", path.display()))
@@ -27,7 +31,8 @@ pub(super) async fn put(
         .create(directory)
         .await
         .map_err(failure(directory))?;
-    remove_partial_files(directory, name).await?;
+    // The deletion of old backups reports a file that stays.
+    drop(remove_partial_files(directory, name).await);
     let partial = directory.join(format!("{}{PARTIAL}", name.as_str()));
     if let Err(error) = write(&partial, chunks).await {
         // The next backup removes a file that stays.
@@ -49,15 +54,19 @@ async fn write(path: &Path, mut chunks: Chunks<'_>) -> Result<(), StoreError> {
     file.sync_all().await.map_err(failure(path))
 }
 
-/// Removes the files that interrupted backups of the same cluster have left.
-async fn remove_partial_files(directory: &Path, own: &BackupName) -> Result<(), StoreError> {
+/// Removes the files that interrupted backups of the same cluster have left. It tries all, and returns the first error.
+pub(super) async fn remove_partial_files(
+    directory: &Path,
+    own: &BackupName,
+) -> Result<(), StoreError> {
+    let mut result = Ok(());
     for (file, _) in list(directory).await? {
         let name = file.strip_suffix(PARTIAL).and_then(BackupName::parse);
-        if name.is_some_and(|name| name.has_cluster_of(own)) {
-            remove(directory, &file).await?;
+        if name.is_some_and(|name| name.precedes(own)) {
+            result = result.and(remove(directory, &file).await);
         }
     }
-    Ok(())
+    result
 }
 
 /// Lists the names and sizes of all files.
@@ -79,6 +88,22 @@ pub(super) async fn read_start(path: &Path, length: usize) -> Result<Vec<u8>, St
     let (file, mut start) = (File::open(path).await.map_err(failure(path))?, Vec::new());
     file.take(length as u64).read_to_end(&mut start).await.map_err(failure(path))?;
     Ok(start)
+}
+
+pub(super) async fn read(path: &Path, visit: Visit<'_>) -> Result<(), StoreError> {
+    let (mut file, mut block) = (File::open(path).await.map_err(failure(path))?, vec![0; BLOCK]);
+    loop {
+        match file.read(&mut block).await.map_err(failure(path))? {
+            0 => return Ok(()),
+            length => visit(&block[..length]),
+        }
+    }
+}
+
+/// Returns the device of a path, or else of its nearest ancestor that exists.
+pub(super) fn device(path: &Path) -> Option<u64> {
+    let path = std::path::absolute(path).ok()?;
+    path.ancestors().find_map(|path| path.metadata().ok()).map(|metadata| metadata.dev())
 }
 
 pub(super) async fn remove(directory: &Path, name: &str) -> Result<(), StoreError> {

@@ -33,7 +33,13 @@ impl BackupName {
         &self.0
     }
 
-    pub(super) fn has_cluster_of(&self, other: &Self) -> bool {
-        self.0.rsplit('-').next() == other.0.rsplit('-').next()
+    /// True if a path or a URL names a backup of this cluster.
+    pub fn is_of_cluster(location: &str, cluster: [u8; 16]) -> bool {
+        location.ends_with(&format!("-{:032x}{SUFFIX}", u128::from_be_bytes(cluster)))
+    }
+
+    /// True for an earlier backup of the same cluster.
+    pub(super) fn precedes(&self, other: &Self) -> bool {
+        self < other && self.0.rsplit('-').next() == other.0.rsplit('-').next()
     }
 }

@@ -3,6 +3,8 @@
 mod running;
 mod schedule;
 mod tenant;
+mod upload;
+mod warnings;
 
 use std::sync::Arc;
 
@@ -87,7 +89,7 @@ impl<'a> ClusterBackups<'a> {
         Ok(history.unwrap_or_default())
     }
 
-    /// The schedule of this node, if it has one.
+    /// The schedule of this node, if it has a store.
     pub fn schedule(self) -> Option<&'a Schedule> {
         self.node.backup_schedule.as_ref()
     }

@@ -85,13 +85,27 @@ impl RunningBackup {
                 }
             }
         };
-        let ActiveBackup { node, id } = &self.active;
-        node.active_backups.0.lock().insert(*id, node.clock.now());
+        self.record_progress();
         if let Ok(bytes) = &chunk {
             self.bytes += bytes.len() as u64;
             self.checksum.add(bytes);
         }
         Some(chunk)
+    }
+
+    pub(super) fn id(&self) -> u64 {
+        self.active.id
+    }
+
+    /// The checksum of the chunks so far.
+    pub(super) fn sha256(&self) -> String {
+        self.checksum.clone().hex()
+    }
+
+    /// Notes progress, so that the backup does not count as stalled.
+    pub(super) fn record_progress(&self) {
+        let ActiveBackup { node, id } = &self.active;
+        node.active_backups.0.lock().insert(*id, node.clock.now());
     }
 
     /// Records that the receiver has the last chunk.

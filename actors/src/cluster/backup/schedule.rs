@@ -1,63 +1,95 @@
-//! Scheduled backups. The leader of shard 0 writes them, once the cluster has a recovery key.
+//! The start of scheduled and extra backups. The leader of shard 0 writes both, once the cluster has a recovery key.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::{StreamExt, stream};
 use janua_base::ids::TenantNumber;
+use janua_base::task;
 use janua_base::timestamp::Timestamp;
-use janua_services::backup_store::{BackupName, BackupStore, StoreError};
+use janua_services::backup_store::{BackupName, BackupStore};
 use janua_state::cluster::Cluster;
-use janua_state::cluster::backups::{Backup, BackupHistory, Scheduled};
+use janua_state::cluster::backups::{Backup, BackupHistory};
 use janua_state::cluster::tenant_registry::BackupRecipient;
+use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
 use tokio::sync::Mutex;
 
+use super::upload::Upload;
 use super::{ClusterBackups, reason};
-use crate::cluster::recovery::Recovery;
 use crate::error::RequestError;
-use crate::outbox::millis;
 use crate::request::context::Context;
 use crate::runtime::LocalNode;
 
 /// A backup that is due within this time starts in the present round, so that short intervals are kept.
 const LOOK_AHEAD: Duration = Duration::from_secs(1);
 
-const NO_KEY: &str = "scheduled backups wait for a recovery key: run `janua backup FILE` once";
-const FAILING: &str =
-    "the last scheduled backup has failed: GET /admin/backups and the log have the reason";
+/// Maximum time for which an extra backup waits for a running one.
+const MAX_WAIT: Duration = Duration::from_secs(2);
 
-/// Configuration of scheduled backups.
+/// The store of backups, and their schedule. Clones share their state.
+#[derive(Clone)]
 pub struct Schedule {
-    /// Time between the starts of two backups.
-    pub interval: Duration,
-    /// Number of backups that are kept.
+    /// Time between the starts of two backups. Without it, backups start only on request, and none is deleted.
+    pub interval: Option<Duration>,
+    /// Number of backups that are kept, apart from extra ones.
     pub keep: usize,
-    pub store: BackupStore,
+    pub store: Arc<BackupStore>,
     /// Held while a backup is written.
-    writing: Mutex<()>,
+    writing: Arc<Mutex<()>>,
+    /// Held while the disk of the store is determined, so that a hanging mount blocks only one thread.
+    probing: Arc<Mutex<()>>,
+    /// Problems of the store after this node's last complete backup.
+    pub(super) problems: Arc<parking_lot::Mutex<Vec<String>>>,
 }
 
 impl Schedule {
     /// Creates a schedule.
-    pub fn new(interval: Duration, keep: usize, store: BackupStore) -> Self {
-        Self { interval, keep, store, writing: Mutex::default() }
+    pub fn new(interval: Option<Duration>, keep: usize, store: BackupStore) -> Self {
+        let (writing, probing, problems) = Default::default();
+        Self { interval, keep, store: Arc::new(store), writing, probing, problems }
+    }
+
+    /// True if the store is on the disk of the node's data. A mount can change this at any time.
+    pub(super) async fn is_on_data_disk(&self, node: &LocalNode) -> bool {
+        let probing = self.probing.clone().lock_owned().await;
+        let (store, data) = (self.store.clone(), node.shards.shards().space().path().to_owned());
+        let probe = task::named("backup").spawn_blocking(move || {
+            let _probing = probing;
+            store.shares_disk_with(&data)
+        });
+        probe.await.unwrap_or(true)
     }
 }
 
 /// The records about backups in this node's replica.
-struct Records {
-    cluster: [u8; 16],
-    has_key: bool,
-    history: BackupHistory,
+pub(super) struct BackupRecords {
+    pub cluster: [u8; 16],
+    pub has_key: bool,
+    pub history: BackupHistory,
 }
 
-/// Runs one round: it records interrupted backups, and writes a backup that is due.
+impl BackupRecords {
+    /// The last backup to the store that has ended. Those from before a restore belong to another cluster.
+    pub fn last_ended(&self) -> Option<&Backup> {
+        let is_own = |location: &str| BackupName::is_of_cluster(location, self.cluster);
+        let mut backups = self.history.backups.iter();
+        backups
+            .find(|backup| backup.end.is_some() && backup.location.as_deref().is_some_and(is_own))
+    }
+}
+
+/// Runs one round: it records interrupted backups, warns the operators, and writes a backup that is due.
 pub(crate) async fn run_background_jobs(node: Arc<LocalNode>) {
     let backups = ClusterBackups::of(&node);
     let Some(records) = backups.records() else { return };
     backups.fail_interrupted(&records.history).await;
     let Some(schedule) = backups.schedule() else { return };
+    if !node.shards.of(TenantNumber::CLUSTER).is_leader() {
+        return;
+    }
+    if let Err(error) = backups.warn_operators().await {
+        tracing::debug!(reason = reason(&error), "a mail about failing backups was not sent");
+    }
     let Ok(_writing) = schedule.writing.try_lock() else { return };
     if let Err(error) = backups.write_if_due(schedule).await {
         tracing::debug!(reason = reason(&error), "a scheduled backup has not started");
@@ -65,10 +97,10 @@ pub(crate) async fn run_background_jobs(node: Arc<LocalNode>) {
 }
 
 impl ClusterBackups<'_> {
-    fn records(self) -> Option<Records> {
+    pub(super) fn records(self) -> Option<BackupRecords> {
         let records = self.node.shards.of(TenantNumber::CLUSTER).follow().ok()?;
         let view = View::new(&records, TenantNumber::CLUSTER);
-        Some(Records {
+        Some(BackupRecords {
             cluster: view.get::<Cluster>(()).ok()??.id,
             has_key: view.get::<BackupRecipient>(()).ok()?.is_some(),
             history: view.get::<BackupHistory>(()).ok()?.unwrap_or_default(),
@@ -76,60 +108,50 @@ impl ClusterBackups<'_> {
     }
 
     async fn write_if_due(self, schedule: &Schedule) -> Result<(), RequestError> {
-        let leads = self.node.shards.of(TenantNumber::CLUSTER).is_leader();
-        let Some(records) = self.records().filter(|records| leads && records.has_key) else {
-            return Ok(());
-        };
-        let due_in = records.history.due_in(schedule.interval, self.node.clock.now());
+        let Some(interval) = schedule.interval else { return Ok(()) };
+        let Some(records) = self.records().filter(|records| records.has_key) else { return Ok(()) };
+        // A resumed cluster does not wait for the interval of its original.
+        let interval = if records.last_ended().is_some() { interval } else { Duration::ZERO };
+        let due_in = records.history.due_in(interval, self.node.clock.now());
         let Some(due_in) = due_in.filter(|due_in| *due_in < LOOK_AHEAD) else { return Ok(()) };
         tokio::time::sleep(due_in).await;
-        let time = self.node.clock.now();
-        let name = BackupName::new(records.cluster, time);
-        let location = schedule.store.location(name.as_str());
-        let scheduled =
-            Scheduled { interval_ms: millis(schedule.interval), location: location.clone(), time };
-        let mut backup = self.start(&Context::system(), Some(scheduled)).await?;
-        tracing::debug!(location, "writing a scheduled backup");
-        let chunks = stream::unfold(&mut backup, |backup| async move {
-            let chunk = backup.next().await?;
-            Some((chunk.map_err(|error| StoreError(error.to_string())), backup))
-        });
-        if let Err(StoreError(reason)) = schedule.store.put(&name, chunks.boxed()).await {
-            backup.fail(reason).await;
-            return Ok(());
-        }
-        backup.complete().await;
-        tracing::info!(location, disputed = ?self.node.shards.disputed(), "a scheduled backup is complete");
-        // A node cannot read backups, so any of them may be the last one with a lost tenant.
-        if Recovery::of(self.node).may_lack_tenants().await.unwrap_or(true) {
-            tracing::warn!("old backups stay, because a tenant may be lost");
-            return Ok(());
-        }
-        let times = [time].into_iter().chain(records.history.scheduled);
-        let written: Vec<_> = times.map(|time| BackupName::new(records.cluster, time)).collect();
-        let disputes: Vec<_> = self
-            .node
-            .shards
-            .shards()
-            .iter()
-            .filter_map(|shard| Some(BackupName::new(records.cluster, shard.findings().since()?)))
-            .collect();
-        if let Err(error) = schedule.store.prune(&written, schedule.keep, &disputes).await {
-            tracing::warn!(%error, "old backups were not removed");
-        }
+        let upload = Upload::start(self.node, schedule, &Context::system(), interval).await?;
+        upload.run().await;
         Ok(())
+    }
+
+    /// Starts an extra backup to the store, and returns its id. It is complete once this node has read it back.
+    ///
+    /// # Errors
+    /// `RunInProgress` while another backup is written to the store, and `RecoveryKeyConflict` without a recovery key.
+    pub async fn start_extra(
+        self,
+        schedule: &Schedule,
+        context: &Context,
+    ) -> Result<u64, RequestError> {
+        let shard = self.node.shards.of(TenantNumber::CLUSTER);
+        if !shard.is_leader() {
+            return Err(shard.not_leader());
+        }
+        let writing = tokio::time::timeout(MAX_WAIT, schedule.writing.clone().lock_owned()).await;
+        let writing = writing.map_err(|_| Rejection::RunInProgress)?;
+        let upload = match Upload::start(self.node, schedule, context, Duration::ZERO).await {
+            Err(RequestError::Rejected(Rejection::Stale, _)) => {
+                return Err(Rejection::RunInProgress.into());
+            }
+            started => started?,
+        };
+        let id = upload.id();
+        let run = task::named("backup").spawn(async move {
+            upload.run_verified().await;
+            drop(writing);
+        });
+        run.detach();
+        Ok(id)
     }
 
     /// Start of the last complete backup, according to this node's replica.
     pub fn last_complete(self) -> Option<Timestamp> {
         self.records()?.history.last_complete
-    }
-
-    pub(crate) fn warning(self) -> Option<&'static str> {
-        self.schedule()?;
-        let Records { has_key, history, .. } = self.records()?;
-        let has_ended = |backup: &&Backup| backup.location.is_some() && backup.end.is_some();
-        let is_failing = history.backups.iter().find(has_ended).is_some_and(Backup::has_failed);
-        if has_key { is_failing.then_some(FAILING) } else { Some(NO_KEY) }
     }
 }

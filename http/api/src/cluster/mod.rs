@@ -9,6 +9,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use garde::Validate;
+use janua_actors::cluster::backup::ClusterBackups;
 use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -61,7 +62,7 @@ pub fn capability() -> Capability {
         post("/admin/cluster/time", Access::Operator, Limit::Api, set_time)
             .describes("Set the time of all shards to the clocks of the nodes"),
         post("/admin/cluster/resume", Access::Operator, Limit::Api, resume)
-            .describes("Resume webhooks, mail and other deliveries after a restore"),
+            .describes("Resume deliveries, backups and erasures after a restore"),
     ])
     .with_tag(TAG)
     .with_path_example("id", 3)
@@ -70,7 +71,13 @@ pub fn capability() -> Capability {
 async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
     let status = call.app.membership()?.status().await.map_err(unavailable)?;
     let paused = call.app.runtime()?.deliveries_paused_since();
-    Ok(Data(Cluster::of(&status, signer(&call)?, paused, call.app.settings.advice.clone())))
+    Ok(Data(Cluster::of(&status, signer(&call)?, paused, advice(&call, status.nodes.len()).await?)))
+}
+
+async fn advice(call: &Call, nodes: usize) -> Result<Vec<String>, Error> {
+    let of_member = call.app.settings.member_advice.clone().filter(|_| nodes > 1);
+    let of_store = ClusterBackups::of(call.app.runtime()?.node()).advice().await;
+    Ok(call.app.settings.advice.iter().cloned().chain(of_store).chain(of_member).collect())
 }
 
 async fn change(
@@ -89,7 +96,7 @@ async fn change(
     // While the leader changes, this node's replica may not have the change yet.
     status.placement = change.merge(status.placement);
     let paused = call.app.runtime()?.deliveries_paused_since();
-    Ok(Data(Cluster::of(&status, signer(&call)?, paused, call.app.settings.advice.clone())))
+    Ok(Data(Cluster::of(&status, signer(&call)?, paused, advice(&call, status.nodes.len()).await?)))
 }
 
 /// Options of the removal of a node.

@@ -38,6 +38,8 @@ import { FIXED_ACTORS } from './audit/details.js';
 
 /** @typedef {Output<'GET /admin/backups'>['backups'][number]} Backup */
 
+const POLL_MS = 5000;
+
 const STATUSES = {
   running: () => status('warn', t('Running')),
   complete: () => status('good', t('Complete')),
@@ -54,22 +56,37 @@ const COLUMNS = [
 ];
 
 export function Backups() {
-  const query = useQuery(request('GET /admin/backups', { query: { limit: 50 } }));
+  const query = useQuery(request('GET /admin/backups', { query: { limit: 50 } }), { pollMs: POLL_MS });
   const key = useQuery(request('GET /admin/backup/recovery-key', {}));
   const cluster = useQuery(request('GET /admin/cluster', {}));
   const signer = cluster.data?.signer;
+  const keyObstacle = key.data?.fingerprint === null ? t('Create the recovery key first.') : undefined;
   const download = action({
     operation: 'GET /admin/backup',
     role: 'operator',
     label: t('Download backup'),
     icon: 'download',
     description: t('Creates a backup of all tenants. Only the recovery key decrypts it.'),
-    obstacle: key.data?.fingerprint === null ? t('Create the recovery key first.') : undefined,
+    obstacle: keyObstacle,
     download: `janua-${today()}.backup`,
     success: t('Backup downloaded.'),
   });
+  const passive = cluster.data?.deliveriesPausedAt
+    ? t('This restored cluster makes no backups until you resume it.')
+    : undefined;
+  const start = action({
+    operation: 'POST /admin/backups',
+    role: 'operator',
+    label: t('Back up now'),
+    description: t('Writes an extra backup to the store, and reads it back.'),
+    obstacle: passive ?? keyObstacle,
+    success: t('Backup started.'),
+  });
+  const actions = html`${query.data?.store && actionButton(start)}${actionButton(download, 'primary')}`;
+  const warning = passive ?? lastFailure(query.data?.backups ?? []);
   return html`
-    <${Page} title=${t('Backups')} lead=${t('Encrypted copies of the whole cluster.')} actions=${actionButton(download, 'primary')}>
+    <${Page} title=${t('Backups')} lead=${t('Encrypted copies of the whole cluster.')} actions=${actions}>
+      ${warning && html`<${Notice} tone="warn"><p>${warning}</p><//>`}
       ${loaded(key, ({ fingerprint }) => (fingerprint ? query.data && summary(query.data, fingerprint, signer) : firstBackup()))}
       <${Card} title=${t('History')}>
         ${table({
@@ -81,6 +98,12 @@ export function Backups() {
         })}
       <//>
     <//>`;
+}
+
+/** @param {Backup[]} backups */
+function lastFailure(backups) {
+  const reason = backups.find((backup) => backup.location && backup.finishedAt)?.error;
+  return reason && t('The last backup has failed: {reason}', { reason });
 }
 
 function firstBackup() {
@@ -147,13 +170,14 @@ function saveKey({ text, publicKey, authenticationKey }) {
  * @param {string} fingerprint
  * @param {string | undefined} signer
  */
-function summary({ backups, schedule }, fingerprint, signer) {
+function summary({ backups, schedule, store }, fingerprint, signer) {
   const interval = schedule && t('Every {duration}', { duration: formatDuration(schedule.intervalSeconds) });
   return html`
     <${Card}>
       ${facts([
         [t('Last complete backup'), time(backups.find((backup) => backup.status === 'complete')?.startedAt)],
         [t('Schedule'), interval ?? none(t('Not set'))],
+        [t('Location'), store ?? none(t('Not set'))],
         [t('Fingerprint of the recovery key'), html`<${Id} value=${fingerprint} />`],
         [t('Fingerprint of the signer'), signer ? html`<${Id} value=${signer} />` : none()],
       ])}

@@ -47,7 +47,7 @@ const resumeDeliveries = action({
   operation: 'POST /admin/cluster/resume',
   role: 'operator',
   label: t('Resume'),
-  description: t('Sends the waiting webhooks and emails. Do this only if the former cluster has stopped.'),
+  description: t('Starts webhooks, emails, backups and erasures. Do this only if the former cluster has stopped.'),
   success: t('Deliveries resumed.'),
 });
 
@@ -114,7 +114,7 @@ function Verdict({ cluster }) {
     ${warnings.length > 0 && html`<${Notice} tone="warn">${warnings.map((warning) => html`<p>${warning}</p>`)}<//>`}
     ${
       deliveriesPausedAt &&
-      html`<${Notice} tone="warn" action=${resume}><p>${t('Webhooks and emails are paused since the restore.')}</p><//>`
+      html`<${Notice} tone="warn" action=${resume}><p>${t('Webhooks, emails and backups are paused.')}</p><//>`
     }`;
 }
 

@@ -3711,3 +3711,11 @@ class Clients(PageInfo):
 
     clients: list[OAuthClient]
     """OAuth clients on this page."""
+
+
+class StartedBackup(Model):
+    """A backup to the store that has begun."""
+
+    id: str
+    signer: str
+    disputed_shards: list[int] = Field(..., alias="disputedShards")

@@ -40,6 +40,16 @@ export class Admin extends Resource {
   }
 
   /**
+   * Starts a backup to the store. The list shows its result.
+   *
+   * `POST /admin/backups` needs the operator token, or the console's role `operator`.
+   * @throws JanuaError with `insufficient_permissions`, `run_in_progress`, `backups_disabled`, `recovery_key_conflict` or a common code.
+   */
+  startBackup(options?: CallOptions) {
+    return this.request('POST /admin/backups', {}, options);
+  }
+
+  /**
    * Lists the automatic certificates.
    *
    * `GET /admin/certificates` needs the operator token, or the console's role `operator`.
@@ -296,7 +306,7 @@ export class Cluster extends Resource {
   }
 
   /**
-   * Resumes webhooks, mail and other deliveries after a restore.
+   * Resumes deliveries, backups and erasures after a restore.
    *
    * `POST /admin/cluster/resume` needs the operator token, or the console's role `operator`.
    * @throws JanuaError with `insufficient_permissions` or a common code.

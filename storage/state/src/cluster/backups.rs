@@ -3,9 +3,11 @@
 //! Invariant: a scheduled backup starts only through `StartBackup`, which rejects it unless it is due. One node
 //! therefore writes each backup, also while the leader changes.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use janua_base::error::StorageError;
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -14,12 +16,17 @@ use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{ACTOR, Detail, EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
+use crate::frame::outbox::OutgoingMessage;
 use crate::frame::record::{Bound, Record};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
-    commands: &[CommandType::of::<StartBackup>(), CommandType::of::<FinishBackup>()],
-    records: &[RecordType::of::<BackupHistory>()],
+    commands: &[
+        CommandType::of::<StartBackup>(),
+        CommandType::of::<FinishBackup>(),
+        CommandType::of::<SendBackupWarning>(),
+    ],
+    records: &[RecordType::of::<BackupHistory>(), RecordType::of::<BackupWarningTimes>()],
     events: &[STARTED, COMPLETED, FAILED, RECOVERY_KEY_SET],
     ..Capability::EMPTY
 };
@@ -32,6 +39,9 @@ const MAX_SCHEDULED: usize = 20_000;
 
 /// Maximum delay before a failed scheduled backup is repeated.
 const RETRY_DELAY: Duration = Duration::from_secs(60);
+
+/// Minimum time between two warnings to one operator.
+pub const WARNING_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 
 /// Actor of scheduled backups.
 const SCHEDULE: &str = "schedule";
@@ -113,7 +123,7 @@ pub struct StartBackup {
 /// Parameters of a scheduled backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Scheduled {
-    /// Time between the starts of two backups, in milliseconds.
+    /// Time between the starts of two backups, in milliseconds; 0 for a backup that is due at once.
     pub interval_ms: u64,
     /// File or object of this backup.
     pub location: String,
@@ -238,5 +248,47 @@ impl Command for FinishBackup {
         backup.end = Some((context.now, self.result));
         context.record(event);
         Ok(context.put::<BackupHistory>((), &history)?)
+    }
+}
+
+/// Times of the last mails about failing backups, by the digest of the recipient's email address.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupWarningTimes(BTreeMap<SecretHash, Timestamp>);
+
+impl Record for BackupWarningTimes {
+    const KIND: u16 = 325;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+impl BackupWarningTimes {
+    /// True if an email address has received no warning within a day.
+    pub fn is_due(&self, to: &str, now: Timestamp) -> bool {
+        self.0.get(&SecretHash::of(to)).is_none_or(|sent| sent.distance(now) >= WARNING_INTERVAL)
+    }
+}
+
+/// Sends an operator the mail about failing backups, if it is due.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SendBackupWarning {
+    /// Normalized email address of the operator.
+    pub to: String,
+    pub mail: OutgoingMessage,
+}
+
+impl Command for SendBackupWarning {
+    const NAME: &'static str = "backups.send_warning";
+    const SINCE: u16 = 2;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let mut times = context.get::<BackupWarningTimes>(())?.unwrap_or_default();
+        if !times.is_due(&self.to, context.now) {
+            return Err(Rejection::Stale.into());
+        }
+        self.mail.send(context, &self.to)?;
+        times.0.retain(|_, sent| sent.distance(context.now) < WARNING_INTERVAL);
+        times.0.insert(SecretHash::of(&self.to), context.now);
+        Ok(context.put::<BackupWarningTimes>((), &times)?)
     }
 }

@@ -37,6 +37,15 @@ class AsyncAdmin(AsyncResource):
         """
         return self._list(models.Backups, "backups", "/admin/backups", encode(params.BackupsQuery, query))
 
+    async def start_backup(self) -> models.StartedBackup:
+        """Start a backup to the store; the list shows its result.
+
+        `POST /admin/backups` needs the operator token, or the console's role `operator`.
+        Raises `APIError` with `insufficient_permissions`, `run_in_progress`, `backups_disabled`,
+        `recovery_key_conflict` or a common code.
+        """
+        return await self._call(models.StartedBackup, "POST", "/admin/backups")
+
     async def certificates(self) -> models.HostCertificates:
         """List the automatic certificates.
 
@@ -271,7 +280,7 @@ class AsyncCluster(AsyncResource):
         return await self._call(models.ClusterMetrics, "GET", "/admin/cluster/metrics")
 
     async def resume(self) -> None:
-        """Resume webhooks, mail and other deliveries after a restore.
+        """Resume deliveries, backups and erasures after a restore.
 
         `POST /admin/cluster/resume` needs the operator token, or the console's role `operator`.
         Raises `APIError` with `insufficient_permissions` or a common code.

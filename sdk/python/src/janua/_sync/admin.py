@@ -37,6 +37,15 @@ class Admin(Resource):
         """
         return self._list(models.Backups, "backups", "/admin/backups", encode(params.BackupsQuery, query))
 
+    def start_backup(self) -> models.StartedBackup:
+        """Start a backup to the store; the list shows its result.
+
+        `POST /admin/backups` needs the operator token, or the console's role `operator`.
+        Raises `APIError` with `insufficient_permissions`, `run_in_progress`, `backups_disabled`,
+        `recovery_key_conflict` or a common code.
+        """
+        return self._call(models.StartedBackup, "POST", "/admin/backups")
+
     def certificates(self) -> models.HostCertificates:
         """List the automatic certificates.
 
@@ -267,7 +276,7 @@ class Cluster(Resource):
         return self._call(models.ClusterMetrics, "GET", "/admin/cluster/metrics")
 
     def resume(self) -> None:
-        """Resume webhooks, mail and other deliveries after a restore.
+        """Resume deliveries, backups and erasures after a restore.
 
         `POST /admin/cluster/resume` needs the operator token, or the console's role `operator`.
         Raises `APIError` with `insufficient_permissions` or a common code.

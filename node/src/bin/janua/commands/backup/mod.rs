@@ -1,5 +1,7 @@
 //! `janua backup`: writes an encrypted backup of a running cluster or of one tenant to a file, or to standard output.
 
+mod scheduled;
+
 use std::fs::{self, File, OpenOptions};
 use std::io::{IsTerminal, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -26,7 +28,11 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Debug, Args)]
 pub struct Backup {
     /// The file to write, which must not exist; `-` is standard output, and all else then goes to standard error
-    file: PathBuf,
+    #[arg(required_unless_present = "scheduled")]
+    file: Option<PathBuf>,
+    /// Write the backup to the directory or bucket of [backup] now, and read it back
+    #[arg(long, conflicts_with_all = ["file", "tenant"])]
+    scheduled: bool,
     /// The recovery key that the backup is encrypted to.
     #[command(flatten)]
     key: KeySource,
@@ -47,7 +53,7 @@ pub struct Backup {
 impl Backup {
     /// True if standard output receives the backup, and must receive nothing else.
     pub fn is_piped(&self) -> bool {
-        self.file == Path::new("-")
+        self.file.as_deref() == Some(Path::new("-"))
     }
 
     fn report(&self, object: &Value, text: &str) -> Result<(), Failure> {
@@ -107,7 +113,7 @@ struct BackupSummary {
 
 /// Takes a backup.
 pub fn run(command: &Backup) -> Result<(), Failure> {
-    let file = &command.file;
+    let Some(file) = &command.file else { return block_on(scheduled::run(command)) };
     if command.is_piped() && std::io::stdout().is_terminal() {
         return Err(Failure::Usage(
             "standard output is a terminal: redirect it, or name a file".into(),

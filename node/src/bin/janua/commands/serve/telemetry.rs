@@ -89,6 +89,7 @@ const LABELLED: &[&str] = &[
 const GAUGES: &[(&str, &str)] = &[
     ("janua_anonymous_memory_bytes", "Resident memory without mapped files"),
     ("janua_backup_age_seconds", "Time since the start of the last complete backup"),
+    ("janua_backup_failing", "1 while backups to the store or their deletions fail, else 0"),
     ("janua_build_info", "Version of the program"),
     ("janua_cache_bytes", "Size of the entries of a cache that counts it"),
     ("janua_cache_entries", "Entries of a cache or table in memory"),
@@ -100,7 +101,7 @@ const GAUGES: &[(&str, &str)] = &[
         "janua_cluster_shards_without_quorum",
         "Shards of which this node reaches no majority of voters",
     ),
-    ("janua_deliveries_paused", "1 while webhooks and mail are paused after a restore, else 0"),
+    ("janua_deliveries_paused", "1 while a restored cluster is passive, else 0"),
     ("janua_disk_bytes", "Size of the log and of the state on disk"),
     ("janua_disk_capacity_bytes", "Size of the file system of the data directory"),
     ("janua_disk_full", "1 while the disk is low or full, and changes are rejected"),

@@ -1,7 +1,9 @@
 //! The records of the cluster: its data version, nodes, backups and events.
 
 use super::*;
-use crate::cluster::backups::{BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup};
+use crate::cluster::backups::{
+    BackupHistory, BackupResult, FinishBackup, Scheduled, SendBackupWarning, StartBackup,
+};
 use crate::cluster::certificates::{
     AcmeAccount, HostCertificate, RenewCertificate, SaveAcmeAccount, SaveCertificate,
 };
@@ -235,6 +237,20 @@ fn a_recovery_removes_the_lost_nodes_and_skips_numbers() {
     let is_removed = |node| recovery::is_removed(&world.records, node).expect("no fault");
     assert_eq!([1, 2, 3, 102, 103, 104].map(is_removed), [false, true, true, true, false, false]);
     assert!(world.of_cluster().contains::<Node>(103).expect("no fault"));
+}
+
+#[test]
+fn each_operator_receives_one_warning_about_backups_a_day() {
+    const HOUR: u64 = 3_600_000;
+    let mut world = World::new();
+    let warning = |to: &str| SendBackupWarning { to: to.into(), mail: notice() };
+    assert_eq!(world.decide(warning("ada@example.com")), Ok(()));
+    world.now = world.now.after_ms(23 * HOUR);
+    assert_eq!(world.decide(warning("ada@example.com")), Err(Rejection::Stale));
+    assert_eq!(world.decide(warning("bob@example.com")), Ok(()));
+    world.now = world.now.after_ms(HOUR);
+    assert_eq!(world.decide(warning("ada@example.com")), Ok(()));
+    assert_eq!(world.decide(warning("bob@example.com")), Err(Rejection::Stale));
 }
 
 #[test]

@@ -1,0 +1,185 @@
+//! One backup to the store, and the deletion of old ones after it.
+//!
+//! Invariant: only an [`Upload`] changes the store, and a passive cluster starts none.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{StreamExt, stream};
+use janua_base::timestamp::Timestamp;
+use janua_engine::backup::Checksum;
+use janua_services::backup_store::{BackupName, BackupRetention, BackupStore, StoreError};
+use janua_state::cluster::backups::Scheduled;
+
+use super::schedule::BackupRecords;
+use super::{ClusterBackups, RunningBackup, Schedule};
+use crate::cluster::recovery::Recovery;
+use crate::error::RequestError;
+use crate::outbox::millis;
+use crate::request::context::Context;
+use crate::runtime::LocalNode;
+
+const NO_ROOM: &str = "the backup would use the reserve of the data's disk: move backup.directory to another disk, \
+    or delete old backups and lower backup.keep";
+
+/// A backup to the store whose start is recorded.
+pub(super) struct Upload {
+    destination: Destination,
+    backup: RunningBackup,
+}
+
+/// The place of a new backup, among the earlier ones.
+struct Destination {
+    node: Arc<LocalNode>,
+    schedule: Schedule,
+    /// The records before the start.
+    records: BackupRecords,
+    time: Timestamp,
+    name: BackupName,
+}
+
+impl Upload {
+    /// Records the start. It is `Stale` while the previous backup runs, or is younger than `interval`.
+    pub async fn start(
+        node: &Arc<LocalNode>,
+        schedule: &Schedule,
+        context: &Context,
+        interval: Duration,
+    ) -> Result<Self, RequestError> {
+        let backups = ClusterBackups::of(node);
+        let Some(records) = backups.records().filter(|_| !node.is_passive()) else {
+            return Err(RequestError::unavailable("the cluster is passive"));
+        };
+        let time = node.clock.now();
+        let name = BackupName::new(records.cluster, time);
+        let location = schedule.store.location(name.as_str());
+        let scheduled = Scheduled { interval_ms: millis(interval), location, time };
+        let backup = backups.start(context, Some(scheduled)).await?;
+        let (node, schedule) = (node.clone(), schedule.clone());
+        Ok(Self { destination: Destination { node, schedule, records, time, name }, backup })
+    }
+
+    pub fn id(&self) -> u64 {
+        self.backup.id()
+    }
+
+    /// Writes the backup, and records its result.
+    pub async fn run(mut self) {
+        let result = self.write().await;
+        self.finish(result).await;
+    }
+
+    /// Writes the backup, reads it back, and records its result.
+    pub async fn run_verified(mut self) {
+        let mut result = self.write().await;
+        if result.is_ok() {
+            result = self.verify().await;
+        }
+        self.finish(result).await;
+    }
+
+    async fn write(&mut self) -> Result<(), StoreError> {
+        let Destination { node, schedule, name, .. } = &self.destination;
+        tracing::debug!(file = name.as_str(), "writing a scheduled backup");
+        let is_on_data_disk = schedule.is_on_data_disk(node).await;
+        let chunks = stream::unfold(&mut self.backup, |backup| async move {
+            let chunk = match backup.next().await? {
+                Ok(chunk) if is_on_data_disk && !has_room(node, chunk.len()) => {
+                    Err(StoreError(NO_ROOM.into()))
+                }
+                chunk => chunk.map_err(|error| StoreError(error.to_string())),
+            };
+            Some((chunk, backup))
+        });
+        schedule.store.put(name, chunks.boxed()).await
+    }
+
+    /// Compares the stored file with the written bytes. A node cannot decrypt it.
+    async fn verify(&self) -> Result<(), StoreError> {
+        let (store, name) = (self.destination.store(), &self.destination.name);
+        let mut checksum = Checksum::default();
+        let mut add = |chunk: &[u8]| {
+            checksum.add(chunk);
+            self.backup.record_progress();
+        };
+        let read = store.read(name, &mut add).await;
+        read.map_err(|error| StoreError(format!("the backup cannot be read back: {error}")))?;
+        if checksum.hex() == self.backup.sha256() {
+            return Ok(());
+        }
+        // A restore detects the damage if the file stays.
+        drop(store.remove(name).await);
+        let location = store.location(name.as_str());
+        Err(StoreError(format!("{location} had other content when it was read back")))
+    }
+
+    async fn finish(self, result: Result<(), StoreError>) {
+        let Self { destination, backup } = self;
+        if let Err(StoreError(reason)) = result {
+            backup.fail(reason).await;
+            return;
+        }
+        backup.complete().await;
+        let location = destination.store().location(destination.name.as_str());
+        tracing::info!(location, disputed = ?destination.node.shards.disputed(), "a scheduled backup is complete");
+        let problems = destination.maintain().await;
+        for problem in &problems {
+            tracing::warn!("{problem}");
+        }
+        *destination.schedule.problems.lock() = problems;
+    }
+}
+
+/// True if the data's disk can take these bytes. A fifth of the reserve stays free above it, for the next requests.
+fn has_room(node: &LocalNode, bytes: usize) -> bool {
+    let space = node.shards.shards().space();
+    let needed = space.reserve().saturating_add(space.reserve() / 5 + bytes as u64);
+    space.measure().is_none_or(|disk| disk.free >= needed)
+}
+
+impl Destination {
+    fn store(&self) -> &BackupStore {
+        &self.schedule.store
+    }
+
+    /// Deletes old backups, and returns the problems of the store.
+    async fn maintain(&self) -> Vec<String> {
+        let describe = |error: StoreError| format!("old backups cannot be deleted: {error}");
+        let stored = match self.store().names().await {
+            Ok(stored) => stored,
+            Err(error) => return vec![describe(error)],
+        };
+        let failure = self.prune(&stored).await.err().map(describe);
+        self.missing_predecessor(&stored).into_iter().chain(failure).collect()
+    }
+
+    /// Describes the loss of the previous backup, if this node has completed it in this store.
+    fn missing_predecessor(&self, stored: &BTreeSet<BackupName>) -> Option<String> {
+        let previous = self.records.last_ended()?;
+        let location = previous.location.as_deref()?;
+        let name = BackupName::parse(location.strip_prefix(&self.store().location(""))?)?;
+        let is_own = previous.node == self.node.shards.shards().node_id();
+        (is_own && !previous.has_failed() && !stored.contains(&name)).then(|| {
+            format!("the previous backup {location} is missing: check that its disk is mounted, and that nobody deletes backups")
+        })
+    }
+
+    async fn prune(&self, stored: &BTreeSet<BackupName>) -> Result<(), StoreError> {
+        let Some(interval) = self.schedule.interval else { return Ok(()) };
+        // A node cannot read backups, so any of them may be the last one with a lost tenant.
+        if Recovery::of(&self.node).may_lack_tenants().await.unwrap_or(true) {
+            tracing::warn!("old backups stay, because a tenant may be lost");
+            return Ok(());
+        }
+        let shards = self.node.shards.shards();
+        let retention = BackupRetention {
+            cluster: self.records.cluster,
+            written: [self.time].iter().chain(&self.records.history.scheduled).copied().collect(),
+            keep: self.schedule.keep,
+            interval,
+            disputes: shards.iter().filter_map(|shard| shard.findings().since()).collect(),
+        };
+        self.store().prune(stored, &retention).await
+    }
+}

@@ -1,0 +1,82 @@
+//! Warnings and advice about the store, and the mail to the operators.
+
+use std::time::Duration;
+
+use janua_base::ids::TenantNumber;
+use janua_state::cluster::backups::{
+    Backup, BackupWarningTimes, SendBackupWarning, WARNING_INTERVAL,
+};
+use janua_state::frame::command::Command;
+
+use super::ClusterBackups;
+use crate::error::RequestError;
+use crate::mail::{MailContent, MailKind};
+
+/// Maximum time for which the status waits for the disk of the store.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+const NO_KEY: &str =
+    "scheduled backups wait for a recovery key: run `janua backup --scheduled` once";
+const FAILING: &str =
+    "the last scheduled backup has failed: GET /admin/backups and the log have the reason";
+
+impl ClusterBackups<'_> {
+    /// The warning that the readiness shows too. It is public, so it names no path.
+    pub(crate) fn warning(self) -> Option<&'static str> {
+        let (schedule, records) = (self.schedule()?, self.records()?);
+        if records.has_key {
+            records.last_ended().is_some_and(Backup::has_failed).then_some(FAILING)
+        } else {
+            schedule.interval.map(|_| NO_KEY)
+        }
+    }
+
+    /// Failed deletions and missing files, for the status. Only the node of the last backup reports them.
+    pub fn store_warnings(self) -> Vec<String> {
+        let Some(schedule) = self.schedule() else { return Vec::new() };
+        let writer = self.records().and_then(|records| Some(records.last_ended()?.node));
+        if writer != Some(self.node.shards.shards().node_id()) {
+            return Vec::new();
+        }
+        schedule.problems.lock().clone()
+    }
+
+    /// True if the last backup to the store has failed, or the store has a warning.
+    pub fn is_failing(self) -> bool {
+        self.warning() == Some(FAILING) || !self.store_warnings().is_empty()
+    }
+
+    /// The advice for a store on the disk of this node's data.
+    pub async fn advice(self) -> Option<String> {
+        let schedule = self.schedule()?;
+        let probe = tokio::time::timeout(PROBE_TIMEOUT, schedule.is_on_data_disk(self.node));
+        probe.await.ok()?.then(|| {
+            format!(
+                "the backups in {} are on the same disk as the data, and would be lost with it: mount another disk \
+                 there, change backup.directory, or use a bucket",
+                schedule.store.location("")
+            )
+        })
+    }
+
+    /// Sends each operator one mail a day while backups fail.
+    pub(super) async fn warn_operators(self) -> Result<(), RequestError> {
+        let node = self.node;
+        if !self.is_failing() || node.agreed_version() < SendBackupWarning::SINCE {
+            return Ok(());
+        }
+        let Some(runtime) = node.runtime() else { return Ok(()) };
+        let (console, administrators) = (runtime.cluster_tenant().await?, node.administrators()?);
+        let times = node.get_anywhere::<BackupWarningTimes>(TenantNumber::CLUSTER, ()).await?;
+        let (times, mut operators) =
+            (times.unwrap_or_default(), administrators.contacts(&console)?);
+        operators.retain(|to| times.is_due(to, node.clock.now()));
+        for to in operators {
+            let kind = MailKind::Extension("backup_warning".into());
+            let content = MailContent::new(kind, &to, administrators.link(&console, "cluster"));
+            let mail = console.outgoing_mail(&content, WARNING_INTERVAL).await?;
+            node.propose(TenantNumber::CLUSTER, &SendBackupWarning { to, mail }).await?;
+        }
+        Ok(())
+    }
+}

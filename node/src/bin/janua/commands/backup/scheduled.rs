@@ -1,0 +1,88 @@
+//! `janua backup --scheduled`: the cluster writes a backup to its store, and reads it back.
+
+use std::time::{Duration, Instant};
+
+use reqwest::Method;
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+use super::{Backup, dispute_warnings, ensure_recovery_key};
+use crate::failure::{Failure, failed};
+use crate::output::{print_error, printable};
+use crate::remote::OperatorClient;
+use crate::table::text;
+
+const PATH: &str = "/admin/backups";
+
+/// Bounds of the pause between two requests.
+const MIN_PAUSE: Duration = Duration::from_millis(100);
+const MAX_PAUSE: Duration = Duration::from_secs(2);
+
+/// Starts the backup, and waits for its result.
+pub(super) async fn run(command: &Backup) -> Result<(), Failure> {
+    let (given, node) = (command.key.read()?, command.remote.node()?);
+    // A command that cannot succeed must not change the recovery key.
+    if node.call(Method::GET, PATH, None).await?["store"].is_null() {
+        let problem =
+            "the node has no store: set backup.directory or backup.bucket, or name a file";
+        return Err(Failure::Usage(problem.into()));
+    }
+    ensure_recovery_key(&node, given, command).await?;
+    let started = start(&node).await?;
+    let backup = wait_for_end(&node, &started["id"]).await?;
+    if let Some(reason) = backup["error"].as_str() {
+        return Err(failed(format!("the backup has failed: {}", printable(reason))));
+    }
+    let field = |name: &str| backup[name].as_str().unwrap_or_default();
+    let (file, sha256, fingerprint) = (field("location"), field("sha256"), field("keyFingerprint"));
+    let (bytes, signer) = (&backup["bytes"], text(&started["signer"]));
+    let object = json!({
+        "event": "backup",
+        "file": file,
+        "name": file.rsplit('/').next(),
+        "bytes": bytes,
+        "sha256": sha256,
+        "signer": signer,
+        "disputed": started["disputedShards"],
+        "recoveryKeyFingerprint": fingerprint,
+    });
+    let disputes = dispute_warnings(started["disputedShards"].as_array().into_iter().flatten());
+    let lines = format!(
+        "{file}: {bytes} bytes, written and read back, encrypted to the recovery key {fingerprint}\n\
+         signer {signer}\nSHA-256 {sha256}\n{disputes}"
+    );
+    command.report(&object, &lines)
+}
+
+/// Starts a backup once no other one runs. A running one may lack the latest writes.
+async fn start(node: &OperatorClient) -> Result<Value, Failure> {
+    let mut is_waiting = false;
+    loop {
+        let response = node.send_with_retries(|| node.request(Method::POST, PATH)).await?;
+        let status = response.status();
+        if status.is_success() {
+            return node.data_of(response).await;
+        }
+        let body: Value = response.json().await.unwrap_or_default();
+        if body["error"]["code"] != "run_in_progress" {
+            return Err(node.rejection(status, &body));
+        }
+        if !std::mem::replace(&mut is_waiting, true) {
+            print_error("waiting for the end of another backup");
+        }
+        sleep(MIN_PAUSE).await;
+    }
+}
+
+async fn wait_for_end(node: &OperatorClient, id: &Value) -> Result<Value, Failure> {
+    let begun = Instant::now();
+    loop {
+        sleep((begun.elapsed() / 4).clamp(MIN_PAUSE, MAX_PAUSE)).await;
+        let backups = node.list(PATH, &[], None).await?.items;
+        let backup = backups.into_iter().find(|backup| backup["id"] == *id);
+        let backup = backup.ok_or_else(|| failed("the cluster no longer lists the backup"))?;
+        if backup["status"] != "running" {
+            return Ok(backup);
+        }
+    }
+}
