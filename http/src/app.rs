@@ -68,6 +68,8 @@ pub enum Listener {
     Local,
     /// The listener for HTTP-01 and redirects. Its requests do not enter the pipeline.
     Redirect,
+    /// The listener for a scraper. It has no TLS, and serves only metrics and health checks.
+    Metrics,
 }
 
 /// The problems of `bootstrap.configuration` at the start of this node.
@@ -292,7 +294,9 @@ impl App {
     pub fn router(&self, listener: Listener) -> &Router {
         match listener {
             Listener::Public | Listener::Redirect => &self.public,
-            Listener::Admin | Listener::Bootstrap | Listener::Local => &self.admin,
+            Listener::Admin | Listener::Bootstrap | Listener::Local | Listener::Metrics => {
+                &self.admin
+            }
             Listener::Internal => &self.internal,
         }
     }
@@ -311,8 +315,23 @@ impl App {
                 Ok(found) if found.0.is_tenant_scoped() || found.0.is_health_check() => Ok(found),
                 _ => Err(self.allow(listener, path).map_or(absent, Error::method_not_allowed)),
             },
-            (Listener::Bootstrap | Listener::Local, Err(_)) => self.public.find(method, path),
+            (Listener::Bootstrap | Listener::Local | Listener::Metrics, Err(_)) => {
+                self.public.find(method, path)
+            }
             (_, found) => found,
+        }
+    }
+
+    /// True if a listener answers 404 for a path, although it may have a route.
+    ///
+    /// Decision: the IP address of the peer does not count. Behind a local proxy, every request comes from loopback.
+    pub(crate) fn is_hidden(&self, listener: Listener, path: &str) -> bool {
+        match listener {
+            Listener::Public => {
+                self.settings.hides_metrics && matches!(path, "/metrics" | "/health/cluster")
+            }
+            Listener::Metrics => path != "/metrics" && !path.starts_with("/health/"),
+            _ => false,
         }
     }
 

@@ -23,6 +23,8 @@ pub struct Settings {
     pub default_tenant: Option<TenantId>,
     /// True if a separate listener serves `/admin/*`, `/metrics` and the console.
     pub separate_admin: bool,
+    /// True if the public listener serves neither `/metrics` nor `/health/cluster`.
+    pub hides_metrics: bool,
     /// Proxies whose `X-Forwarded-For` is trusted.
     pub trusted_proxies: Vec<IpNet>,
     /// Certificate and key; without them and ACME, the listener uses plain HTTP.
@@ -59,6 +61,7 @@ impl Default for Settings {
             node_name: "node-1".into(),
             default_tenant: Some(TenantId::default_tenant()),
             separate_admin: false,
+            hides_metrics: false,
             trusted_proxies: Vec::new(),
             tls: None,
             uses_acme: false,

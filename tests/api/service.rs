@@ -60,6 +60,25 @@ async fn metrics_say_what_they_count_and_in_what() {
 }
 
 #[tokio::test]
+async fn the_listener_of_a_scraper_serves_only_metrics_and_health() {
+    let address = janua_tests::cluster::free_address();
+    let node = Node::with("http.metrics_listen", &address).start().await;
+    for (path, private, public) in [
+        ("/metrics", 200, 404),
+        ("/health/cluster", 200, 404),
+        ("/health/ready", 200, 200),
+        ("/admin/tenants", 404, 200),
+        ("/users", 404, 200),
+        ("/console/", 404, 200),
+    ] {
+        for (base, status) in [(format!("http://{address}"), private), (node.api.base(), public)] {
+            let request = client().get(base + path).bearer_auth(node.keys().operator);
+            answer(request).await.expect_http(status);
+        }
+    }
+}
+
+#[tokio::test]
 async fn an_admin_listener_takes_the_metrics_with_it() {
     let node = Node::with("http.admin_listen", "127.0.0.1:0").start().await;
     let listening = node.output().event("listening").expect("it printed where it listens");

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use janua_tests::administrators::Administrator;
 use janua_tests::cluster::{Cluster, is_ready};
 use janua_tests::command::Janua;
 use janua_tests::relay::LinkQuality;
@@ -181,4 +182,32 @@ async fn a_leader_with_a_slow_disk_gives_way() {
         (cluster.status().await?.led_by(slow) == 0).then_some(())
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_lost_quorum_is_reported_although_the_view_of_the_cluster_is_hidden() {
+    const BANNER: &str = "/console/health/cluster";
+    let cluster = Cluster::with(3, &[("http.public_metrics", "false")]).await;
+    let first = cluster.node(1);
+    let mut administrator = Administrator::with_role(first, "admin").await;
+    let status = || Janua::command(["cluster", "status"]);
+    let remote = status().against(first).run().await;
+    assert!(remote.stdout.contains("tolerates"), "{}", remote.stderr);
+    cluster.wait_until_replicated().await;
+
+    cluster.node(2).kill_9();
+    cluster.node(3).kill_9();
+    wait::until("the administrator sees the lost nodes", async || {
+        let view = administrator.get(BANNER).await;
+        (view.text.matches(r#""reachable":false"#).count() == 2).then_some(())
+    })
+    .await;
+    let local = status().and("--data-dir").and(first.data_dir()).run().await;
+    assert!(local.stdout.contains("quorum lost; node-2 unreachable"), "{}", local.stderr);
+
+    first.api.get("/health/cluster").await.expect_http(404);
+    administrator.cookie.push('x');
+    for view in [first.api.get(BANNER).await, administrator.get(BANNER).await] {
+        assert_eq!(view.body, json!({ "nodes": [], "shardsWithoutQuorum": [0] }));
+    }
 }

@@ -176,7 +176,7 @@ async fn hide_console(first: &Machine, authority: &Pebble) -> Process {
     let node = first.serve("janua serve").await;
     first.wait_for("janua cluster status", "healthy").await;
     let public = authority.client_at(CLUSTER_HOST, first.ip_address);
-    answer(public.get(format!("https://{CLUSTER_HOST}:{HTTPS_PORT}/metrics")))
+    answer(public.get(format!("https://{CLUSTER_HOST}:{HTTPS_PORT}/console/")))
         .await
         .expect_http(404);
     let [link] = block(GUIDE, "janua admin link");

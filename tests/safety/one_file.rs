@@ -131,6 +131,31 @@ async fn the_data_directory_replaces_the_token_only_at_the_local_port_of_a_runni
 }
 
 #[tokio::test]
+async fn init_hides_the_metrics_and_an_earlier_file_receives_advice() {
+    let home = tempdir().unwrap();
+    init(home.path(), "").await;
+    let file = home.path().join("janua.toml");
+    for expected in [404, 200] {
+        let (mut node, listening) = serve(home.path(), "").await;
+        for path in ["/metrics", "/health/cluster"] {
+            let url = format!("http://{}{path}", listening["address"].as_str().unwrap());
+            answer(client().get(url)).await.expect_http(expected);
+        }
+        let status = janua(home.path(), "cluster status --json").run().await.json();
+        let advice = status["advice"].to_string();
+        assert_eq!(advice.contains("http.public_metrics"), expected == 200, "{status}");
+
+        let next = tempdir().unwrap();
+        let invited = succeed(home.path(), "cluster invite").await.stdout;
+        succeed(next.path(), invited.strip_prefix("janua ").unwrap()).await;
+        assert_eq!(settings(next.path()).await["http"]["public_metrics"], false);
+        node.kill_9();
+        let text = fs::read_to_string(&file).unwrap();
+        fs::write(&file, text.replace("public_metrics =", "# public_metrics =")).unwrap();
+    }
+}
+
+#[tokio::test]
 async fn the_commands_of_a_trial_need_no_token() {
     let home = tempdir().unwrap();
     let _trial = serve(home.path(), "--dev --empty --port 0 --set cluster.shards=2").await;

@@ -69,6 +69,19 @@ impl Administrators for ConsoleOptions {
         })
     }
 
+    fn has_session_in_replica(&self, node: &LocalNode, cookie: &Secret) -> bool {
+        let Some(PresentedCookie { user, session: id, hash }) = parse_cookie(CONSOLE, cookie)
+        else {
+            return false;
+        };
+        let Ok(records) = node.shards.of(CONSOLE).follow() else { return false };
+        let found = View::new(&records, CONSOLE).get::<Session>((user, id));
+        found.ok().flatten().is_some_and(|session| {
+            session.cookie() == Some(hash)
+                && !self.expiry(user, id).is_due(&session, node.clock.now())
+        })
+    }
+
     fn grants_of_session<'a>(
         &'a self,
         node: &'a Arc<LocalNode>,

@@ -39,7 +39,7 @@ impl AdministratorCaller {
     }
 }
 
-/// Accounts and sessions of administrators. Each read is linearizable, on any node.
+/// Accounts and sessions of administrators. Each read is linearizable on any node, unless it names the replica.
 pub trait Administrators: Send + Sync {
     /// Authenticates an administrator by the cookie.
     fn authenticate<'a>(
@@ -48,6 +48,9 @@ pub trait Administrators: Send + Sync {
         cookie: &'a Secret,
         usage: Usage,
     ) -> BoxFuture<'a, Result<AdministratorCaller, RequestError>>;
+
+    /// True if this node's replica has a valid session for the cookie. It needs no quorum, and may miss a revocation.
+    fn has_session_in_replica(&self, node: &LocalNode, cookie: &Secret) -> bool;
 
     /// Reads the grants of an administrator. Rejects a session that has ended.
     fn grants_of_session<'a>(

@@ -7,6 +7,7 @@
 pub mod administrators;
 mod assets;
 pub mod documentation;
+mod health;
 mod modules;
 mod page;
 mod passkeys;
@@ -25,6 +26,7 @@ pub fn capability() -> Capability {
     let all = [
         assets::endpoints(),
         documentation::endpoints(),
+        health::endpoints(),
         sign_in::endpoints(),
         setup::endpoints(),
         passkeys::endpoints(),

@@ -21,7 +21,7 @@ pub(crate) struct RequestContext<'a> {
     pub version: Option<Version>,
     /// The tenant of the host; `None` for a forwarded request too.
     pub host: Option<Arc<TenantHost>>,
-    /// The error for a request that this host does not serve.
+    /// The error for a request that this host or listener does not serve.
     pub misdirected: Option<Code>,
     pub endpoint: Option<&'a Endpoint>,
     /// Status of the rate limit after the request was counted. The inner `None` means that the

@@ -33,7 +33,7 @@ use crate::browser::{cors, fetch_destination, long_redirect, loopback};
 use crate::caller::has_local_token;
 use crate::checks;
 use crate::endpoint::Endpoint;
-use crate::error::Error;
+use crate::error::{Code, Error};
 use crate::forwarding::{LeaderForwarder, RetryReason};
 use crate::limits::counted::nearest;
 use crate::limits::key::Network;
@@ -80,8 +80,10 @@ where
     if let Some(endpoint) = endpoint {
         endpoint.protocol.prepare(app, endpoint, &mut head);
     }
-    let misdirected =
-        host.as_ref().and_then(|host| tenant_host::select(host, endpoint, &mut head).err());
+    let misdirected = match &host {
+        Some(host) => tenant_host::select(host, endpoint, &mut head).err(),
+        None => app.is_hidden(listener, head.uri.path()).then_some(Code::ResourceNotFound),
+    };
     // A server with a secret key may name the address of its client.
     let is_of_server =
         head.headers.get("x-api-key").is_some_and(|key| key.as_bytes().starts_with(b"jsk_"));

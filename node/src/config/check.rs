@@ -66,6 +66,12 @@ fn http(config: &Config, layers: &mut Layers) {
         "http.admin_listen",
         "must differ from http.listen, or be empty to share it",
     );
+    let is_free = |own| own != http.listen && Some(own) != http.admin_listen;
+    layers.require(
+        http.metrics_listen.is_none_or(|own| own.port() == 0 || is_free(own)),
+        "http.metrics_listen",
+        "must differ from http.listen and http.admin_listen, or be empty",
+    );
     // Otherwise a late body could be reported as a slow server.
     let ordered = http.body_timeout < http.request_timeout;
     layers.require(ordered, "http.body_timeout", "must be shorter than http.request_timeout");
@@ -365,7 +371,11 @@ pub fn advice(config: &Config) -> Vec<String> {
         (lacks_key, "no key file encrypts the secrets of this node: set storage.key_file"),
         (
             config.http.admin_listen.is_none() && !config.http.public_url.is_loopback(),
-            "/metrics and the console answer at the public URL: set http.admin_listen",
+            "the console answers at the public URL: set http.admin_listen",
+        ),
+        (
+            !config.hides_metrics() && !config.http.public_url.is_loopback(),
+            "/metrics is public, and its counters reveal which accounts exist: set http.public_metrics = false",
         ),
     ];
     all.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.into()).collect()

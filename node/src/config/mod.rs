@@ -55,6 +55,12 @@ macro_rules! sections {
         }
 
         impl Config {
+    /// True if `http.listen` serves neither `/metrics` nor `/health/cluster`.
+    pub(crate) fn hides_metrics(&self) -> bool {
+        let http = &self.http;
+        !http.public_metrics || http.metrics_listen.is_some() || http.admin_listen.is_some()
+    }
+
             fn read(layers: &mut Layers) -> Self {
                 Self {
                     $($section: $name {
@@ -82,6 +88,8 @@ sections! {
         redirect_listen: Option<SocketAddr>,
         admin_listen: Option<SocketAddr>,
         admin_url: Option<WebUrl>,
+        public_metrics: bool,
+        metrics_listen: Option<SocketAddr>,
         trusted_proxies: Vec<IpNet>,
         tls_certificate: Option<PathBuf>,
         tls_key: Option<PathBuf>,

@@ -85,6 +85,9 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
     if let Some(port) = ports.redirect {
         server.listen(port.register()?, Listener::Redirect);
     }
+    if let Some(port) = ports.metrics {
+        server.listen(port.register()?, Listener::Metrics);
+    }
     let claim = claim(&config, &builder.inputs, builder.trial_token.is_some())?;
     let access = ports.local.as_ref().map(|port| LocalAccess { port: port.address.port(), token });
     if let Some(port) = ports.local {

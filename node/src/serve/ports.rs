@@ -24,6 +24,7 @@ pub struct Ports {
     /// `http.redirect_listen`
     pub redirect: Option<Port>,
     pub(super) admin: Option<Port>,
+    pub(super) metrics: Option<Port>,
     pub(super) cluster: Port,
     /// The port of [`LocalAccess`](super::local_access::LocalAccess).
     pub(super) local: Option<Port>,
@@ -39,6 +40,7 @@ impl Ports {
             public: optional(listens.then_some(config.http.listen), "--port or http.listen")?,
             redirect: optional(config.http.redirect_listen, "http.redirect_listen")?,
             admin: optional(config.http.admin_listen, "http.admin_listen")?,
+            metrics: optional(config.http.metrics_listen, "http.metrics_listen")?,
             cluster: Port::open(config.cluster.listen, "--set cluster.listen=ADDRESS:PORT")?,
             // Without a loopback interface, commands need a token.
             local: listens.then(|| Port::bind((Ipv4Addr::LOCALHOST, 0).into()).ok()).flatten(),

@@ -356,6 +356,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
         node_name: config.node.name.clone(),
         default_tenant: default_tenant(config)?,
         separate_admin: http.admin_listen.is_some(),
+        hides_metrics: config.hides_metrics(),
         trusted_proxies: http.trusted_proxies.clone(),
         tls,
         uses_acme: config.acme.enabled,

@@ -1,4 +1,4 @@
-/** Detects a lost quorum. `/health/cluster` needs neither a login nor a quorum. */
+/** Detects a lost quorum. The request needs neither a login nor a quorum. */
 
 import { request, send } from './api.js';
 import { formatList } from './format.js';
@@ -28,7 +28,10 @@ export async function checkHealth() {
 async function findOutage() {
   try {
     const options = { isPoll: true, signal: AbortSignal.timeout(TIMEOUT_MS) };
-    const { nodes, shardsWithoutQuorum } = await send(request('GET /health/cluster', {}), options);
+    // The listener may hide that operation. The console's own path has the fields that are read here.
+    const view = request('GET /health/cluster', {});
+    view.path = `/console${view.path}`;
+    const { nodes, shardsWithoutQuorum } = await send(view, options);
     if (shardsWithoutQuorum.length === 0) return undefined;
     return { unreachable: nodes.filter((node) => !node.reachable).map((node) => node.name) };
   } catch (error) {

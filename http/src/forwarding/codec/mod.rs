@@ -88,7 +88,7 @@ pub(super) fn request(
     let mut out = Vec::with_capacity(1536);
     out.put_u8(VERSION);
     out.put_u8(match head.listener {
-        Listener::Public | Listener::Redirect => 0,
+        Listener::Public | Listener::Redirect | Listener::Metrics => 0,
         Listener::Admin => 1,
         Listener::Internal => 2,
         Listener::Bootstrap => 3,

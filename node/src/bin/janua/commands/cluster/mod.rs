@@ -172,7 +172,7 @@ fn placement(status: &Value) -> String {
 /// Prints the status. Without a quorum, it prints the view of the contacted node, which needs none.
 fn print_status(remote: &Remote, json: bool) -> Result<(), Failure> {
     let now = || SystemClock::default().now();
-    let mut view = call(remote, Method::GET, "/health/cluster")?;
+    let mut view = block_on(local_view(remote))?;
     if removal::was_removed(remote) {
         return Err(failed("this node has left the cluster: stop it, and use another node"));
     }
@@ -190,6 +190,17 @@ fn print_status(remote: &Remote, json: bool) -> Result<(), Failure> {
     let status = call(remote, Method::GET, "/admin/cluster")?;
     print_result(json, &status, &format!("{}\n{}", verdict(&status, now()), table(&status)))?;
     if status["health"] == "healthy" { Ok(()) } else { Err(Failure::Unhealthy) }
+}
+
+/// Returns the view of the contacted node; `null` if its listener hides it.
+async fn local_view(remote: &Remote) -> Result<Value, Failure> {
+    let node = remote.node()?;
+    let sent = node.request(Method::GET, "/health/cluster").send().await;
+    let response = sent.map_err(|error| node.failure(&error))?;
+    if response.status() == reqwest::StatusCode::NOT_FOUND {
+        return Ok(Value::Null);
+    }
+    node.data_of(response).await
 }
 
 /// Returns the cluster secret from the configuration or the data directory.

@@ -247,6 +247,7 @@ pub fn require_local(config: &Config) -> Result<(), Failure> {
     let listeners = [
         ("http.listen", Some(config.http.listen)),
         ("http.admin_listen", config.http.admin_listen),
+        ("http.metrics_listen", config.http.metrics_listen),
         ("cluster.listen", Some(config.cluster.listen)),
     ];
     for (key, address) in listeners {
