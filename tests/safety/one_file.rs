@@ -271,6 +271,18 @@ async fn root_opens_a_privileged_port_and_continues_as_the_owner() {
     let _node = serve(home.path(), "").await;
     assert_eq!(home.path().join("data/format").metadata().unwrap().uid(), USER);
     succeed(home.path(), "tenant list").await;
+    assert!(!succeed(home.path(), "cluster status").await.stdout.contains("runs as root"));
+}
+
+#[tokio::test]
+#[ignore = "needs root"]
+async fn a_node_that_stays_root_reports_it() {
+    require(Requirement::Chown);
+    let home = tempdir().unwrap();
+    init(home.path(), "").await;
+    let (node, _) = serve(home.path(), "").await;
+    node.log.wait_for("runs as root").await;
+    assert!(succeed(home.path(), "cluster status").await.stdout.contains("runs as root"));
 }
 
 #[test]

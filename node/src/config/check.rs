@@ -359,6 +359,16 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
     warnings
 }
 
+/// Returns advice for a node that has not given up the rights of root.
+pub fn root_advice(config: &Config) -> Option<String> {
+    let (name, directory) = (&config.node.name, config.node.data_dir.display());
+    rustix::process::geteuid().is_root().then(|| {
+        format!(
+            "{name} runs as root: give {directory} and the key file to another user, and restart it"
+        )
+    })
+}
+
 /// Returns advice on the settings that a production node lacks.
 pub fn advice(config: &Config) -> Vec<String> {
     let lacks_key = config.storage.key_file.is_none() && config.storage.key_secret.is_none();

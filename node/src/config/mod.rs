@@ -25,7 +25,7 @@ use janua_state::identity::tenants::Algorithm;
 use janua_state::space::MAX_QUOTA;
 use serde::Serialize;
 
-pub use self::check::{advice, member_advice, warnings};
+pub use self::check::{advice, member_advice, root_advice, warnings};
 use self::layers::Layers;
 use self::memory::CacheBytes;
 pub use self::oauth::{MailOauth, OauthProvider};

@@ -105,6 +105,9 @@ async fn serve(
         node.shutdown().await?;
         return Err(failed(fault));
     }
+    if let Some(advice) = janua::config::root_advice(config).filter(|_| trial.is_none()) {
+        tracing::warn!("{advice}");
+    }
     let (public_url, console_url) = (&config.http.public_url, config.admin_url());
     output.print_addresses(
         node.http_address(),
