@@ -101,6 +101,10 @@ async fn the_host_selects_its_tenant_and_serves_nothing_else() {
     for path in ["/ui/sign-in?tenant=default", "/tenants/default/.well-known/jwks.json"] {
         api.get(path).await.expect_http(403);
     }
+    for (api, status) in [(&api, 401), (&node.api, 200)] {
+        let request = api.request(Method::GET, "/users").header("X-Tenant-ID", "acme");
+        answer(request.bearer_auth(node.keys().operator)).await.expect_http(status);
+    }
     for path in ["/console", "/console/sign-in", "/admin/tenants", "/metrics"] {
         answer(api.request(Method::GET, path).bearer_auth(node.keys().operator))
             .await

@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use super::RequestContext;
 use crate::app::{App, Listener};
 use crate::caller::console::CONSOLE;
-use crate::caller::{Caller, TENANT_ID};
+use crate::caller::{Caller, Claims, TENANT_ID};
 use crate::endpoint::{Access, Endpoint, is_administrative};
 use crate::error::{Code, Error};
 use crate::request::request_head::RequestHead;
@@ -85,6 +85,10 @@ pub(super) fn select(
     }
     if is_administrative(endpoint.map_or(path, |endpoint| endpoint.path)) {
         return Err(Code::ResourceNotFound);
+    }
+    // Whoever controls the tenant's DNS name could receive the token, so no client may rely on it here.
+    if Claims::read(&head.headers).is_ok_and(|claims| claims.operator_token().is_some()) {
+        return Err(Code::InvalidToken);
     }
     if names_other { Err(Code::TenantMismatch) } else { Ok(()) }
 }
