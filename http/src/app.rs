@@ -24,6 +24,7 @@ use tokio::sync::SetOnce;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
+use crate::browser::host_redirect::RecentRedirects;
 use crate::capability::{AccountPage, Capability, ExportedList, SetupLinkSource};
 use crate::checks::Checks;
 use crate::configuration::SectionType;
@@ -103,6 +104,7 @@ pub struct App {
     pub(crate) grant_exports: Vec<ExportedList>,
     pub(crate) credential_exports: Vec<ExportedList>,
     pub(crate) checks: Checks,
+    pub(crate) redirects: RecentRedirects,
     request_ids: RequestIds,
     pub(crate) node: HeaderValue,
     pub(crate) https: bool,
@@ -155,6 +157,7 @@ impl App {
         Ok(Arc::new(Self {
             limits,
             checks: Checks::new(settings.check_cache_bytes, &*services.clock),
+            redirects: RecentRedirects::default(),
             request_ids: RequestIds::new(&*services.clock),
             setup_links,
             account_pages,

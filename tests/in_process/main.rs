@@ -39,6 +39,7 @@ mod sdk_applications;
 mod server;
 mod sessions;
 mod support;
+mod tenant_hosts;
 mod test_server;
 mod token_checks;
 mod tolerance;

@@ -5,9 +5,9 @@
 
 use std::sync::Arc;
 
-use http::header::{HOST, LOCATION, SET_COOKIE};
+use http::header::{HOST, SET_COOKIE};
 use http::request::Parts;
-use http::{HeaderMap, HeaderValue, StatusCode, Uri};
+use http::{HeaderMap, HeaderValue, Uri};
 use janua_actors::routing::hosts::Hosts;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantId;
@@ -18,6 +18,7 @@ use tokio::time::Instant;
 
 use super::RequestContext;
 use crate::app::{App, Listener};
+use crate::browser::host_redirect;
 use crate::caller::console::CONSOLE;
 use crate::caller::{Caller, Claims, TENANT_ID};
 use crate::endpoint::{Access, Endpoint, is_administrative};
@@ -125,13 +126,7 @@ pub(super) async fn redirect(
     let elsewhere =
         cached.urls.own.url.as_ref().filter(|url| !host_of(url).eq_ignore_ascii_case(name));
     let Some((url, target)) = elsewhere.zip(request.uri.path_and_query()) else { return Ok(None) };
-    let location = HeaderValue::try_from(format!("{url}{target}").into_bytes())
-        .map_err(|_| Error::not_found())?;
-    let mut response = Response::default();
-    *response.status_mut() =
-        if request.method.is_safe() { StatusCode::FOUND } else { StatusCode::TEMPORARY_REDIRECT };
-    response.headers_mut().insert(LOCATION, location);
-    Ok(Some(response))
+    host_redirect::respond(app, request, &format!("{url}{target}")).map(Some)
 }
 
 /// Returns the tenant that the handler of a navigation would use.
