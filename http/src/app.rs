@@ -268,8 +268,8 @@ impl App {
     /// Returns the base URL of a tenant that another node may lead, for a response that needs no leader.
     pub fn replica_base_url(&self, name: &TenantId) -> String {
         let all = self.runtime().map(|runtime| Hosts::of(runtime.node()).all()).unwrap_or_default();
-        self.base_url_at(all.values().find(|host| host.id == *name || host.slug == name.as_str()))
-            .into()
+        let mut present = all.values().filter(|host| !host.is_former);
+        self.base_url_at(present.find(|host| host.id == *name || host.slug == name.as_str())).into()
     }
 
     /// Returns the base URL at the host of a tenant, or at any other.

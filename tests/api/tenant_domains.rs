@@ -213,6 +213,7 @@ async fn earlier_tokens_stay_valid_and_new_ones_have_the_new_issuer() {
 
     let later = alice.log_in().await;
     run(&node, "tenant set default publicUrl=null issuerPath=null").await;
+    run(&node, "tenant release-host default acme.localhost").await;
     assert_eq!(issuer_at(&api).await, "http://localhost:3000/tenants/default");
     later.expect_active().await;
     assert!(client.is_active(refreshed.member("access_token")).await);
@@ -383,12 +384,18 @@ async fn a_restored_cluster_finds_a_host_that_its_registry_lacks() {
     let (backup, setup) =
         (Backup::of(&node, node.directory()).await, Node::with("cluster.shards", 2));
     let checked = backup.restore(&setup.data_dir()).and("--check").run().await.event("checked");
+    change(&node, "default", json!({ "publicUrl": "https://former.example" })).await.expect_ok(200);
     node.give_domain("default").await;
     let backup = Backup { file: node.directory().join("later"), ..backup };
     Janua::command(["backup"]).and(&backup.file).against(&node).run().await.expect_success();
     let before = format!("--at=0:{}", checked["shards"][0]["last"]);
     backup.restore(&setup.data_dir()).and(before).run().await.expect_success();
     let restored = setup.start().await;
+    let former = restored.api.request(Method::GET, "/ui/sign-in").header("Host", "former.example");
+    assert!(answer(former).await.header("location").starts_with("http://acme.localhost"));
+    answer(restored.api.request(Method::GET, "/metrics").header("Host", "former.example"))
+        .await
+        .expect_http(404);
     answer(restored.api.request(Method::GET, "/metrics").header("Host", "acme.localhost"))
         .await
         .expect_http(404);

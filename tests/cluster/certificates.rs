@@ -183,6 +183,10 @@ async fn a_host_of_a_tenant_that_the_file_does_not_cover_is_validated_without_tl
         assert_eq!((response.status, found), (status, location));
     }
     set_url(Value::Null).await;
+    // The redirect of a former host needs its certificate.
+    issued(&pebble, &node, host, &[]).await;
+    let release = Some(json!({ "releaseHost": host }));
+    node.operator(Method::PATCH, "/admin/tenants/default", release).await.expect_ok(200);
     assert_eq!(list(&node).await, json!([]));
     assert_eq!(served(&node, host).await, own.cert.der().to_vec());
 }

@@ -42,3 +42,65 @@ async fn a_proxy_that_replaces_the_host_leads_to_a_page_with_the_cause() {
     assert_eq!(visit(&server, "127.0.0.1:3000", first).await.status, 302);
     assert_eq!(visit(&server, "a.example", &path).await.status, 200);
 }
+
+async fn log_in_at(server: &TestServer, host: &str) -> TestResponse {
+    let body = json!({ "email": "alice@example.com", "password": "a password of acme" });
+    server.send(Request::post("/auth/login").header("host", host), &body).await
+}
+
+#[tokio::test]
+async fn a_former_host_only_redirects_to_its_own_tenant() {
+    let server = start().await;
+    let moved = change(&server, "acme", json!({ "publicUrl": "https://b.example" })).await;
+    assert_eq!(moved["formerHosts"], json!(["a.example"]));
+    for path in ["/ui/sign-in?a=b", "/.well-known/jwks.json", "/realms/a/account"] {
+        let redirect = visit(&server, "a.example", path).await;
+        assert_eq!(redirect.header("location"), format!("https://b.example{path}"));
+    }
+    let login = log_in_at(&server, "a.example").await;
+    assert_eq!((login.status, login.header("location")), (307, "https://b.example/auth/login"));
+    assert_eq!(visit(&server, "a.example", "/console/").await.status, 404);
+
+    change(&server, "acme", json!({ "publicUrl": null })).await;
+    for (path, target) in [
+        ("/", "/?tenant=acme"),
+        ("/ui/sign-in?a=b&tenant=", "/ui/sign-in?tenant=acme&a=b"),
+        ("/auth/oauth/google", "/auth/oauth/google?tenant_id=acme"),
+        ("/tenants/acme/oauth/jwks", "/tenants/acme/oauth/jwks"),
+    ] {
+        let redirect = visit(&server, "b.example", path).await;
+        assert_eq!(redirect.header("location"), format!("http://localhost:3000{target}"));
+    }
+    // A redirect would carry the password to the default tenant.
+    log_in_at(&server, "a.example").await.expect_error(404, "resource_not_found");
+
+    let returned = change(&server, "acme", json!({ "publicUrl": "https://a.example" })).await;
+    assert_eq!(returned["formerHosts"], json!(["b.example"]));
+    assert_eq!(visit(&server, "a.example", "/ui/sign-in").await.status, 200);
+}
+
+#[tokio::test]
+async fn a_former_host_ends_with_its_release_its_reassignment_or_the_erasure() {
+    let server = start().await;
+    for url in ["https://b.example", "https://c.example", "https://d.example"] {
+        change(&server, "acme", json!({ "publicUrl": url })).await;
+    }
+    let status_at = async |host: &str| visit(&server, host, "/.well-known/jwks.json").await.status;
+    let by_operator = |path: &str| bearing(Request::patch(path), &server.operator);
+    for (request, host, status) in [
+        (Request::patch("/tenant").header("x-api-key", &server.secret), "a.example", 403),
+        (by_operator("/admin/tenants/default"), "a.example", 400),
+        (by_operator("/admin/tenants/acme"), "d.example", 400),
+    ] {
+        assert_eq!(server.send(request, &json!({ "releaseHost": host })).await.status, status);
+    }
+    change(&server, "default", json!({ "publicUrl": "https://b.example" })).await;
+    let released = change(&server, "acme", json!({ "releaseHost": "A.example" })).await;
+    assert_eq!(released["formerHosts"], json!(["c.example"]));
+    for (host, status) in [("a.example", 200), ("b.example", 200), ("c.example", 302)] {
+        assert_eq!(status_at(host).await, status, "{host}");
+    }
+    let erasure = bearing(Request::delete("/admin/tenants/acme?purge=true"), &server.operator);
+    assert_eq!(send(&server.app, erasure, "").await.status, 200);
+    assert_eq!(status_at("c.example").await, 200);
+}

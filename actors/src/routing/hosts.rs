@@ -15,7 +15,7 @@ use janua_base::ids::TenantNumber;
 use janua_state::cluster::hosts::{ClaimHost, ReleaseHosts, TenantHost};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::{Configure, PublicAddress, Tenant, TenantDomain};
+use janua_state::identity::tenants::{Configure, PublicAddress, Tenant, TenantDomain, host_of};
 use parking_lot::RwLock;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -100,11 +100,43 @@ impl<'a> Hosts<'a> {
         *node.hosts.lease_end.write() = Some(start + LEASE);
     }
 
-    /// Assigns a host to a tenant. Another tenant's host is `IdentifierTaken`.
+    /// Returns the entry of another tenant for the same host, from the leader.
+    pub async fn find_conflict(
+        self,
+        host: &TenantHost,
+    ) -> Result<Option<TenantHost>, RequestError> {
+        let known =
+            self.node.get_anywhere::<TenantHost>(TenantNumber::CLUSTER, host.host()).await?;
+        Ok(known.filter(|known| known.number != host.number))
+    }
+
+    /// Assigns a host to a tenant. Another tenant loses its former host; its present one is `IdentifierTaken`.
     pub async fn claim(self, host: TenantHost) -> Result<(), RequestError> {
+        if let Some(former) = self.find_conflict(&host).await?.filter(|known| known.is_former) {
+            self.remove_from_tenant(&former).await?;
+        }
         self.node
             .propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &ClaimHost(host))
             .await
+    }
+
+    /// Removes a host from the records of its tenant.
+    async fn remove_from_tenant(self, host: &TenantHost) -> Result<(), RequestError> {
+        let (node, number) = (self.node, host.number);
+        let Some(tenant) = node.get_anywhere::<Tenant>(number, ()).await? else { return Ok(()) };
+        let Tenant { name, settings, revision, .. } = tenant;
+        let mut removal = Configure { revision, name, settings, ..Configure::default() };
+        if host.is_former {
+            let mut domain =
+                node.get_anywhere::<TenantDomain>(number, ()).await?.unwrap_or_default();
+            domain.held_urls.retain(|url| host_of(url) != host.host());
+            removal.held_urls = Some(domain.held_urls);
+            removal.paths.push("formerHosts".into());
+        } else {
+            removal.address = Some(PublicAddress::default());
+            removal.paths.push("publicUrl".into());
+        }
+        node.propose_anywhere(number, &Context::system(), &removal).await
     }
 
     /// Ends a change of a tenant's host. When it returns, all nodes use the new one.
@@ -119,35 +151,39 @@ impl<'a> Hosts<'a> {
     /// Corrects the entries of restored or recovered tenants. A tenant loses its domain if another one has the host.
     pub async fn reindex(self, tenants: &[TenantNumber]) -> Result<(), RequestError> {
         self.renew_lease().await;
-        let (node, system, mut claims) = (self.node, Context::system(), Vec::new());
+        let (node, mut claims) = (self.node, Vec::new());
         for &number in tenants {
             let Some(tenant) = node.get_anywhere::<Tenant>(number, ()).await? else { continue };
-            let domain = node.get_anywhere::<TenantDomain>(number, ()).await?;
-            let url = domain.and_then(|domain| domain.present.url);
+            let domain = node.get_anywhere::<TenantDomain>(number, ()).await?.unwrap_or_default();
+            let (url, held) = (domain.present.url, domain.held_urls);
             let is_outdated = self.all().values().any(|known| {
-                known.number == number
-                    && (Some(&known.url) != url.as_ref() || known.revision > tenant.revision)
+                let is_stored = if known.is_former {
+                    held.contains(&known.url)
+                } else {
+                    Some(&known.url) == url.as_ref()
+                };
+                known.number == number && (!is_stored || known.revision > tenant.revision)
             });
             if is_outdated {
                 self.release(&ReleaseHosts::all(number)).await?;
             }
-            claims.extend(url.map(|url| (TenantHost::new(&tenant, &url, tenant.revision), tenant)));
+            let entry = |url: &str| TenantHost::new(&tenant, url, tenant.revision);
+            claims.extend(url.as_deref().map(entry));
+            claims.extend(held.iter().map(|url| TenantHost { is_former: true, ..entry(url) }));
         }
-        for (host, Tenant { id, number, name, settings, revision, .. }) in claims {
-            match self.claim(host).await {
+        // Shard 0 may have returned to a time before data version 2.
+        claims.retain(|host| !host.is_former || node.agreed_version() >= 2);
+        claims.sort_by_key(|host| host.is_former);
+        for host in claims {
+            // Only the operator reassigns a former host.
+            let claimed = match self.find_conflict(&host).await? {
+                Some(_) => Err(Rejection::IdentifierTaken.into()),
+                None => self.claim(host.clone()).await,
+            };
+            match claimed {
                 Err(RequestError::Rejected(Rejection::IdentifierTaken, _)) => {
-                    tracing::warn!(tenant = %id, "publicUrl is removed: another tenant has its host");
-                    let (address, paths) =
-                        (Some(PublicAddress::default()), vec!["publicUrl".into()]);
-                    let removal = Configure {
-                        revision,
-                        name,
-                        settings,
-                        address,
-                        paths,
-                        ..Configure::default()
-                    };
-                    node.propose_anywhere(number, &system, &removal).await?;
+                    tracing::warn!(tenant = %host.id, "{} is removed: another tenant has its host", host.url);
+                    self.remove_from_tenant(&host).await?;
                 }
                 // The tenant is being erased.
                 Err(RequestError::Rejected(Rejection::NotFound, _)) => {}

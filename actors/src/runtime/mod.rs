@@ -134,6 +134,14 @@ impl LocalNode {
         self.shards.shards().data_versions().agreed()
     }
 
+    /// Takes the agreed version from shard 0, for an offline node. A restored directory has it only there.
+    pub async fn load_agreed_version(&self) -> Result<(), RequestError> {
+        let records = self.shards.of(TenantNumber::CLUSTER).read().await?;
+        let agreed = janua_state::cluster::agreed(&records)?;
+        self.shards.shards().data_versions().record_agreed(agreed);
+        Ok(())
+    }
+
     /// The setting `tenancy.organization_self_service`.
     pub fn default_self_service(&self) -> Features {
         self.defaults.organizations.self_service.iter().copied().collect()

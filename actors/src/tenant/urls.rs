@@ -16,6 +16,8 @@ use crate::runtime::LocalNode;
 pub struct TenantUrls {
     /// The values that the operator has set.
     pub own: PublicAddress,
+    /// The former public URLs, which redirect.
+    pub held: Vec<String>,
     /// Base of the API and of the pages, and the issuer of session tokens.
     pub base: String,
     /// Base of mailed links.
@@ -39,6 +41,7 @@ impl TenantUrls {
         let own = &domain.present;
         Self {
             own: own.clone(),
+            held: domain.held_urls.clone(),
             base: base(own),
             links: own.url.as_ref().unwrap_or(&node.mail.link_base_url).clone(),
             issuer: issuer(own),

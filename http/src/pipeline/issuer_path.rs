@@ -30,6 +30,10 @@ fn split(path: &str) -> Option<(&str, &str)> {
 /// Rewrites a request below an issuer path, for the tenant of its host or else the default tenant.
 pub(super) fn rewrite(app: &App, host: Option<&TenantHost>, head: &mut Parts) -> Option<()> {
     let (sent, rest) = split(head.uri.path())?;
+    if host.is_some_and(|host| host.is_former) {
+        // Its redirect keeps the path.
+        return None;
+    }
     let rest = rest.trim_end_matches('/').strip_prefix('/')?;
     let declared = app.protocols.iter().find_map(|it| it.resolve_alias(&head.method, rest));
     let (rest, query) = (declared.as_deref().unwrap_or(rest), head.uri.query().unwrap_or_default());

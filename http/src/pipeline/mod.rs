@@ -218,6 +218,10 @@ async fn handle<'a, B: Stream>(
         context.handled = true;
         return Err(code.into());
     }
+    if let Some(former) = context.host.as_ref().filter(|host| host.is_former) {
+        context.handled = true;
+        return tenant_host::redirect_from_former(app, former, request);
+    }
     if request.method == Method::OPTIONS {
         return options(app, request);
     }

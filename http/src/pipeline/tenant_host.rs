@@ -129,6 +129,42 @@ pub(super) async fn redirect(
     host_redirect::respond(app, request, &format!("{url}{target}")).map(Some)
 }
 
+/// Answers every request at a former host of a tenant.
+///
+/// Invariant: no redirect leads to another tenant. At the cluster's host, its URL must therefore name the tenant.
+pub(super) fn redirect_from_former(
+    app: &App,
+    former: &TenantHost,
+    request: &RequestHead,
+) -> Result<Response, Error> {
+    let (base, path) = (app.replica_base_url(&former.id), request.uri.path());
+    let is_named = base != app.base_url_at(None)
+        || app.settings.default_tenant.as_ref() == Some(&former.id)
+        || path.starts_with("/tenants/");
+    let (endpoint, _) = app.find(request.listener, &request.method, path).ok().unzip();
+    let parameter = match endpoint {
+        // `*` would extend the host name.
+        _ if !path.starts_with('/') => return Err(Error::not_found()),
+        _ if is_named => None,
+        Some(one) if one.protocol.serves_pages() || matches!(one.path, "/" | "/ui") => {
+            Some("tenant")
+        }
+        Some(one) if one.uses_flow_cookie && request.method.is_safe() => Some("tenant_id"),
+        _ => {
+            let message = format!("This tenant has moved to {base}; name it with X-Tenant-ID");
+            return Err(Error::not_found().with_message(message));
+        }
+    };
+    let mut pairs: Vec<String> =
+        request.uri.query().iter().flat_map(|query| query.split('&')).map(Into::into).collect();
+    if let Some(name) = parameter {
+        pairs.retain(|pair| pair.split('=').next() != Some(name));
+        pairs.insert(0, format!("{name}={}", former.id));
+    }
+    let separator = if pairs.is_empty() { "" } else { "?" };
+    host_redirect::respond(app, request, &format!("{base}{path}{separator}{}", pairs.join("&")))
+}
+
 /// Returns the tenant that the handler of a navigation would use.
 async fn visited_tenant(
     app: &App,

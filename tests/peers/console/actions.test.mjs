@@ -545,6 +545,10 @@ test('tenants, cluster and mail', async () => {
   const staging = () => node.api('GET /admin/tenants/staging');
   await act('Set domain', { 'Public URL': 'https://login.staging.example' }, visitor.row('Old staging'));
   assert.equal((await staging()).publicUrl, 'https://login.staging.example');
+  await act('Set domain', { 'Public URL': 'https://id.staging.example' }, visitor.row('Old staging'));
+  assert.deepEqual((await staging()).formerHosts, ['login.staging.example']);
+  await act('Set domain', { 'Release a former host': 'login.staging.example' }, visitor.row('Old staging'));
+  assert.equal((await staging()).formerHosts, undefined);
   await act('Suspend', {}, visitor.row('Old staging'));
   assert.equal((await staging()).status, 'suspended');
   await act('Reactivate', {}, visitor.row('Old staging'));

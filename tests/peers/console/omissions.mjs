@@ -40,6 +40,7 @@ export const OMISSIONS = {
     'PATCH /tenant force',
     'PATCH /tenant issuerPath',
     'PATCH /tenant publicUrl',
+    'PATCH /tenant releaseHost',
     'PATCH /tenant storageQuota',
     'PUT /organizations/{orgId}',
     'PUT /webhooks/{webhookId}',

@@ -38,6 +38,8 @@ const MAX_ATTEMPTS: usize = 8;
 pub struct TenantInfo {
     pub tenant: Tenant,
     pub address: PublicAddress,
+    /// Its former public URLs, which redirect.
+    pub held_urls: Vec<String>,
     /// Its complete settings.
     pub settings: Arc<Settings>,
     /// The number of its users.
@@ -84,6 +86,8 @@ pub struct TenantChanges {
     pub url: Option<Option<String>>,
     /// The path of the OpenID issuer; `Some(None)` removes it.
     pub issuer_path: Option<Option<String>>,
+    /// A former host that the tenant gives up.
+    pub released_host: Option<String>,
     /// True if the public URL changes even if passkeys or connections depend on it.
     pub is_forced: bool,
     /// The entity tags of which the tenant must have one; `None` for any.
@@ -116,6 +120,7 @@ impl<'a> TenantConfiguration<'a> {
         let managed_by = self.tenant.view(&records).managed_settings()?;
         Ok(TenantInfo {
             address: cached.urls.own.clone(),
+            held_urls: cached.urls.held.clone(),
             tenant,
             settings,
             users,
@@ -157,11 +162,14 @@ impl<'a> TenantConfiguration<'a> {
             if changes.name.is_some() {
                 self.copy_name_to_registry(info.tenant.clone()).await?;
             }
-            if changes.url.is_some() {
-                let (Tenant { number, revision, .. }, kept) =
-                    (&info.tenant, info.address.url.clone());
-                let former = ReleaseHosts { tenant: *number, revision: *revision, kept };
-                Hosts::of(self.tenant.node()).release(&former).await?;
+            if changes.url.is_some() || changes.released_host.is_some() {
+                let release = ReleaseHosts {
+                    tenant: info.tenant.number,
+                    revision: info.tenant.revision,
+                    kept: info.address.url.clone(),
+                    former: info.held_urls.clone(),
+                };
+                Hosts::of(self.tenant.node()).release(&release).await?;
             }
             return Ok(info);
         }
@@ -236,9 +244,8 @@ impl<'a> TenantConfiguration<'a> {
             claim =
                 url.as_ref().map(|url| TenantHost::new(&cached.tenant, url, command.revision + 1));
             if let Some(claim) = &claim
-                && let Some(known) =
-                    node.get_anywhere::<TenantHost>(TenantNumber::CLUSTER, claim.host()).await?
-                && known.number != claim.number
+                && let Some(known) = Hosts::of(node).find_conflict(claim).await?
+                && !known.is_former
             {
                 return Err(Rejection::IdentifierTaken.into());
             }
@@ -324,6 +331,10 @@ impl<'a> TenantConfiguration<'a> {
         if address.issuer_path != cached.urls.own.issuer_path {
             paths.push("issuerPath".into());
         }
+        let held_urls = domains::changed_held_urls(self.tenant, cached, &address, changes)?;
+        if held_urls.is_some() && changes.released_host.is_some() {
+            paths.push("formerHosts".into());
+        }
         let (revision, settings) = (tenant.revision, after.to_string());
         let command = Configure {
             revision,
@@ -333,6 +344,7 @@ impl<'a> TenantConfiguration<'a> {
             address: Some(address).filter(|address| *address != cached.urls.own),
             paths,
             changes_values,
+            held_urls,
             providers: UpstreamLogins::of(self.tenant).switched_providers(cached, &new)?,
         };
         Ok((command, Settings { texts: texts.clone(), ..new }))

@@ -3,12 +3,13 @@
 use std::ops::ControlFlow;
 
 use janua_actors::error::{Detail, RequestError};
+use janua_actors::routing::hosts::Hosts;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::{CachedTenant, TenantRef};
 use janua_state::features::passkeys::CredentialOwner;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::single_sign_on::Connection;
-use janua_state::identity::tenants::PublicAddress;
+use janua_state::identity::tenants::{PublicAddress, host_of};
 
 use super::TenantChanges;
 
@@ -28,6 +29,31 @@ pub(super) fn changed_address(
         None => present.issuer_path.clone().filter(|_| allows_path || url == present.url),
     };
     Ok(PublicAddress { url, issuer_path })
+}
+
+/// Returns the former URLs that a tenant holds at a new address, if they change. Data version 1 holds none.
+pub(super) fn changed_held_urls(
+    tenant: &TenantRef,
+    before: &CachedTenant,
+    address: &PublicAddress,
+    changes: &TenantChanges,
+) -> Result<Option<Vec<String>>, RequestError> {
+    let (node, present) = (tenant.node(), address.url.as_deref().map(host_of));
+    let mut held = before.urls.held.clone();
+    held.extend(before.urls.own.url.clone().filter(|_| node.agreed_version() >= 2));
+    held.retain(|url| Some(host_of(url)) != present);
+    if let Some(host) = changes.released_host.as_deref() {
+        // After an interrupted release, only the registry has the host.
+        let is_own = held.iter().any(|url| host_of(url) == host)
+            || Hosts::of(node).all().get(host).is_some_and(|known| {
+                known.number == tenant.number() && known.revision <= before.tenant.revision
+            });
+        if !is_own || Some(host) == present {
+            return Err(RequestError::field("releaseHost", "must be a former host of this tenant"));
+        }
+        held.retain(|url| host_of(url) != host);
+    }
+    Ok(Some(held).filter(|held| *held != before.urls.held))
 }
 
 /// Rejects another address with `DomainInUse` if passkeys, connections or extensions depend on the present one.

@@ -166,8 +166,8 @@ impl Tenants<'_> {
         let is_paused = node.get_anywhere::<Pause>(number, ()).await?.is_some();
         let residence = node.get_in_shard::<Residence>(node.shards.of(number), number).await?;
         let moving_to = residence.and_then(Residence::moving_to);
-        let address =
-            node.get_anywhere::<TenantDomain>(number, ()).await?.unwrap_or_default().present;
+        let TenantDomain { present: address, held_urls, .. } =
+            node.get_anywhere::<TenantDomain>(number, ()).await?.unwrap_or_default();
         let (mut merged, key) =
             (merged.lock().await, (tenant.settings.clone(), address.url.clone()));
         let settings = match merged.get(&key) {
@@ -177,6 +177,7 @@ impl Tenants<'_> {
         merged.insert(key, settings.clone());
         Ok(Some(TenantInfo {
             address,
+            held_urls,
             tenant,
             settings,
             users: totals.users,

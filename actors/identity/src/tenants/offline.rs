@@ -45,6 +45,7 @@ impl Tenants<'_> {
         let (node, mut report) =
             (self.runtime.node(), ForkReport { cluster, ..ForkReport::default() });
         let first = node.shards.of(TenantNumber::CLUSTER);
+        node.load_agreed_version().await?;
         let (recovery, mut copies) = (Recovery::of(node), Vec::new());
         for shard in node.shards.iter() {
             copies.extend(TenantCopy::all(&shard.follow()?, shard.id())?);

@@ -38,7 +38,7 @@ use janua_identity::tenants::{
     TenantInfo, Tenants,
 };
 use janua_state::frame::administrator::Role;
-use janua_state::identity::tenants::Configure;
+use janua_state::identity::tenants::{Configure, host_of};
 use janua_state::space::MAX_QUOTA;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -321,6 +321,10 @@ pub struct ConfigureRequest {
     #[garde(skip)]
     #[schema(example = "/realms/acme", value_type = Option<String>)]
     issuer_path: Option<Option<String>>,
+    /// One of `formerHosts`, which then no longer belongs to the tenant. Only an operator releases it.
+    #[garde(skip)]
+    #[schema(example = "id.acme.com")]
+    release_host: Option<String>,
     /// True to change `publicUrl` or `issuerPath` even if passkeys, connections or SAML clients stop working.
     #[garde(skip)]
     #[schema(example = false)]
@@ -338,7 +342,8 @@ impl ConfigureRequest {
         tenant_settings::check(&settings)?;
         let (name, expected) = (self.name.value()?, call.entity_tags(&IF_MATCH));
         let Self { public_url: mut url, issuer_path, storage_quota, force, .. } = self;
-        if url.is_some() || issuer_path.is_some() {
+        let released_host = self.release_host.map(|host| host_of(&host).to_ascii_lowercase());
+        if url.is_some() || issuer_path.is_some() || released_host.is_some() {
             Configure::require_operator(call.authorization.principal)?;
         }
         if let Some(Some(url)) = &mut url {
@@ -348,8 +353,16 @@ impl ConfigureRequest {
             domains::check_issuer_path(path)?;
         }
         let is_forced = force == Some(true);
-        let changes =
-            TenantChanges { name, settings, storage_quota, url, issuer_path, is_forced, expected };
+        let changes = TenantChanges {
+            name,
+            settings,
+            storage_quota,
+            url,
+            issuer_path,
+            released_host,
+            is_forced,
+            expected,
+        };
         Ok(TenantConfiguration::of(tenant).change(&call.context(), &changes).await?)
     }
 }

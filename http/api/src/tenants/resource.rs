@@ -9,6 +9,7 @@ use janua_base::ids::TenantNumber;
 use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_identity::tenants::{ListedTenant, LostTenantInfo, TenantInfo};
+use janua_state::identity::tenants::host_of;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -30,6 +31,10 @@ pub struct Tenant {
     /// Origin of the tenant's own domain. Without one it is `null`, and at `/tenant` the URL of the cluster.
     #[schema(example = "https://login.acme.com")]
     pub(super) public_url: Option<String>,
+    /// Hosts of earlier values of `publicUrl`, which only redirect. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false, example = json!(["id.acme.com"]))]
+    former_hosts: Vec<String>,
     /// Path that replaces `/tenants/ID` in the OpenID issuer; `null` for none.
     #[schema(example = "/realms/acme")]
     issuer_path: Option<String>,
@@ -141,6 +146,7 @@ impl From<TenantInfo> for Tenant {
             name: info.tenant.name,
             slug: info.tenant.slug,
             public_url: info.address.url,
+            former_hosts: info.held_urls.iter().map(|url| host_of(url).to_owned()).collect(),
             issuer_path: info.address.issuer_path,
             settings: Arc::unwrap_or_clone(info.settings),
             status: info.suspension.map_or(TenantStatus::Active, |_| TenantStatus::Suspended),

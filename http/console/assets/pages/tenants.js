@@ -156,6 +156,13 @@ function tenantActions(tenant) {
         fields: [
           { name: 'publicUrl', label: t('Public URL'), placeholder: 'https://login.example.com' },
           { name: 'issuerPath', label: t('Issuer path of Keycloak'), placeholder: '/realms/example' },
+          {
+            name: 'releaseHost',
+            label: t('Release a former host'),
+            hint: t('Delete its DNS record first. Former hosts, which only redirect: {hosts}', {
+              hosts: tenant.formerHosts?.join(', ') ?? '–',
+            }),
+          },
           { name: 'force', label: t('Change it even if passkeys, connections or SAML logins fail'), type: 'checkbox' },
         ],
         success: t('Saved {name}.', { name }),

@@ -1,8 +1,9 @@
 //! The hosts of tenants, in shard 0. A change claims the new host here, stores the domain in the tenant's shard, and
-//! then releases the former host. Each step can be repeated.
+//! then marks the former host, which stays with the tenant. Each step can be repeated.
 //!
 //! Invariant: a host has at most one tenant, and a tenant stores only a domain whose host it has claimed.
 
+use janua_base::codec::Since;
 use janua_base::ids::{TenantId, TenantNumber};
 use serde::{Deserialize, Serialize};
 
@@ -21,6 +22,9 @@ pub struct TenantHost {
     pub number: TenantNumber,
     /// The revision of the tenant that stores the domain.
     pub revision: u64,
+    /// True if the tenant has left the host, which then only redirects.
+    #[serde(with = "Since::<2>")]
+    pub is_former: bool,
 }
 
 impl Record for TenantHost {
@@ -33,7 +37,7 @@ impl TenantHost {
     /// Creates the entry for a revision of a tenant.
     pub fn new(tenant: &Tenant, url: &str, revision: u64) -> Self {
         let (id, slug) = (tenant.id.clone(), tenant.slug.clone());
-        Self { url: url.into(), id, slug, number: tenant.number, revision }
+        Self { url: url.into(), id, slug, number: tenant.number, revision, is_former: false }
     }
 
     /// The DNS name, in lower case.
@@ -42,7 +46,7 @@ impl TenantHost {
     }
 }
 
-/// Assigns a host to a tenant, unless another tenant has it.
+/// Assigns a host to a tenant, unless it is the present host of another tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClaimHost(pub TenantHost);
 
@@ -53,6 +57,9 @@ pub struct ReleaseHosts {
     pub revision: u64,
     /// The public URL of that revision, whose host stays.
     pub kept: Option<String>,
+    /// The former URLs of that revision, whose hosts stay as former ones.
+    #[serde(with = "Since::<2>")]
+    pub former: Vec<String>,
 }
 
 impl Command for ClaimHost {
@@ -65,8 +72,12 @@ impl Command for ClaimHost {
             return Err(Rejection::NotFound.into());
         }
         match context.get::<TenantHost>(claim.host())? {
-            Some(known) if known.number != claim.number => Err(Rejection::IdentifierTaken.into()),
-            Some(known) if known.revision > claim.revision => Ok(()),
+            Some(known) if known.number != claim.number && !known.is_former => {
+                Err(Rejection::IdentifierTaken.into())
+            }
+            Some(known) if known.number == claim.number && known.revision > claim.revision => {
+                Ok(())
+            }
             _ => Ok(context.put::<TenantHost>(claim.host(), &claim)?),
         }
     }
@@ -75,7 +86,7 @@ impl Command for ClaimHost {
 impl ReleaseHosts {
     /// Creates the command for all hosts of a tenant.
     pub fn all(tenant: TenantNumber) -> Self {
-        Self { tenant, revision: u64::MAX, kept: None }
+        Self { tenant, revision: u64::MAX, kept: None, former: Vec::new() }
     }
 }
 
@@ -86,7 +97,13 @@ impl Command for ReleaseHosts {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         for claim in context.list::<TenantHost>(())? {
             let is_kept = self.kept.as_deref().map(host_of) == Some(claim.host());
-            if claim.number == self.tenant && claim.revision <= self.revision && !is_kept {
+            if claim.number != self.tenant || claim.revision > self.revision || is_kept {
+                continue;
+            }
+            if self.former.iter().any(|url| host_of(url) == claim.host()) {
+                let former = TenantHost { is_former: true, ..claim };
+                context.put::<TenantHost>(former.host(), &former)?;
+            } else {
                 context.delete::<TenantHost>(claim.host());
             }
         }

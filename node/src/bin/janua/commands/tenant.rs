@@ -121,6 +121,14 @@ pub enum TenantCommand {
         #[arg(long)]
         force: bool,
     },
+    /// Release a former host, which then serves the default tenant; delete its DNS record first
+    #[command(after_help = "Example:\n  janua tenant release-host acme id.acme.com")]
+    ReleaseHost {
+        #[command(flatten)]
+        named: Named,
+        /// One of the formerHosts that `janua tenant get` shows
+        host: String,
+    },
     /// Reject all requests of a tenant, and pause its webhooks and mail; `reactivate` reverses it
     #[command(after_help = "Example:\n  janua tenant suspend acme")]
     Suspend(Named),
@@ -200,8 +208,13 @@ pub fn run(command: &TenantCommand, options: &Options) -> Result<(), Failure> {
             let mut text = describe_updated(&updated, &changes);
             if body.get("publicUrl").is_some() {
                 text += &describe_callbacks(node, tenant).await?;
+                text += &describe_former_hosts(&updated, tenant);
             }
             Ok((updated, text))
+        }
+        TenantCommand::ReleaseHost { named, host } => {
+            let (path, body) = (format!("{PATH}/{}", named.tenant), json!({ "releaseHost": host }));
+            Ok((node.call(Method::PATCH, &path, Some(body)).await?, format!("Released {host}.\n")))
         }
         TenantCommand::Suspend(Named { tenant }) => {
             let found = node.call(Method::POST, &format!("{PATH}/{tenant}/suspend"), None).await?;
@@ -309,6 +322,13 @@ fn describe_updated(tenant: &Value, changes: &[Change]) -> String {
     };
     let rows: Vec<_> = changes.iter().map(row).collect();
     format!("Updated the tenant {}:\n{}", text(&tenant["slug"]), table::aligned(&rows))
+}
+
+fn describe_former_hosts(tenant: &Value, name: &TenantId) -> String {
+    let line = |host: String| {
+        format!("{host} only redirects, until you run `janua tenant release-host {name} {host}`.\n")
+    };
+    tenant["formerHosts"].as_array().into_iter().flatten().map(text).map(line).collect()
 }
 
 /// Lists the callbacks of a tenant's enabled providers.

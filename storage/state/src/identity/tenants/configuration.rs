@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -41,6 +42,9 @@ pub struct Configure {
     pub changes_values: bool,
     /// The providers that the change enables (true) or disables.
     pub providers: Vec<(String, bool)>,
+    /// The new [`TenantDomain::held_urls`], if they change. Only an operator changes them.
+    #[serde(with = "Since::<2>")]
+    pub held_urls: Option<Vec<String>>,
 }
 
 impl Configure {
@@ -79,12 +83,17 @@ impl Command for Configure {
         }
         if let Some(address) = self.address {
             Self::require_operator(context.principal)?;
-            let TenantDomain { present, mut former } =
+            let TenantDomain { present, mut former, held_urls } =
                 context.get::<TenantDomain>(())?.unwrap_or_default();
             former.insert(0, present);
             former.retain(|known| *known != address);
             former.truncate(MAX_FORMER_ADDRESSES);
-            context.put((), &TenantDomain { present: address, former })?;
+            context.put((), &TenantDomain { present: address, former, held_urls })?;
+        }
+        if let Some(held_urls) = self.held_urls {
+            Self::require_operator(context.principal)?;
+            let domain = context.get::<TenantDomain>(())?.unwrap_or_default();
+            context.put((), &TenantDomain { held_urls, ..domain })?;
         }
         for (name, is_enabled) in &self.providers {
             ProviderEnd::switch(context, name, *is_enabled)?;

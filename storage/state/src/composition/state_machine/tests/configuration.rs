@@ -12,6 +12,7 @@ fn configure(revision: u64, settings: &str) -> Configure {
         storage_quota: None,
         paths: vec!["settings.registration".into()],
         address: None,
+        held_urls: None,
         changes_values: false,
         providers: Vec::new(),
     }

@@ -106,6 +106,7 @@ fn changes_of_tenants_have_events() {
         storage_quota: None,
         paths,
         address: None,
+        held_urls: None,
         changes_values: true,
         providers: Vec::new(),
     };

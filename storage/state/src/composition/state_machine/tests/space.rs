@@ -67,6 +67,7 @@ fn configure(world: &World, settings: &str) -> Configure {
         storage_quota: None,
         paths: vec!["settings.any".into()],
         address: None,
+        held_urls: None,
         changes_values: true,
         providers: Vec::new(),
     }

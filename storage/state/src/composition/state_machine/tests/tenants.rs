@@ -79,11 +79,11 @@ fn a_host_belongs_to_one_tenant_until_its_release_or_the_erasure() {
         let number = world.reserve(name).expect("a number");
         world.publish(name, number).expect("a tenant");
         let (id, url) = (id(&format!("ten_{name}")), "https://login.example".into());
-        ClaimHost(TenantHost { url, id, slug: name.into(), number, revision: 2 })
+        ClaimHost(TenantHost { url, id, slug: name.into(), number, revision: 2, is_former: false })
     });
     assert_eq!(world.propose_for(CLUSTER, acme.clone()), Ok(()));
     for (revision, claimed) in [(1, Err(Rejection::IdentifierTaken)), (2, Ok(()))] {
-        let release = ReleaseHosts { tenant: acme.0.number, revision, kept: None };
+        let release = ReleaseHosts { revision, ..ReleaseHosts::all(acme.0.number) };
         world.propose_for(CLUSTER, release).expect("a release");
         assert_eq!(world.propose_for(CLUSTER, other.clone()), claimed);
     }
@@ -92,6 +92,26 @@ fn a_host_belongs_to_one_tenant_until_its_release_or_the_erasure() {
     world.remove_incomplete(number).expect("an erasure");
     assert_eq!(world.propose_for(CLUSTER, other), Err(Rejection::NotFound));
     assert_eq!(world.propose_for(CLUSTER, acme), Ok(()));
+}
+
+#[test]
+fn a_former_host_stays_until_another_tenant_claims_it() {
+    let mut world = World::new();
+    let [acme, other] = [("acme", 9), ("other", 2)].map(|(name, revision)| {
+        let number = world.reserve(name).expect("a number");
+        world.publish(name, number).expect("a tenant");
+        let (id, url) = (id(&format!("ten_{name}")), "https://login.example".into());
+        TenantHost { url, id, slug: name.into(), number, revision, is_former: false }
+    });
+    let hosts =
+        |world: &World| View::new(&world.records, CLUSTER).list::<TenantHost>(()).expect("a list");
+    world.propose_for(CLUSTER, ClaimHost(acme.clone())).expect("a claim");
+    let change = ReleaseHosts { former: vec![acme.url.clone()], ..ReleaseHosts::all(acme.number) };
+    world.propose_for(CLUSTER, change.clone()).expect("a change");
+    assert_eq!(hosts(&world), [TenantHost { is_former: true, ..acme }]);
+    world.propose_for(CLUSTER, ClaimHost(other.clone())).expect("a claim");
+    world.propose_for(CLUSTER, change).expect("a repeated change");
+    assert_eq!(hosts(&world), [other]);
 }
 
 #[test]
