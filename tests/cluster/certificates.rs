@@ -97,6 +97,7 @@ async fn failed_orders_are_shown_and_wait_until_the_operator_renews() {
     let failed = async || Some(list(&node).await[0].take()).filter(|one| one["status"] == "failed");
     let failed = wait::until("both challenges have failed", failed).await;
     assert!(failed["error"].as_str().unwrap().contains("acme-challenge"), "{failed}");
+    assert!(failed["waitsFor"].as_str().unwrap().contains("next attempt"), "{failed}");
     assert_eq!(node.metric("janua_certificates_failed").await, Some(1.0));
     let status = node.operator(Method::GET, "/admin/cluster", None).await;
     assert!(status.text.contains("janua certificate list"), "{}", status.text);
@@ -117,6 +118,7 @@ async fn failed_orders_are_shown_and_wait_until_the_operator_renews() {
     assert!(run(&["certificate", "list"]).await.expect_success().stdout.contains(" valid "));
     assert_eq!(served(&node, "unknown.example.com").await, first);
     assert_eq!(list(&node).await[0]["error"], Value::Null);
+    assert!(list(&node).await[0]["waitsFor"].as_str().unwrap().contains("renewal"));
 }
 
 #[tokio::test]
@@ -131,15 +133,14 @@ async fn an_early_window_renews_even_if_the_authority_rejects_the_replacement() 
     issued(&first, &node, HOST, &revoked).await;
     assert!(began.elapsed() < lifetime / 2);
 
-    // Another authority rejects the certificate in `replaces`.
+    // With another authority, the certificate is due. That authority rejects it in `replaces`.
     let second = Pebble::start(Options { tls_port: first.tls_port, ..Options::default() }).await;
     let directory = format!("acme.directory={}", second.directory_url);
     let ca_file = format!("acme.ca_file={}", second.ca_file.display());
     node.restart_with(&["--set", &directory, "--set", &ca_file]).await;
-    node.operator(Method::POST, &format!("/admin/certificates/{HOST}/renew"), None)
-        .await
-        .expect_ok(200);
+    let began = Instant::now();
     issued(&second, &node, HOST, &[]).await;
+    assert!(began.elapsed() < lifetime / 2);
     assert_eq!((second.log.text().matches("POST /order-plz").count(), second.orders()), (2, 1));
 }
 

@@ -44,6 +44,9 @@ pub struct HostCertificate {
     /// Last error of the authority; `null` after a success.
     #[schema(example = "no valid A records found for id.example.com")]
     error: Option<String>,
+    /// The time or step that the next certificate waits for, as readable text.
+    #[schema(example = "its order at the authority")]
+    waits_for: String,
 }
 
 /// State of an automatic certificate.
@@ -58,14 +61,17 @@ pub enum CertificateStatus {
 async fn list(call: Call, _: Empty) -> Result<Data<HostCertificates>, Error> {
     let node = call.app.runtime()?.node();
     node.shards.of(TenantNumber::CLUSTER).read().await?;
-    let records = Certificates::of(node).map(Certificates::list).transpose()?;
-    let certificates = records.into_iter().flatten().map(|record| HostCertificate {
+    let Some(all) = Certificates::of(node) else {
+        return Ok(Data(HostCertificates { certificates: Vec::new() }));
+    };
+    let certificates = all.list()?.into_iter().map(|record| HostCertificate {
         status: match record.issued {
             _ if record.has_failed(node.clock.now()) => CertificateStatus::Failed,
             Some(_) => CertificateStatus::Valid,
             None => CertificateStatus::Pending,
         },
         expires_at: record.valid_until(),
+        waits_for: all.describe_wait(&record),
         host: record.host,
         error: record.error,
     });
@@ -77,5 +83,8 @@ async fn renew(call: Call, _: Empty) -> Result<Done, Error> {
     let certificates = Certificates::of(call.app.runtime()?.node()).ok_or_else(disabled)?;
     let host = call.parameter::<String>("host")?.trim_end_matches('.').to_ascii_lowercase();
     certificates.renew(&call.context(), host).await?;
+    if certificates.is_paused() {
+        return Ok(Done("The cluster is paused, so the order waits for `janua cluster resume`"));
+    }
     Ok(Done("The certificate is being ordered"))
 }

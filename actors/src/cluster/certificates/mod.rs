@@ -10,6 +10,7 @@ use dashmap::DashMap;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
+use janua_base::timestamp::Timestamp;
 use janua_services::acme::Authority;
 use janua_services::x509::{self, FileCertificate};
 use janua_state::cluster::certificates::{HostCertificate, RenewCertificate};
@@ -82,6 +83,27 @@ impl<'a> Certificates<'a> {
         ))
     }
 
+    /// True while a restored cluster sends nothing to the authority.
+    pub fn is_paused(self) -> bool {
+        self.node.may_deliver() == Ok(false)
+    }
+
+    /// Describes what the next certificate of a host waits for.
+    pub fn describe_wait(self, record: &HostCertificate) -> String {
+        let (due, is_due) = (record.due, record.due <= self.node.clock.now());
+        if self.is_paused() {
+            "`janua cluster resume`: orders are paused since a restore".into()
+        } else if !is_due && record.failures > 0 {
+            format!("the next attempt at {due}")
+        } else if !is_due {
+            format!("its renewal at {due}")
+        } else if self.has_other_authority(record) {
+            "its order at the new authority: acme.directory has changed".into()
+        } else {
+            "its order at the authority".into()
+        }
+    }
+
     /// Makes an order due.
     ///
     /// # Errors
@@ -127,13 +149,22 @@ impl<'a> Certificates<'a> {
         Ok(read(&View::new(&records, TenantNumber::CLUSTER))?)
     }
 
-    /// Returns the record of a host. That of a new host is due.
+    /// Returns the record of a host. That of a new host is due, and so is a certificate from another authority.
     fn record(self, view: &View<'_>, host: &str) -> Result<HostCertificate, StorageError> {
-        Ok(view.get::<HostCertificate>(host)?.unwrap_or_else(|| HostCertificate {
+        let mut record = view.get::<HostCertificate>(host)?.unwrap_or_else(|| HostCertificate {
             host: host.to_owned(),
             uses_http: self.options.prefers_http,
             ..HostCertificate::default()
-        }))
+        });
+        // After a failure, its delay applies.
+        if record.failures == 0 && self.has_other_authority(&record) {
+            record.due = Timestamp::default();
+        }
+        Ok(record)
+    }
+
+    fn has_other_authority(self, record: &HostCertificate) -> bool {
+        record.has_other_authority(self.options.authority.directory.as_str())
     }
 
     fn encrypt(self, owner: &str, secret: &[u8]) -> Result<Encrypted, RequestError> {

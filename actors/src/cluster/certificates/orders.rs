@@ -201,6 +201,8 @@ impl Certificates<'_> {
                         starts,
                         expires,
                         position,
+                        authority: (self.node.agreed_version() >= 2)
+                            .then(|| self.options.authority.directory.to_string()),
                     });
                 }
             }

@@ -1484,6 +1484,7 @@ export default {
   'wait up to an hour': 'esperan hasta una hora',
   'Waiting': 'En espera',
   'Waiting for the directory': 'Esperando al directorio',
+  'Waits for': 'Espera a',
   'Warning': 'Aviso',
   'Web application': 'Aplicación web',
   'Webhook': 'Webhook',

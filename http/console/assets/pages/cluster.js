@@ -150,6 +150,7 @@ function Certificates() {
         { label: t('Domain'), cell: ({ host }) => html`<span class="name">${host}</span>` },
         { label: t('Status'), cell: (certificate) => CERTIFICATE_STATUSES[certificate.status]() },
         { label: t('Expires'), cell: ({ expiresAt }) => (expiresAt ? time(expiresAt) : none()) },
+        { label: t('Waits for'), cell: ({ waitsFor }) => waitsFor },
         { label: t('Error'), cell: ({ error }) => error ?? none() },
         { label: t('Actions'), isActions: true, cell: ({ host }) => rowActions(renewCertificate(host)) },
       ])}

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -82,6 +83,9 @@ pub struct IssuedCertificate {
     pub expires: Timestamp,
     /// Random position of the renewal in the authority's window, in 65,536ths.
     pub position: u16,
+    /// URL of the authority's directory. Data version 1 stores none.
+    #[serde(with = "Since::<2>")]
+    pub authority: Option<String>,
 }
 
 /// An unfinished order.
@@ -100,6 +104,12 @@ impl HostCertificate {
     /// End of the validity of the issued certificate.
     pub fn valid_until(&self) -> Option<Timestamp> {
         self.issued.as_ref().map(|issued| issued.expires)
+    }
+
+    /// True if the certificate names another authority than this one.
+    pub fn has_other_authority(&self, directory: &str) -> bool {
+        let named = self.issued.as_ref().and_then(|issued| issued.authority.as_deref());
+        named.is_some_and(|named| named != directory)
     }
 
     /// True if the certificate has expired, or the immediate second attempt has failed too.
@@ -210,16 +220,29 @@ mod tests {
         }
     }
 
-    #[test]
-    fn a_renewal_begins_in_the_window_and_within_two_thirds_of_the_lifetime() {
-        let issued = IssuedCertificate {
+    fn issued_by(authority: Option<&str>) -> IssuedCertificate {
+        IssuedCertificate {
             chain: String::new(),
             key: Key::new([1; 32]).encrypt([2; 12], b"", b"").unwrap(),
             received: minute(0),
             starts: minute(0),
             expires: minute(90),
             position: 16_384,
-        };
+            authority: authority.map(Into::into),
+        }
+    }
+
+    #[test]
+    fn a_certificate_that_names_no_authority_stays() {
+        for (named, is_other) in [(None, false), (Some("own"), false), (Some("other"), true)] {
+            let record = HostCertificate { issued: Some(issued_by(named)), ..Default::default() };
+            assert_eq!(record.has_other_authority("own"), is_other);
+        }
+    }
+
+    #[test]
+    fn a_renewal_begins_in_the_window_and_within_two_thirds_of_the_lifetime() {
+        let issued = issued_by(None);
         assert_eq!(issued.renewal_time(None), minute(60));
         for (start, end, expected) in [(20, 40, 25), (70, 80, 60), (0, 0, 1)] {
             assert_eq!(issued.renewal_time(Some((minute(start), minute(end)))), minute(expected));

@@ -12,6 +12,7 @@ const COLUMNS: &[Column] = &[
     ("HOST", |certificate| text(&certificate["host"])),
     ("STATUS", |certificate| text(&certificate["status"])),
     ("EXPIRES", |certificate| text(&certificate["expiresAt"])),
+    ("WAITS FOR", |certificate| text(&certificate["waitsFor"])),
     ("ERROR", |certificate| text(&certificate["error"])),
 ];
 
@@ -43,10 +44,9 @@ pub fn run(command: &CertificateCommand, options: &Options) -> Result<(), Failur
         }
         CertificateCommand::Renew { host } => {
             let path = format!("/admin/certificates/{host}/renew");
-            node.call(Method::POST, &path, None).await?;
-            let text =
-                "The certificate is being ordered. `janua certificate list` shows the result.\n";
-            Ok((json!({ "host": host.to_string() }), text.to_owned()))
+            let message = text(&node.call(Method::POST, &path, None).await?["message"]);
+            let line = format!("{message}. `janua certificate list` shows the result.\n");
+            Ok((json!({ "host": host.to_string() }), line))
         }
     })
 }
