@@ -237,6 +237,25 @@ async fn the_proxy_carries_webhooks_and_opens_no_internal_address() {
 }
 
 #[tokio::test]
+async fn only_the_exceptions_of_the_proxy_are_called_directly() {
+    let (receiver, proxy) = (WebhookReceiver::start().await, ForwardProxy::start().await);
+    let breaches = BreachService::start().await;
+    let node = with_loopback()
+        .with("outbound.proxy", proxy.url())
+        .with("outbound.no_proxy", "localhost,10.2.0.0/16")
+        .with("passwords.breach_url", by_name(&breaches.url(), "localhost"))
+        .start()
+        .await;
+    node.configure(json!({ "passwords": { "breachCheck": true } })).await;
+    assert!(node.api.registration("carol@example.com", BREACHED).await.status >= 400);
+    for url in [by_name(&receiver.url(), "localhost"), receiver.url()] {
+        assert_eq!(deliver(&node, &url, json!({})).await["status"], "delivered");
+    }
+    assert_eq!(proxy.requests(), [format!("POST {}", receiver.url())]);
+    expect_rejection(&node, "https://10.2.0.1/").await;
+}
+
+#[tokio::test]
 async fn the_proxy_carries_all_other_calls() {
     let (issuer, proxy) = (Issuer::start().await, ForwardProxy::start().await);
     let (encrypted, breaches) =

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
+use ipnet::IpNet;
 use janua_actors::settings::redirect::is_listable;
 use janua_base::ids::TenantId;
 use janua_http::server::tls_expiry;
@@ -44,10 +45,15 @@ pub fn combinations(config: &Config, layers: &mut Layers) {
     mail_and_passkeys(config, layers);
     oauth(config, layers);
     if let Some(Err(problem)) =
-        config.outbound.proxy.as_ref().map(|url| url.expose().parse::<Proxy>())
+        config.outbound.proxy.as_ref().map(|url| Proxy::new(url.expose(), &[]))
     {
         layers.require(false, "outbound.proxy", format!("{problem}, or empty"));
     }
+    layers.require(
+        config.outbound.no_proxy.iter().all(|entry| is_proxy_exception(entry)),
+        "outbound.no_proxy",
+        "must be a list of host names, IP addresses, CIDRs or *, without scheme and port; example.com includes its subdomains",
+    );
     layers.require(
         is_level(&config.log.level),
         "log.level",
@@ -269,6 +275,13 @@ fn is_level(text: &str) -> bool {
     let is_level = |word: &str| LEVELS.iter().any(|level| level.eq_ignore_ascii_case(word));
     text.split(',').all(|directive| directive.contains('=') || is_level(directive))
         && EnvFilter::builder().parse(text).is_ok()
+}
+
+fn is_proxy_exception(text: &str) -> bool {
+    text == "*"
+        || is_plain(text, b"-_.")
+        || text.parse::<IpAddr>().is_ok()
+        || text.parse::<IpNet>().is_ok()
 }
 
 fn is_secret(secret: &Secret, prefix: &str) -> bool {

@@ -241,6 +241,7 @@ sections! {
         ldap_networks: Vec<IpNet>,
         allow_private_addresses: bool,
         proxy: Option<Secret>,
+        no_proxy: Vec<String>,
     }
     /// Locations of IP addresses.
     geoip: Geoip {

@@ -168,6 +168,10 @@ fn a_variable_holds_lists_numbers_switches_and_providers() {
 fn networks_and_the_proxy_are_checked_without_showing_a_password() {
     let text = problem("[outbound]\nallowed_networks = [\"intranet\"]");
     assert!(text.contains("outbound.allowed_networks") && text.contains("CIDR"), "{text}");
+    for entry in ["https://a.example", "a.example:443", "*.example"] {
+        let text = problem(&format!("[outbound]\nno_proxy = [\"{entry}\"]"));
+        assert!(text.starts_with("outbound.no_proxy"), "{text}");
+    }
     for url in ["me:hidden@proxy:3128", "socks5://me:hidden@proxy", "http://me:hidden@proxy/x"] {
         let text = problem(&format!("[outbound]\nproxy = \"{url}\""));
         assert!(text.starts_with("outbound.proxy") && !text.contains("hidden"), "{text}");

@@ -216,7 +216,8 @@ fn console(config: &Config) -> ConsoleOptions {
 
 /// Returns the settings of outgoing HTTP calls.
 fn outbound(config: &Config) -> Result<OutboundSettings, Error> {
-    let proxy = config.outbound.proxy.as_ref().map(|url| url.expose().parse::<Proxy>());
+    let config::Outbound { proxy, no_proxy, .. } = &config.outbound;
+    let proxy = proxy.as_ref().map(|url| Proxy::new(url.expose(), no_proxy));
     Ok(OutboundSettings {
         allows_private_addresses: config.outbound.allow_private_addresses,
         allowed_networks: config.outbound.allowed_networks.clone(),

@@ -11,7 +11,7 @@ use reqwest::{Client, Method, Request};
 use url::Url;
 
 use super::network::{Reach, root};
-use super::{Outbound, OutboundError, OutboundSettings};
+use super::{Outbound, OutboundError, OutboundSettings, Trust};
 use crate::fair::{Pool, PoolError, Slot};
 use crate::trace;
 use janua_base::payer::Payer;
@@ -68,32 +68,47 @@ pub struct DeliveryRequest {
 ///
 /// Invariant: slow endpoints delay no others. They have their own pool.
 pub struct DeliveryClient {
+    usual: Route,
+    /// The route for the exceptions of the proxy.
+    direct: Route,
+    responsive: Arc<Pool>,
+    slow: Arc<Pool>,
+}
+
+/// Settings of the network, with one client for each `Reach`.
+struct Route {
     network: Arc<OutboundSettings>,
-    /// One client for each `Reach`.
     any: Client,
     public: Client,
     public_or_listed: Client,
     listed: Client,
-    responsive: Arc<Pool>,
-    slow: Arc<Pool>,
+}
+
+impl Route {
+    fn new(network: Arc<OutboundSettings>, trust: &Trust) -> Result<Self, String> {
+        let client = |reach| {
+            let client = network.client(trust, reach).timeout(TIMEOUT);
+            let client =
+                client.pool_idle_timeout(IDLE).pool_max_idle_per_host(MAX_IDLE_CONNECTIONS);
+            client.build().map_err(|error| root(&error).to_string())
+        };
+        Ok(Self {
+            any: client(Reach::Any)?,
+            public: client(Reach::Public)?,
+            public_or_listed: client(Reach::PublicOrListed)?,
+            listed: client(Reach::Listed)?,
+            network,
+        })
+    }
 }
 
 impl DeliveryClient {
     /// Creates a client with the certificate authorities and the permitted addresses of `outbound`.
     pub fn new(outbound: &Outbound, settings: DeliverySettings) -> Result<Self, String> {
-        let client = |reach| {
-            let client = outbound.settings.client(&outbound.trust, reach).timeout(TIMEOUT);
-            let client =
-                client.pool_idle_timeout(IDLE).pool_max_idle_per_host(MAX_IDLE_CONNECTIONS);
-            client.build().map_err(|error| root(&error).to_string())
-        };
         let pool = |name| Pool::new(name, SLOTS, MAX_WAITING, MAX_WAIT);
         Ok(Self {
-            network: outbound.settings.clone(),
-            any: client(Reach::Any)?,
-            public: client(Reach::Public)?,
-            public_or_listed: client(Reach::PublicOrListed)?,
-            listed: client(Reach::Listed)?,
+            usual: Route::new(outbound.settings.clone(), &outbound.trust)?,
+            direct: Route::new(outbound.settings.without_proxy(), &outbound.trust)?,
             responsive: pool(settings.pool),
             slow: pool(settings.slow_pool),
         })
@@ -109,20 +124,22 @@ impl DeliveryClient {
     pub async fn deliver(&self, request: DeliveryRequest) -> Result<(u16, String), OutboundError> {
         let forbidden = |reason| OutboundError::Forbidden("the URL".into(), reason);
         let url = Url::parse(&request.url).map_err(|_| forbidden("must be a URL"))?;
-        let reach = self.network.reach(&url, request.source, false).map_err(forbidden)?;
+        let route =
+            if self.usual.network.bypasses_proxy(&url) { &self.direct } else { &self.usual };
+        let reach = route.network.reach(&url, request.source, false).map_err(forbidden)?;
         let host = url.host_str().unwrap_or_default().to_owned();
         let mut post = Request::new(Method::POST, url);
         post.headers_mut().clone_from(&request.headers);
         *post.body_mut() = Some(request.body.into());
-        self.network.check_for_proxy(&mut post, reach).await.map_err(forbidden)?;
+        route.network.check_for_proxy(&mut post, reach).await.map_err(forbidden)?;
         let client = match reach {
-            Reach::Any => &self.any,
-            Reach::Public => &self.public,
-            Reach::PublicOrListed => &self.public_or_listed,
-            Reach::Listed => &self.listed,
+            Reach::Any => &route.any,
+            Reach::Public => &route.public,
+            Reach::PublicOrListed => &route.public_or_listed,
+            Reach::Listed => &route.listed,
         };
         let no_response =
-            |error| OutboundError::NoResponse(host, self.network.reason(&error, reach));
+            |error| OutboundError::NoResponse(host, route.network.reason(&error, reach));
         let mut response = trace::execute(client, post).await.map_err(no_response)?;
         let mut body = Vec::new();
         // The status decides. An incomplete body is no failure.
@@ -203,6 +220,22 @@ mod tests {
             DeliveryRequest { url, source: UrlSource::Server, headers, body: "{}".into() };
         let refused = client.deliver(request).await.unwrap_err();
         assert!(refused.to_string().contains("outbound.allowed_networks"), "{refused}");
+    }
+
+    #[tokio::test]
+    async fn an_exception_of_the_proxy_opens_no_private_address() {
+        let proxy = crate::outbound::Proxy::new("http://127.0.0.1:1", &["*".into()]).unwrap();
+        let network = OutboundSettings { proxy: Some(proxy), ..Default::default() };
+        let settings = DeliverySettings { pool: "test", slow_pool: "slow_test" };
+        let client = DeliveryClient::new(&Outbound::new(network).unwrap(), settings).unwrap();
+        let request = DeliveryRequest {
+            url: "https://localhost:1/".into(),
+            source: UrlSource::Stranger,
+            headers: HeaderMap::new(),
+            body: String::new(),
+        };
+        let refused = client.deliver(request).await.unwrap_err();
+        assert!(refused.to_string().contains("no public address"), "{refused}");
     }
 
     #[tokio::test]

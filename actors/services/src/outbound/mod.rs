@@ -116,9 +116,11 @@ impl Outbound {
             reqwest::Request::try_from(request).map_err(|_| forbidden("must be a URL"))?;
         let is_named = named.is_some_and(|named| request.url().host_str() == Some(named));
         let reach = self.settings.reach(request.url(), source, is_named).map_err(forbidden)?;
-        self.settings.check_for_proxy(&mut request, reach).await.map_err(forbidden)?;
+        let is_direct = self.settings.bypasses_proxy(request.url());
+        let network = if is_direct { self.settings.without_proxy() } else { self.settings.clone() };
+        network.check_for_proxy(&mut request, reach).await.map_err(forbidden)?;
         let no_response = |error: reqwest::Error| {
-            let reason = self.settings.reason(&error, reach);
+            let reason = network.reason(&error, reach);
             if error.is_connect() {
                 OutboundError::NoConnection(host.clone(), reason)
             } else {
@@ -127,7 +129,7 @@ impl Outbound {
         };
         // Each call has its own client. A server may close a reused connection at the moment of its next use, and
         // calls are too rare to benefit from reuse.
-        let client = self.settings.client(trust.unwrap_or(&self.trust), reach);
+        let client = network.client(trust.unwrap_or(&self.trust), reach);
         let client = client.timeout(RESPONSE).build().map_err(no_response)?;
         let mut response = trace::execute(&client, request).await.map_err(no_response)?;
         let mut answer = oauth2::http::Response::new(Vec::new());

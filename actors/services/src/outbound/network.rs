@@ -46,7 +46,7 @@ pub struct OutboundSettings {
     pub allowed_networks: Vec<IpNet>,
     /// True in a trial: the identity provider of an organization may run on loopback.
     pub allows_local_providers: bool,
-    /// The proxy that carries all calls.
+    /// The proxy that carries all calls but its exceptions.
     pub proxy: Option<Proxy>,
 }
 
@@ -64,6 +64,15 @@ pub(super) enum Reach {
 }
 
 impl OutboundSettings {
+    /// True for an exception of the proxy. Its call uses [`Self::without_proxy`], and so has all checks of a direct one.
+    pub(super) fn bypasses_proxy(&self, url: &Url) -> bool {
+        self.proxy.as_ref().is_some_and(|proxy| proxy.is_exception(url))
+    }
+
+    pub(super) fn without_proxy(&self) -> Arc<Self> {
+        Arc::new(Self { proxy: None, ..self.clone() })
+    }
+
     /// Checks the text of a URL. `is_named` is true for a host from the operator's configuration.
     pub(super) fn reach(
         &self,
@@ -150,7 +159,8 @@ impl OutboundSettings {
             .tls_backend_preconfigured(trust.tls())
             .user_agent(concat!("janua/", env!("CARGO_PKG_VERSION")));
         match &self.proxy {
-            Some(proxy) => client.proxy(proxy.for_client()),
+            Some(proxy) if reach == Reach::Any => client.proxy(proxy.with_exceptions()),
+            Some(proxy) => client.proxy(proxy.for_all_calls()),
             None if reach == Reach::Any => client,
             None => client.dns_resolver(Arc::new(Resolver { settings: self.clone(), reach })),
         }
