@@ -4,5 +4,6 @@ mod api_reference;
 mod b2b_application;
 mod deployment;
 mod employee;
+mod enterprise_customer;
 mod production;
 mod stolen_disk;

@@ -15,6 +15,6 @@ async fn a_colleague_is_invited_arrives_and_is_removed() {
     let mut printed = trial.wait_for_event("ready").await;
     printed["publicUrl"] = trial.wait_for_event("listening").await["publicUrl"].clone();
 
-    let deployment = Deployment::start().await;
+    let deployment = Deployment::start(&[]).await;
     deployment.run("b2b_application/steps.mjs", &[("TRIAL", printed.to_string().as_str())]).await;
 }

@@ -42,8 +42,8 @@ pub struct Deployment {
 }
 
 impl Deployment {
-    /// Starts all servers, and waits until the node is ready behind nginx.
-    pub async fn start() -> Self {
+    /// Starts all servers, and waits until the node is ready behind nginx. `settings` have the form `KEY=VALUE`.
+    pub async fn start(settings: &[&str]) -> Self {
         // An installation takes long, so it precedes the choice of ports.
         for requirement in [Requirement::Chromium, Requirement::Nginx, Requirement::Npm] {
             require(requirement);
@@ -65,7 +65,7 @@ impl Deployment {
         let nginx = nginx::start(path, &server_blocks);
 
         let domain = format!("{HOST}:{https_port}");
-        init(path, &domain, node_port, &mail_server).await;
+        init(path, &domain, node_port, &mail_server, settings).await;
         let serve = Janua::command(["serve", "--json"]);
         let mut node = serve.with("SSL_CERT_FILE", path.join(CERTIFICATE)).start(path);
         node.wait_for_event("listening").await;
@@ -119,7 +119,13 @@ impl Drop for Deployment {
 }
 
 /// Runs `janua init` with free ports, and with the settings of the guides for a proxy and for SMTP.
-async fn init(directory: &Path, domain: &str, port: u16, mail_server: &MailServer) {
+async fn init(
+    directory: &Path,
+    domain: &str,
+    port: u16,
+    mail_server: &MailServer,
+    settings: &[&str],
+) {
     let admin_port = free_port();
     // Without `--config`, root would write the file of an installed package.
     let mut init = Janua::command(["init", domain, "--behind-proxy", "--config", "janua.toml"]);
@@ -134,6 +140,9 @@ async fn init(directory: &Path, domain: &str, port: u16, mail_server: &MailServe
         // The applications receive webhooks, but have no public IP address.
         format!("outbound.allowed_networks={APPLICATION_NETWORK}"),
     ] {
+        init = init.and("--set").and(setting);
+    }
+    for &setting in settings {
         init = init.and("--set").and(setting);
     }
     init.within(directory).run().await.expect_success();
