@@ -53,7 +53,7 @@ impl<'a> EmailCodes<'a> {
                     id: node.clock.new_id(MagicLinkId::new),
                     email: email.as_str().into(),
                     redirect_url: link.and_then(|link| link.redirect_uri.clone()),
-                    may_sign_up: may_sign_up(&*self.tenant.settings().await?),
+                    may_sign_up: may_sign_up(self.tenant).await?,
                     mail: self.tenant.code_mail(email, code, TTL, link).await?,
                     limit: node.mail_limits.magic_link,
                     device_token: context.device_token,

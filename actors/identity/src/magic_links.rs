@@ -6,7 +6,7 @@ use janua_actors::error::RequestError;
 use janua_actors::mail::{MailKind, PostLoginRedirect};
 use janua_actors::proposal::{AcceptedCommand, PreparedCommand, ProofOfWork, ProtectedAction};
 use janua_actors::request::context::{Context, DeviceInfo};
-use janua_actors::settings::Settings;
+use janua_actors::settings::Registration;
 use janua_actors::settings::redirect::{self, ReturnUrl};
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
@@ -66,7 +66,6 @@ impl<'a> MagicLinks<'a> {
         context: &Context,
         request: LinkRequest,
     ) -> Result<MailRequested, RequestError> {
-        let settings = self.tenant.settings().await?;
         let LinkRequest { email, post_login_redirect, ttl } = request;
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::MagicLink);
         let requested = protected.propose_with(context, async {
@@ -79,7 +78,7 @@ impl<'a> MagicLinks<'a> {
             PreparedCommand::new(&Send {
                 id: self.tenant.new_id(MagicLinkId::new),
                 email: to.into(),
-                may_sign_up: may_sign_up(&settings),
+                may_sign_up: may_sign_up(self.tenant).await?,
                 mail,
                 redirect_url: post_login_redirect.redirect_uri.clone(),
                 limit: self.tenant.node().mail_limits.magic_link,
@@ -193,7 +192,7 @@ impl<'a> MagicLinks<'a> {
         Ok(Redeem {
             token,
             new_user: self.tenant.new_id(UserId::new),
-            may_sign_up: may_sign_up(&*self.tenant.settings().await?),
+            may_sign_up: may_sign_up(self.tenant).await?,
             proof: context.account_proof,
             notice: EmailVerification::of(self.tenant).access_removed(email).await?,
             next,
@@ -220,7 +219,13 @@ impl<'a> MagicLinks<'a> {
     }
 }
 
-/// True if a magic link to an address without an account creates one.
-pub(crate) fn may_sign_up(settings: &Settings) -> bool {
-    settings.magic_link_signup && settings.registration.is_open()
+/// True if a link or code creates the accounts that `AccountSource::admit` accepts.
+pub(crate) async fn may_sign_up(tenant: &TenantRef) -> Result<bool, RequestError> {
+    let settings = tenant.settings().await?;
+    Ok(match settings.registration {
+        Registration::Open | Registration::Approval => settings.magic_link_signup,
+        // Data version 1 would not demand the invitation.
+        Registration::Invite => tenant.node().agreed_version() >= 2,
+        Registration::Closed => false,
+    })
 }

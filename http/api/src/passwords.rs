@@ -53,6 +53,7 @@ pub fn capability() -> Capability {
             .errors(&[
                 Code::LoginMethodDisabled,
                 Code::RegistrationDomainNotAllowed,
+                Code::SsoRequired,
                 Code::ChallengeRequired,
             ])
             .errors(NEW_PASSWORD)

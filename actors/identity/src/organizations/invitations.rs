@@ -8,7 +8,6 @@ use janua_actors::mail::{InvitationText, sender_text};
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::{Context, DeviceInfo};
 use janua_actors::runtime::SessionCaller;
-use janua_actors::settings::Registration;
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::email::EmailAddress;
 use janua_base::ids::{OrganizationId, UserId};
@@ -32,7 +31,7 @@ use janua_state::identity::organizations::{
 };
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::sessions::Session;
-use janua_state::identity::users::{Changes, NewUser, Profile, Status, User};
+use janua_state::identity::users::{AccountSource, Changes, NewUser, Profile, Status, User};
 
 use super::arrivals::Arrivals;
 use crate::mfa::{LoginResult, Mfa};
@@ -375,7 +374,12 @@ impl<'a> Invitations<'a> {
         let username = Users::of(self.tenant).chosen_name(username).await?;
         let allows_password = settings.login.methods.contains(&LoginMethod::Password);
         // This check only avoids an unnecessary hash: `apply` decides.
-        let password = match (Users::of(self.tenant).has_account(&email).await?, password) {
+        let has_account = Users::of(self.tenant).has_account(&email).await?;
+        if !has_account {
+            let source = AccountSource::Invitation(None);
+            Users::of(self.tenant).require_admission(source, &email).await?;
+        }
+        let password = match (has_account, password) {
             (true, Some(_)) => return Err(Rejection::EmailAlreadyExists.into()),
             (true, None) => return Err(Rejection::AuthenticationRequired.into()),
             (false, None) if allows_password => return Err(RequestError::missing("password")),
@@ -384,9 +388,6 @@ impl<'a> Invitations<'a> {
             }
             (false, password) => password,
         };
-        if settings.registration == Registration::Closed {
-            return Err(Rejection::InsufficientPermissions.into());
-        }
         let rules = Rules::of(&settings.passwords, &email, [&first_name, &last_name]);
         let password = match password {
             Some(password) => Some(

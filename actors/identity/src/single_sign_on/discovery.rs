@@ -4,18 +4,9 @@ use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
 use janua_base::email::EmailAddress;
 use janua_base::ids::ConnectionId;
-use janua_state::identity::organizations::Organization;
-use janua_state::identity::single_sign_on::Connection;
+use janua_state::identity::single_sign_on::{Connection, Discovery};
 
 use super::Connections;
-
-/// Connection for the addresses of a domain.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Discovery {
-    pub connection: ConnectionId,
-    /// True if the organization accepts no other login.
-    pub is_required: bool,
-}
 
 impl Connections<'_> {
     /// Lists the enabled connections of the caller's organizations, each with the name of its organization.
@@ -54,25 +45,15 @@ impl Connections<'_> {
         Ok(self.verified_domains(&connection).await?.into_iter().next())
     }
 
-    /// True if an organization of the tenant has a connection.
+    /// True if an organization of the tenant has an enabled connection.
     pub async fn has_any(self) -> Result<bool, RequestError> {
         let records = self.tenant.read().await?;
-        Ok(!self.tenant.view(&records).first::<Connection>((), 1)?.is_empty())
+        Ok(self.tenant.view(&records).offers_single_sign_on()?)
     }
 
     /// Finds the connection for an address. The result depends only on the domain, so that it does not reveal accounts.
     pub async fn discover(self, email: &EmailAddress) -> Result<Option<Discovery>, RequestError> {
         let records = self.tenant.read().await?;
-        let view = self.tenant.view(&records);
-        let Some(id) = view.organization_by_address(Some(email.as_str()))? else { return Ok(None) };
-        let Some(organization) = view.get::<Organization>(id)? else {
-            return Ok(None);
-        };
-        let connections = view.connections_of(organization.id)?;
-        let enabled = connections.into_iter().find(|connection| connection.is_enabled);
-        Ok(enabled.map(|connection| Discovery {
-            connection: connection.id,
-            is_required: organization.settings.sso_required,
-        }))
+        Ok(self.tenant.view(&records).discover(email.as_str())?)
     }
 }

@@ -8,7 +8,6 @@ mod saml;
 
 pub use changes::{ConnectionKind, ConnectionUpdate};
 pub use connections::Connections;
-pub use discovery::Discovery;
 pub use domains::{Domains, txt_name, without_scheme};
 pub use saml::{
     MetadataSource, NextPage, PostedResponse, REQUEST_PAGE, RequestForm, Saml, SamlRuntime,

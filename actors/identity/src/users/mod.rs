@@ -97,14 +97,11 @@ impl<'a> Users<'a> {
         registration: Registration,
     ) -> Result<Registered, RequestError> {
         let settings = self.tenant.settings().await?;
-        if !settings.registration.is_open() {
-            return Err(Rejection::InsufficientPermissions.into());
-        }
         let hidden = settings.hide_existing_accounts;
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::Registration);
         let registered = protected.propose_with(context, async {
             let email = registration.email.as_str();
-            self.require_admission(email).await?;
+            self.require_admission(AccountSource::Own(Method::Password), email).await?;
             let username = self.chosen_name(registration.username.clone()).await?;
             let permit = self.tenant.enter(LimitKey::Registrations(email.into()), 1).await?;
             // This check only avoids an unnecessary hash: `apply` decides. If accounts are hidden,
@@ -157,10 +154,14 @@ impl<'a> Users<'a> {
         Ok(Registered { profile, status, login })
     }
 
-    /// Applies the policy before the password is hashed. `apply` checks it again.
-    async fn require_admission(self, email: &str) -> Result<(), RequestError> {
+    /// Applies the rules of registration before a form is shown or a password is hashed. `apply` checks them again.
+    pub async fn require_admission(
+        self,
+        source: AccountSource,
+        email: &str,
+    ) -> Result<(), RequestError> {
         let records = self.tenant.read().await?;
-        AccountSource::Own(Method::Password).admit(&self.tenant.view(&records), Some(email))?;
+        source.admit(&self.tenant.view(&records), email, false, self.tenant.node().clock.now())?;
         Ok(())
     }
 

@@ -99,7 +99,7 @@ impl Command for Send {
         let payload =
             EmailChallenge { email: link.email.clone(), link: link.mail.token, code, guesses: 0 };
         OneTimeToken::issue(context, challenge, &payload, link.mail.mail.ttl_ms)?;
-        link.send(context)
+        link.send(context, Method::EmailCode)
     }
 }
 

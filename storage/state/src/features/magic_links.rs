@@ -97,7 +97,7 @@ impl Command for Send {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<MailRequested, ApplyError> {
         context.view().require_method(LoginMethod::MagicLink)?;
-        self.send(context)
+        self.send(context, Method::MagicLink)
     }
 }
 
@@ -105,6 +105,7 @@ impl Send {
     pub(super) fn send(
         self,
         context: &mut ApplyContext<'_, '_>,
+        method: Method,
     ) -> Result<MailRequested, ApplyError> {
         let counter = context.view().mail_counter(&self.email, self.device_token)?;
         let level = self.limit.take(context, &counter)?;
@@ -113,7 +114,7 @@ impl Send {
         let user = context.view().user_by_email(&self.email)?;
         let is_accepted = match &user {
             Some(user) => user.status != Status::Suspended && user.ldap.is_none(),
-            None => self.may_sign_up && context.view().accepts_domain_of(&self.email)?,
+            None => self.may_sign_up && is_mailed(context, &self.email, method)?,
         };
         if is_accepted {
             let payload = MagicLink {
@@ -130,6 +131,27 @@ impl Send {
         }
         Ok(MailRequested { level, link: Some((self.id, expires)) })
     }
+}
+
+/// True if an email address without an account receives the mail.
+fn is_mailed(
+    context: &ApplyContext<'_, '_>,
+    email: &str,
+    method: Method,
+) -> Result<bool, ApplyError> {
+    if context.version()? < 2 {
+        return is_mailed_v1(context, email);
+    }
+    match AccountSource::Own(method).admit(&context.view(), email, false, context.now) {
+        // The use of the mail then names single sign-on, as it does for a member.
+        Ok(_) | Err(ApplyError::Rejected(Rejection::SsoRequired)) => Ok(true),
+        Err(ApplyError::Rejected(_)) => Ok(false),
+        Err(error) => Err(error),
+    }
+}
+
+fn is_mailed_v1(context: &ApplyContext<'_, '_>, email: &str) -> Result<bool, ApplyError> {
+    Ok(context.view().accepts_domain_of(email)?)
 }
 
 impl Command for Redeem {
@@ -162,7 +184,13 @@ impl Redeem {
             Some(user) if user.generation() == link.generation => user,
             None if link.may_sign_up && self.may_sign_up => {
                 let new = NewUser::with_email(self.new_user, link.email);
-                new.create(context, AccountSource::Own(method))?
+                match new.create(context, AccountSource::Own(method)) {
+                    // The link has ended with the invitation or the setting that allowed it.
+                    Err(ApplyError::Rejected(Rejection::InsufficientPermissions)) => {
+                        return Err(Rejection::InvalidToken.into());
+                    }
+                    created => created?,
+                }
             }
             _ => return Err(Rejection::InvalidToken.into()),
         };

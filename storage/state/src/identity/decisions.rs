@@ -22,15 +22,13 @@ pub(crate) fn admit_registration(
     source: AccountSource,
 ) -> Result<(), ApplyError> {
     let Some(method) = method_name(source) else { return Ok(()) };
-    // These methods mark the address as verified after they have created the account.
-    let is_by_mail = matches!(source, AccountSource::Own(Method::MagicLink | Method::EmailCode));
     for decider in deciders(context, Occasion::Registration)? {
         let question = Question {
             occasion: Occasion::Registration,
             decider,
             user: new.id,
             email: new.email.clone(),
-            email_verified: new.email_verified || is_by_mail,
+            email_verified: new.email_verified || source.is_by_mail(),
             username: new.username.clone(),
             first_name: new.profile.first_name.clone().flatten(),
             last_name: new.profile.last_name.clone().flatten(),
@@ -107,6 +105,7 @@ fn method_name(source: AccountSource) -> Option<&'static str> {
         AccountSource::Own(method) => {
             Some(LoginMethod::of(method).map_or(method.name(), LoginMethod::name))
         }
+        AccountSource::OpenProvider => Some(LoginMethod::Provider.name()),
         AccountSource::Invitation(_) => Some("invitation"),
         AccountSource::Connection => Some("connection"),
         AccountSource::Server(_) => None,

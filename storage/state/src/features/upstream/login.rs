@@ -39,7 +39,7 @@ pub struct CompleteProviderLogin {
     pub tokens: Option<ProviderTokens>,
     /// Id of the new user, if there is none yet.
     pub new_user: UserId,
-    /// True if the tenant accepts new accounts.
+    /// True if the provider creates the accounts that [`AccountSource::admit`] accepts.
     pub may_register: bool,
     /// True if an address that the provider has not verified is ignored. If the tenant hides
     /// accounts, it would reveal whether the address has one.
@@ -289,15 +289,13 @@ pub(super) fn register(
         },
         ..NewUser::with_email(id, email)
     };
+    let is_open = context.view().login_policy()?.open_providers.contains(&account.provider);
     let source = match account.connection() {
         Some(_) => AccountSource::Connection,
+        None if is_open => AccountSource::OpenProvider,
         None => AccountSource::Own(Method::Federated),
     };
-    let mut user = new.create(context, source)?;
-    // The provider's rule replaces that of the tenant, also its need for an approval.
-    if context.view().login_policy()?.open_providers.contains(&account.provider) {
-        user.status = Status::Active;
-    }
+    let user = new.create(context, source)?;
     context.add_detail(users::CREATED, "provider", &account.provider);
     Ok(user)
 }

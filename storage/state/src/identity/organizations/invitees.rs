@@ -50,11 +50,34 @@ impl View<'_> {
         let Some(email) = user.profile.email() else { return Ok(None) };
         let entry = self.get::<Invitee>(key(email, organization))?;
         let Some(Invitee(_, id)) = entry.filter(|_| user.is_verified()) else { return Ok(None) };
+        let Some(invitation) = self.open_invitation(organization, id, now)? else {
+            return Ok(None);
+        };
+        let member = self.get::<Member>((organization, user.profile.id))?;
+        Ok(member.is_none().then_some(invitation))
+    }
+
+    /// True if a normalized email address has an open invitation to any organization.
+    pub(crate) fn is_invited(&self, email: &str, now: Timestamp) -> Result<bool, StorageError> {
+        let invitee = Subject::Invitee(email).to_bytes();
+        for Invitee(organization, id) in self.list_after::<Invitee>(invitee, None, MAX_READ)? {
+            if self.open_invitation(organization, id, now)?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    fn open_invitation(
+        &self,
+        organization: OrganizationId,
+        id: InvitationId,
+        now: Timestamp,
+    ) -> Result<Option<Invitation>, StorageError> {
         let Some(invitation) = self.invitation(organization, id)? else { return Ok(None) };
         let token = self.get::<OneTimeToken>(invitation.token)?;
         let is_open = token.is_some_and(|token| token.unused(now).is_ok())
-            && self.get::<Organization>(organization)?.is_some()
-            && self.get::<Member>((organization, user.profile.id))?.is_none();
+            && self.get::<Organization>(organization)?.is_some();
         Ok(is_open.then_some(invitation))
     }
 

@@ -1,6 +1,7 @@
 //! Single sign-on of organizations: connections to their identity providers, and the domains that they have verified.
 
 mod connections;
+mod discovery;
 mod domains;
 mod login;
 mod protocol;
@@ -9,6 +10,7 @@ pub mod saml;
 mod test_logins;
 
 pub use connections::{CreateConnection, DeleteConnection, UpdateConnection};
+pub use discovery::Discovery;
 pub use domains::{AddDomain, RemoveDomain, VerifyDomain};
 pub(crate) use login::{enabled_connection, remap};
 pub use protocol::ConnectionChanges;

@@ -1,9 +1,12 @@
 //! The causes of new accounts, and the rules that depend on them.
 
+use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 
-use super::Status;
+use super::{NewUser, Status};
 use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::login_policy::{LoginMethod, Registration};
 use crate::identity::sessions::Method;
@@ -13,6 +16,8 @@ use crate::identity::sessions::Method;
 pub enum AccountSource {
     /// The person registers with a login method.
     Own(Method),
+    /// The person registers with a provider whose own `registration` is `open`.
+    OpenProvider,
     /// The person accepts the invitation of a member, or with `None` that of a server.
     Invitation(Option<UserId>),
     /// The person logs in with the connection of an organization.
@@ -30,9 +35,51 @@ impl View<'_> {
 }
 
 impl AccountSource {
-    /// Applies the policy of the tenant to a new account, and returns its status.
-    pub fn admit(self, view: &View<'_>, email: Option<&str>) -> Result<Status, ApplyError> {
-        let Some(email) = email else {
+    /// Decides if a normalized email address may register in this way, and returns the status of its account.
+    /// `is_verified` is true if a provider has verified the email address.
+    ///
+    /// Invariant: the result depends on no account. It reveals an invitation only after a proof of the email address.
+    ///
+    /// # Errors
+    ///
+    /// `SsoRequired`, `InsufficientPermissions` for the setting `registration`, `LoginMethodDisabled` and
+    /// `RegistrationDomainNotAllowed`, in this order.
+    pub fn admit(
+        self,
+        view: &View<'_>,
+        email: &str,
+        is_verified: bool,
+        now: Timestamp,
+    ) -> Result<Status, ApplyError> {
+        if !matches!(self, Self::Connection | Self::Server(_))
+            && view.discover(email)?.is_some_and(|found| found.is_required)
+        {
+            return Err(Rejection::SsoRequired.into());
+        }
+        let is_admitted = match (self, view.login_policy()?.registration) {
+            (Self::Server(_) | Self::OpenProvider, _) => true,
+            (_, Registration::Open | Registration::Approval) => true,
+            (_, Registration::Closed) => false,
+            // An organization invites its people by connecting its identity provider.
+            (Self::Invitation(_) | Self::Connection, Registration::Invite) => true,
+            (Self::Own(_), Registration::Invite) => {
+                (is_verified || self.is_by_mail()) && view.is_invited(email, now)?
+            }
+        };
+        if !is_admitted {
+            return Err(Rejection::InsufficientPermissions.into());
+        }
+        self.check_method_and_domain(view, email)
+    }
+
+    /// Applies [`Self::admit`] to the new account of a command, which may lack an email address.
+    pub(super) fn admit_account(
+        self,
+        context: &ApplyContext<'_, '_>,
+        new: &NewUser,
+    ) -> Result<Status, ApplyError> {
+        let view = context.view();
+        let Some(email) = &new.email else {
             let is_optional =
                 matches!(self, Self::Server(_)) && view.login_policy()?.usernames.email_optional;
             return if is_optional {
@@ -41,17 +88,51 @@ impl AccountSource {
                 Err(Rejection::EmailRequired.into())
             };
         };
-        match self {
-            Self::Connection | Self::Server(_) => return Ok(Status::Active),
-            Self::Own(method) => {
-                LoginMethod::of(method).map_or(Ok(()), |one| view.require_method(one))?
-            }
-            Self::Invitation(_) => {}
+        if context.version()? < 2 {
+            return self.admit_v1(&view, email);
         }
+        self.admit(&view, email, new.email_verified, context.now)
+    }
+
+    /// In data version 1, only the proposer of a command checks `registration`.
+    fn admit_v1(self, view: &View<'_>, email: &str) -> Result<Status, ApplyError> {
+        self.check_method_and_domain(view, email)
+    }
+
+    /// Applies `login.methods` and `registrationDomains`, and returns the status of the account.
+    fn check_method_and_domain(self, view: &View<'_>, email: &str) -> Result<Status, ApplyError> {
+        let method = match self {
+            Self::Connection | Self::Server(_) => return Ok(Status::Active),
+            Self::Own(method) => LoginMethod::of(method),
+            Self::OpenProvider => Some(LoginMethod::Provider),
+            Self::Invitation(_) => None,
+        };
+        method.map_or(Ok(()), |method| view.require_method(method))?;
         view.require_domain_of(email)?;
         let needs_approval = view.login_policy()?.registration == Registration::Approval
-            && self != Self::Invitation(None);
+            && !matches!(self, Self::Invitation(None) | Self::OpenProvider);
         Ok(if needs_approval { Status::Pending } else { Status::Active })
+    }
+
+    /// True for the methods that mark the email address as verified after they have created the account.
+    pub(crate) fn is_by_mail(self) -> bool {
+        matches!(self, Self::Own(Method::MagicLink | Method::EmailCode))
+    }
+
+    /// True if the account joins the groups in `defaultGroupIds`. No organization can give them, also not by an invitation.
+    pub(super) fn joins_default_groups(
+        self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<bool, StorageError> {
+        Ok(match self {
+            Self::Invitation(_) | Self::Connection => false,
+            // An import brings its own groups. SCIM adds the defaults itself, unless the directory is an organization's.
+            Self::Server(route) => !["import", "scim"].contains(&route),
+            Self::OpenProvider => true,
+            Self::Own(_) => {
+                context.version()? < 2 || context.view().login_policy()?.registration.is_open()
+            }
+        })
     }
 
     /// The `method` of the event `user.created`.
@@ -59,7 +140,7 @@ impl AccountSource {
         match self {
             Self::Own(method) => method.name(),
             Self::Invitation(_) => "invitation",
-            Self::Connection => Method::Federated.name(),
+            Self::OpenProvider | Self::Connection => Method::Federated.name(),
             Self::Server(route) => route,
         }
     }

@@ -94,7 +94,7 @@ impl NewUser {
         context: &mut ApplyContext<'_, '_>,
         source: AccountSource,
     ) -> Result<User, ApplyError> {
-        let status = source.admit(&context.view(), self.email.as_deref())?;
+        let status = source.admit_account(context, &self)?;
         if let Some(email) = &self.email
             && context.contains::<EmailOwner>(email)?
         {
@@ -155,13 +155,7 @@ impl NewUser {
             user.accept_terms(context, version)?;
         }
         search::add(context, &user.profile)?;
-        // An import brings its own groups. SCIM adds the defaults itself, unless the directory is an organization's.
-        if !matches!(
-            source,
-            AccountSource::Invitation(_)
-                | AccountSource::Connection
-                | AccountSource::Server("import" | "scim")
-        ) {
+        if source.joins_default_groups(context)? {
             groups::join_defaults(context, user.profile.id)?;
         }
         Ok(user)
@@ -208,7 +202,7 @@ impl Registration {
             && let Some(EmailOwner(email_owner)) = context.get(email)?
         {
             let source = AccountSource::Own(Method::Password);
-            let status = source.admit(&context.view(), Some(email))?;
+            let status = source.admit_account(context, &self.user)?;
             source.admit_username(&context.view(), self.user.username.as_deref())?;
             // A denial would otherwise reveal that an address has no account.
             decisions::admit_registration(context, &mut self.user, source)?;
