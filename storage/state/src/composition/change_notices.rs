@@ -41,12 +41,26 @@ pub(super) fn send(context: &mut ApplyContext<'_, '_>) -> Result<(), StorageErro
         if context.has_room()
             && !context.subjects_of(users::CREATED).contains(&id)
             && let Some(user) = context.get::<User>(id)?
+            && !(kind == NoticeKind::AccountLinked && is_first_single_sign_on(context, &user)?)
             && let Some(notice) = Notice::new(kind, &user)
         {
             notice.send_change(context, &user)?;
         }
     }
     Ok(())
+}
+
+/// True for a login whose user has only one login method: the connection of the organization that manages the account.
+fn is_first_single_sign_on(
+    context: &ApplyContext<'_, '_>,
+    user: &User,
+) -> Result<bool, StorageError> {
+    if context.version()? < 2 || context.login_attempt.is_none() {
+        return Ok(false);
+    }
+    let identities = context.view().identities_of(user.profile.id)?;
+    Ok(identities.iter().any(|identity| identity.depends_on_domain)
+        && user.login_methods(context)?.len() == 1)
 }
 
 fn is_reported(context: &ApplyContext<'_, '_>, kind: NoticeKind) -> bool {
