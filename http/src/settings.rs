@@ -110,6 +110,8 @@ pub struct TlsFiles {
 pub struct Rates {
     /// Limit for endpoints that check a credential, for each client address.
     pub authentication: Rate,
+    /// Limit for logins through a connection, as a multiple of `authentication`. 0 disables the limit.
+    pub sso_factor: u32,
     /// Limit for one client address over all tenants, as a multiple of `authentication`. Each node
     /// counts the requests for the tenants that it leads. 0 disables the limit.
     pub tenants_per_address: u32,
@@ -125,6 +127,7 @@ impl Default for Rates {
     fn default() -> Self {
         Self {
             authentication: Rate::new(10, Duration::from_secs(60)),
+            sso_factor: 120,
             tenants_per_address: 10,
             api_per_user: 5,
             api: Rate::new(1000, Duration::from_secs(3600)),

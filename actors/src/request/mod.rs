@@ -6,3 +6,4 @@ pub mod context;
 pub mod organization_selection;
 pub mod payer;
 pub mod pkce;
+mod single_sign_on;

@@ -24,7 +24,7 @@ use super::hosted_flow::parameter;
 use super::notice::Anchor;
 use super::page::Page;
 use super::passkeys::{self, signed};
-use super::steps::{Pending, go_on, remember_label};
+use super::steps::{Pending, by_cookie, go_on, remember_label};
 use super::texts::fill;
 
 pub(super) const PATH: &str = "/ui/mfa";
@@ -34,9 +34,10 @@ const DISOWN: &str = "/ui/mfa/disown";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Public, Limit::Free, show),
-        post(PATH, Access::Public, Limit::Authentication, answer),
+        post(PATH, Access::Public, Limit::Authentication, answer).serves_single_sign_on(by_cookie),
         post(DISOWN, Access::Public, Limit::Authentication, disown),
-        post("/ui/mfa/passkey", Access::Public, Limit::Authentication, begin),
+        post("/ui/mfa/passkey", Access::Public, Limit::Authentication, begin)
+            .serves_single_sign_on(by_cookie),
     ]
 }
 

@@ -17,7 +17,7 @@ use crate::upstream::ProviderButton;
 
 /// The endpoint of the form.
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![get(REQUEST_PAGE, Access::Public, Limit::Authentication, post_request)]
+    vec![get(REQUEST_PAGE, Access::Public, Limit::SingleSignOn, post_request)]
 }
 
 async fn post_request(call: Call, _: Empty) -> Result<Raw, Error> {

@@ -146,7 +146,7 @@ async fn has_usernames(page: &Page) -> Result<bool, Error> {
 /// has entered no password.
 async fn connection(page: &Page, form: &SignInForm) -> Result<Option<ConnectionId>, Error> {
     let Ok(email) = form.email.checked("email") else { return Ok(None) };
-    let found = Connections::of(&page.owner).discover(&email).await?;
+    let found = page.owner.discover(&email).await?;
     let found = found.filter(|found| found.is_required || form.password.as_sent().is_empty());
     Ok(found.map(|found| found.connection))
 }

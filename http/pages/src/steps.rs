@@ -3,10 +3,11 @@
 use askama::Template;
 use http::StatusCode;
 use janua_actors::request::context::DeviceInfo;
-use janua_base::secret::Secret;
+use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::limits::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Data, Raw};
 use janua_http::types::fields::{FieldValue, OneTimeCode, Password};
@@ -34,13 +35,22 @@ const EXPIRED: &str = "/ui/done/expired";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(ENROLL, Access::Public, Limit::Api, show_enrolment),
-        post(ENROLL, Access::Public, Limit::Authentication, enroll),
-        post("/ui/mfa/enroll/passkey", Access::Public, Limit::Authentication, begin_passkey),
+        post(ENROLL, Access::Public, Limit::Authentication, enroll)
+            .serves_single_sign_on(by_cookie),
+        post("/ui/mfa/enroll/passkey", Access::Public, Limit::Authentication, begin_passkey)
+            .serves_single_sign_on(by_cookie),
         get(PASSWORD, Access::Public, Limit::Free, show_password),
         post(PASSWORD, Access::Public, Limit::Authentication, set_password),
         get(TERMS, Access::Public, Limit::Free, show_terms),
-        post(TERMS, Access::Public, Limit::Authentication, accept_terms),
+        post(TERMS, Access::Public, Limit::Authentication, accept_terms)
+            .serves_single_sign_on(by_cookie),
     ]
+}
+
+/// Selects the unfinished login of the browser, for the rate limit.
+pub(super) fn by_cookie(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
+    let token = Cookie::SecondFactor.of(request.app, request.headers)?;
+    Some(LoginSelector::Token(Secret::given(&token), Purpose::TempToken))
 }
 
 #[derive(Template)]

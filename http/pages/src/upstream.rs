@@ -18,6 +18,7 @@ use janua_http::browser::{flow_cookie, posting_page};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::limits::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::single_sign_on::Connections;
@@ -45,11 +46,24 @@ const LINK: &str = "/ui/link";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PROVIDER, Access::Public, Limit::Authentication, start_only_login),
-        post(PROVIDER, Access::Public, Limit::Authentication, start_login),
-        get(HOSTED_PAGE, Access::Public, Limit::Authentication, receive_callback).consumes_token(),
+        post(PROVIDER, Access::Public, Limit::Authentication, start_login)
+            .serves_single_sign_on(by_query),
+        get(HOSTED_PAGE, Access::Public, Limit::Authentication, receive_callback)
+            .serves_single_sign_on(by_state)
+            .consumes_token(),
         get(LINK, Access::Session, Limit::Api, show),
         post(LINK, Access::Session, Limit::Api, link),
     ]
+}
+
+fn by_query(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
+    parameter(request.query, "provider").map(LoginSelector::Provider)
+}
+
+/// A forged `state` gains nothing: the request that has issued the code was counted, and no code can be guessed.
+fn by_state(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
+    let state = parameter(request.query, "state")?;
+    parameter(split_state(&state).1, "provider").map(LoginSelector::Provider)
 }
 
 #[derive(Template)]

@@ -34,7 +34,7 @@ pub(super) async fn recognize(
     headers: &HeaderMap,
     mut caller: Caller,
 ) -> Result<Caller, Error> {
-    if !matches!(endpoint.limit, Limit::Free | Limit::Authentication)
+    if !matches!(endpoint.limit, Limit::Free | Limit::Authentication | Limit::SingleSignOn)
         && let Some(tenant) = &caller.tenant
         && let Some(cookie) = endpoint.protocol.session_cookie(app, headers, tenant.id())
     {

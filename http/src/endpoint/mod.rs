@@ -30,6 +30,7 @@ pub use self::methods::{delete, get, patch, post, put};
 pub use self::policy::{Access, Limit};
 use crate::call::Call;
 use crate::error::{Code, Error};
+use crate::limits::single_sign_on::FindSelector;
 use crate::limits::visitors::CountedFor;
 use crate::protocol::{Protocol, Rest};
 use crate::request::input::{Empty, Input, Schemas};
@@ -114,6 +115,8 @@ pub struct Endpoint {
     pub tenant_from_body: bool,
     /// The party for which a request with a secret key counts.
     pub(crate) counted_for: CountedFor,
+    /// The function that recognizes a login through a connection, if the endpoint also serves other logins.
+    pub(crate) find_selector: Option<FindSelector>,
     /// The media types of the body.
     pub media_types: &'static [&'static str],
     /// True if the endpoint reads a body of lines as a stream.
@@ -197,6 +200,7 @@ impl Endpoint {
             allows_trailing_slash: false,
             tenant_from_body: false,
             counted_for: CountedFor::Server,
+            find_selector: None,
             media_types: Empty::MEDIA_TYPES,
             takes_lines: Empty::TAKES_LINES,
             takes_document: false,

@@ -96,6 +96,8 @@ impl Access {
 pub enum Limit {
     /// `auth`: the endpoint checks a credential, sends a mail or issues a challenge.
     Authentication,
+    /// `sso`: a step of a login through a connection. A whole office signs in from one IP address.
+    SingleSignOn,
     /// `api`: all other endpoints.
     Api,
     /// `api`, for a logout or revocation. Beyond the limit, it is 429 only if it fails for another reason as well.
@@ -116,6 +118,7 @@ impl Limit {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Authentication => "auth",
+            Self::SingleSignOn => "sso",
             Self::Api => "api",
             Self::Revocation => "revocation",
             Self::Clients(bucket) | Self::ClientRevocation(bucket) => bucket.name,

@@ -4,6 +4,7 @@
 pub mod counted;
 pub mod key;
 pub(crate) mod remote;
+pub mod single_sign_on;
 pub mod visitors;
 
 use std::collections::BTreeMap;
@@ -100,7 +101,7 @@ impl Limits {
             Limit::Clients(bucket) | Limit::ClientRevocation(bucket) => Some(bucket.name),
             _ => None,
         });
-        let bucket_names = ["auth", "api"].into_iter().chain(of_clients).collect();
+        let bucket_names = ["auth", "sso", "api"].into_iter().chain(of_clients).collect();
         Self {
             clock,
             rates: rates.clone(),
@@ -125,7 +126,14 @@ impl Limits {
         let api = Meter { bucket: "api", rate: self.rates.api };
         match (limit, subject.api) {
             (Limit::Free, _) => (self.peek(subject), Ok(())),
-            (Limit::Authentication, _) => self.take_authentication(subject),
+            (Limit::Authentication, _) => {
+                let rate = self.rates.authentication;
+                self.take_authentication(Meter { bucket: "auth", rate }, subject)
+            }
+            (Limit::SingleSignOn, _) => {
+                let rate = self.rates.authentication.times(self.rates.sso_factor);
+                self.take_authentication(Meter { bucket: "sso", rate }, subject)
+            }
             (
                 Limit::Clients(bucket) | Limit::ClientRevocation(bucket),
                 Key::Client(_) | Key::ClientAt(..) | Key::SecretKey(_),
@@ -162,9 +170,9 @@ impl Limits {
     /// little, so it does not count against the limit over all tenants.
     fn take_authentication(
         &self,
+        meter: Meter,
         subject: &RateLimitSubject,
     ) -> (Option<RateLimitStatus>, Result<(), Error>) {
-        let meter = Meter { bucket: "auth", rate: self.rates.authentication };
         if let Key::Token(_) = subject.api {
             return self.charge(meter, subject.api);
         }
@@ -261,6 +269,7 @@ mod tests {
         let clock = Arc::new(ManualClock(1_736_937_000_000.into()));
         let rates = Rates {
             authentication: authentication.parse().unwrap(),
+            sso_factor: 120,
             tenants_per_address: 3,
             api_per_user: 5,
             api: api.parse().unwrap(),

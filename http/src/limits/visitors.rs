@@ -72,6 +72,8 @@ pub(crate) fn count_response(
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Counter {
     Caller,
+    /// The caller, in the bucket `sso`.
+    SingleSignOn,
     Visitor(Key),
     Nobody,
     /// The count follows the handler.

@@ -227,7 +227,11 @@ fn conditions(endpoint: &Endpoint) -> String {
         }
     };
     let bucket = match endpoint.limit {
+        Limit::Authentication if endpoint.find_selector.is_some() => {
+            return format!("{needed} Counts in the bucket `auth`, or in `sso` for a connection.");
+        }
         Limit::Authentication => "auth",
+        Limit::SingleSignOn => "sso",
         Limit::Api => "api",
         Limit::Revocation => {
             return format!("{needed} Counts in the bucket `api`, which rejects no revocation.");

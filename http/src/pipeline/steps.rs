@@ -19,6 +19,7 @@ use crate::endpoint::{Endpoint, Limit};
 use crate::error::Error;
 use crate::limits::RateLimitSubject;
 use crate::limits::key::Network;
+use crate::limits::single_sign_on::is_single_sign_on;
 use crate::limits::visitors::{self, Counter};
 use crate::pipeline::access;
 use crate::pipeline::identification::identify;
@@ -39,7 +40,12 @@ pub(super) async fn run<B: Stream>(
     context: &mut RequestContext<'_>,
 ) -> Result<Response, Error> {
     let (resolved, client) = identify(app, endpoint, request, body, context).await;
-    let counter = visitors::counter(app, endpoint, request, body, &resolved, context).await;
+    let mut counter = visitors::counter(app, endpoint, request, body, &resolved, context).await;
+    if counter == Counter::Caller
+        && is_single_sign_on(app, endpoint, &parameters, request, body, &resolved).await
+    {
+        counter = Counter::SingleSignOn;
+    }
     count(app, endpoint, request, client, &resolved, counter, context)?;
     let mut caller = resolved?;
     context.tenant = caller.tenant.clone();
@@ -173,13 +179,15 @@ fn count(
     };
     let (limit, subject) = match counter {
         Counter::Caller => (endpoint.limit, subject),
+        Counter::SingleSignOn => (Limit::SingleSignOn, subject),
         Counter::Visitor(api) => {
             (endpoint.limit, RateLimitSubject { api, api_rate: None, user: None, ..subject })
         }
         Counter::Nobody => (Limit::Free, subject),
         Counter::InResponse => return Ok(()),
     };
-    let is_foreign = limit == Limit::Authentication && is_foreign(endpoint, request);
+    let is_foreign = matches!(limit, Limit::Authentication | Limit::SingleSignOn)
+        && is_foreign(endpoint, request);
     let (limit_status, taken) = app.limits.take(limit, &RateLimitSubject { is_foreign, ..subject });
     context.counted = Some(limit_status);
     if matches!(endpoint.limit, Limit::Revocation | Limit::ClientRevocation(_)) {

@@ -254,6 +254,7 @@ sections! {
     /// Rate limits.
     limits: Limits {
         authentication: Rate,
+        sso_factor: Number<0, 1_000_000>,
         tenants_per_address: Number<0, 1_000_000>,
         password_reset: Rate,
         email_verification: Rate,

@@ -363,6 +363,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
         uses_acme: config.acme.enabled,
         rates: Rates {
             authentication: config.limits.authentication,
+            sso_factor: saturate(config.limits.sso_factor),
             api_per_user: saturate(config.limits.api_per_user),
             tenants_per_address: saturate(config.limits.tenants_per_address),
             api: config.limits.api,

@@ -1,10 +1,9 @@
-//! Discovery of the connection with which the owner of an address signs in.
+//! The connections that pages offer to visitors and members.
 
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
-use janua_base::email::EmailAddress;
 use janua_base::ids::ConnectionId;
-use janua_state::identity::single_sign_on::{Connection, Discovery};
+use janua_state::identity::single_sign_on::Connection;
 
 use super::Connections;
 
@@ -49,11 +48,5 @@ impl Connections<'_> {
     pub async fn has_any(self) -> Result<bool, RequestError> {
         let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).offers_single_sign_on()?)
-    }
-
-    /// Finds the connection for an address. The result depends only on the domain, so that it does not reveal accounts.
-    pub async fn discover(self, email: &EmailAddress) -> Result<Option<Discovery>, RequestError> {
-        let records = self.tenant.read().await?;
-        Ok(self.tenant.view(&records).discover(email.as_str())?)
     }
 }

@@ -15,6 +15,7 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Detail, Error, LOGIN_STEP, NEW_PASSWORD};
+use janua_http::limits::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::request::input::Json;
 use janua_http::request::{json, validation};
 use janua_http::response::output::Data;
@@ -39,11 +40,13 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     let steps = [
         post("/auth/login/mfa", Access::Public, Limit::Authentication, log_in)
+            .serves_single_sign_on(by_temp_token)
             .describes(
                 "Continue a login with a second factor, or confirm its new authenticator app",
             )
             .errors(&[Code::InvalidMfaCode, Code::InvalidCredentials, Code::AccountLocked]),
         post("/auth/login/mfa/enroll", Access::Public, Limit::Authentication, enroll)
+            .serves_single_sign_on(by_temp_token)
             .describes("Get a secret for an authenticator app, for the step enroll_mfa"),
         post("/auth/login/mfa/disown", Access::Public, Limit::Authentication, disown).describes(
             "Continue a login and remove an authenticator app of somebody else: the app was \
@@ -53,6 +56,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Continue a login by replacing its temporary password")
             .errors(NEW_PASSWORD),
         post("/auth/login/terms", Access::Public, Limit::Authentication, accept_terms)
+            .serves_single_sign_on(by_temp_token)
             .describes("Continue a login by accepting the terms"),
     ];
     let mut endpoints = Vec::from(steps.map(|step| step.tenant_from_body().errors(LOGIN_STEP)));
@@ -152,6 +156,16 @@ impl SecondFactorRequest {
             _ => Ok(Factor::BackupCode(code)),
         }
     }
+}
+
+fn by_temp_token(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
+    #[derive(Deserialize)]
+    #[serde(rename_all = "camelCase")]
+    struct Body {
+        temp_token: Token,
+    }
+    let Body { temp_token } = serde_json::from_slice(request.body).ok()?;
+    Some(LoginSelector::Token(temp_token.checked("tempToken").ok()?, Purpose::TempToken))
 }
 
 async fn log_in(

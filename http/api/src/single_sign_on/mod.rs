@@ -15,7 +15,6 @@ use janua_http::request::input::{Json, plain_text};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, WithCookies};
 use janua_http::types::fields::{Email, FieldValue};
-use janua_identity::single_sign_on::Connections;
 use janua_state::frame::permission::Permission;
 use serde::{Deserialize, Serialize};
 use url::form_urlencoded;
@@ -37,7 +36,7 @@ fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
         post("/auth/sso/discover", Access::Public, Limit::Api, discover)
             .describes("Find the identity provider with which the owner of an address signs in"),
-        get("/auth/sso/{connectionId}", Access::Public, Limit::Authentication, start)
+        get("/auth/sso/{connectionId}", Access::Public, Limit::SingleSignOn, start)
             .uses_flow_cookie()
             .describes("Redirect the browser to the identity provider of an organization")
             .sends(StatusCode::OK, "text/html", plain_text),
@@ -85,7 +84,7 @@ async fn discover(
 ) -> Result<Data<Discovered>, Error> {
     let tenant = call.tenant()?;
     let email = body.email.value()?;
-    let found = Connections::of(tenant).discover(&email).await?;
+    let found = tenant.discover(&email).await?;
     let url = found.map(|found| {
         let base = format!("{}/auth/sso/{}", tenant.urls().base, found.connection);
         if call.app.settings.default_tenant.as_ref() == Some(tenant.id()) {

@@ -7,6 +7,7 @@ use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error, RESTRICTED_SESSION};
+use janua_http::limits::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::limits::visitors::CountedFor;
 use janua_http::request::input::Json;
 use janua_http::response::output::Data;
@@ -24,6 +25,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .with_impersonation(true)
             .describes("Exchange the single-use code of a redirect for a session")
             .counted_for(CountedFor::Login)
+            .serves_single_sign_on(by_code)
             .tenant_from_body()
             .errors(&[
                 Code::TokenUsed,
@@ -61,6 +63,11 @@ pub struct ExchangeRequest {
     #[garde(skip)]
     #[schema(example = "dvt_1_…")]
     device_token: Option<String>,
+}
+
+fn by_code(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
+    let body: ExchangeRequest = serde_json::from_slice(request.body).ok()?;
+    Some(LoginSelector::Token(body.code.checked("code").ok()?, Purpose::Code))
 }
 
 async fn exchange(

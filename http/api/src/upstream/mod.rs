@@ -16,6 +16,7 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error, SIGN_UP};
+use janua_http::limits::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::request::input::{Empty, Schemas};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, DataOrRedirect, Output, Redirect, Response, WithCookies};
@@ -59,16 +60,19 @@ fn endpoints() -> Vec<Endpoint> {
         get("/auth/oauth/providers", Access::Public, Limit::Api, providers)
             .describes("List the identity providers"),
         get("/auth/oauth/{provider}", Access::Public, Limit::Authentication, start)
+            .serves_single_sign_on(by_provider)
             .uses_flow_cookie()
             .describes("Start a login with an identity provider")
             .errors(&[Code::LoginMethodDisabled]),
         post("/auth/oauth/{provider}/callback", Access::Public, Limit::Authentication, end)
+            .serves_single_sign_on(by_provider)
             .describes("Complete a login with an identity provider")
             .errors(SIGN_UP)
             .tenant_from_body()
             .answers(StatusCode::FOUND)
             .errors(LOGIN_ERRORS),
         get("/auth/oauth/{provider}/callback", Access::Public, Limit::Authentication, redirect_callback)
+            .serves_single_sign_on(by_provider)
             .uses_flow_cookie()
             .describes(
                 "Redirect the browser from the provider to the application, with a single-use code or an error",
@@ -80,6 +84,10 @@ fn endpoints() -> Vec<Endpoint> {
     endpoints.extend(exchange::endpoints());
     endpoints.extend(identities::endpoints());
     endpoints
+}
+
+fn by_provider(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
+    request.provider.map(|name| LoginSelector::Provider(name.into()))
 }
 
 /// Query that starts a login through an identity provider.

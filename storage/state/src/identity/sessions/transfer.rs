@@ -49,7 +49,7 @@ pub struct SessionTransfer {
     pub user: UserId,
     pub session: SessionId,
     methods: Vec<Method>,
-    connection: Option<(OrganizationId, ConnectionId)>,
+    pub connection: Option<(OrganizationId, ConnectionId)>,
     authenticated: Timestamp,
     auth_time: Timestamp,
     timed_out: Vec<OrganizationId>,
