@@ -109,6 +109,7 @@ const prove = async ({ form, dataset }) => {
 for (const field of document.querySelectorAll("[name=proof]")) {
   const { form } = field;
   form.addEventListener("submit", async (event) => {
+    if (event.submitter?.value === "sso") return;
     event.preventDefault();
     if (form.ariaBusy) return;
     form.ariaBusy = "true";

@@ -15,15 +15,18 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::request::input::{self, Empty, Form};
-use janua_http::response::output::Raw;
+use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{FieldValue, Name, Password, Username};
 use janua_identity::mfa::LoginResult;
 use janua_identity::organizations::arrivals::Arrivals;
 use janua_identity::organizations::{Invitations, NewMember, ReceivedInvitation};
 use janua_identity::sessions::BrowserSession;
+use janua_identity::users::Users;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::Invitation;
 use janua_state::identity::roles::{RoleId, SystemRole};
+use janua_state::identity::single_sign_on::Discovery;
+use janua_state::identity::users::AccountSource;
 use serde::Deserialize;
 use url::Url;
 use utoipa::ToSchema;
@@ -32,10 +35,13 @@ use super::cookies::Cookie;
 use super::form::{chosen_username, optional};
 use super::frame::Frame;
 use super::hosted_flow::parameter;
+use super::icons::Icon;
 use super::mailed::incomplete;
 use super::notice::{Anchor, Notice};
 use super::page::Page;
+use super::single_sign_on::discover;
 use super::texts::{Texts, fill};
+use super::upstream::{PROVIDER, ProviderButton, provider_buttons};
 
 /// Path of the page.
 pub const PATH: &str = "/ui/invitation";
@@ -68,6 +74,9 @@ struct InvitationPage<'a> {
     accepts: bool,
     /// True if the visitor can register with the invited address.
     registers: bool,
+    /// The connection of the invited address, and then the providers of the tenant.
+    providers: Vec<ProviderButton>,
+    has_connection: bool,
     email: &'a str,
     fields: &'a InvitationForm,
 }
@@ -96,7 +105,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let token = parameter(&call.query, "token");
     let token = token.or_else(|| Cookie::Invitation.of(&call.app, &call.headers));
     let token = Secret::given(&token.unwrap_or_default());
-    let page = Page::of_secret(&call, &token, Purpose::Invitation, &call.query).await?;
+    let mut page = Page::of_secret(&call, &token, Purpose::Invitation, &call.query).await?;
+    postpone_application(&mut page);
     if token.expose().is_empty() {
         return incomplete(&page, "/ui/sign-in");
     }
@@ -108,6 +118,18 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         }
         None => ended(&page, &call),
     }
+}
+
+/// Lets the invitation come before the login to an application. The account page then links to that.
+fn postpone_application(page: &mut Page) {
+    if let Some(redirect) = page.frame.flow.redirect.take() {
+        page.frame.flow.application = Some(redirect);
+    }
+}
+
+/// Stores the token in the browser, so that its next login returns to the invitation.
+pub(crate) fn keep_token(call: &Call, response: &mut Response, token: &str) {
+    Cookie::Invitation.set(&call.app, response, token, COOKIE_TTL);
 }
 
 /// Continues after the login for an invitation. Single sign-on and a registration have accepted it already.
@@ -148,19 +170,16 @@ async fn finish(
 async fn act(call: Call, Form(form): Form<InvitationForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     page.frame.path = None;
-    // The invitation comes first. The account page then links to the application.
-    if let Some(redirect) = page.frame.flow.redirect.take() {
-        page.frame.flow.application = Some(redirect);
-    }
+    postpone_application(&mut page);
     let token = Secret::given(&form.token);
     let Some(received) = find(&page, &token).await? else { return ended(&page, &call) };
     let joined = match form.action.as_str() {
         "accept" => match invited_session(&page, &call, &received).await? {
             Some(caller) => accept(&page, &call, &caller, &token, &received.invitation).await,
-            None => return sign_in(&page, &call, &token),
+            None => return sign_in(page, &call, &token, &received.invitation.email).await,
         },
         "register" => register(&page, &call, &token, &form).await,
-        _ => return sign_in(&page, &call, &token),
+        _ => return sign_in(page, &call, &token, &received.invitation.email).await,
     };
     match joined {
         Ok(response) => Ok(response),
@@ -224,7 +243,7 @@ async fn register(
         }
         Some(unfinished) => {
             let Raw(mut response) = page.continue_login(call, unfinished).await?;
-            Cookie::Invitation.set(&call.app, &mut response, token.expose(), COOKIE_TTL);
+            keep_token(call, &mut response, token.expose());
             Ok(Raw(response))
         }
         None => page.go_to("/ui/done/pending").map(Raw),
@@ -232,9 +251,12 @@ async fn register(
 }
 
 /// Redirects to the login page, which returns to the invitation.
-fn sign_in(page: &Page, call: &Call, token: &Secret) -> Result<Raw, Error> {
+async fn sign_in(mut page: Page, call: &Call, token: &Secret, email: &str) -> Result<Raw, Error> {
+    if discover(&page, email).await?.is_some() {
+        page.frame.flow.login_hint = Some(email.into());
+    }
     let mut response = page.go_to("/ui/sign-in")?;
-    Cookie::Invitation.set(&call.app, &mut response, token.expose(), COOKIE_TTL);
+    keep_token(call, &mut response, token.expose());
     Ok(Raw(response))
 }
 
@@ -275,13 +297,24 @@ async fn render(
     let session = page.session(call).await?;
     let current = session.as_ref().map(|caller| &caller.active.user.profile);
     let accepts = current.is_some_and(|profile| profile.has_email(&invitation.email));
-    let registers = !has_account && frame.registration_is_open && !requires_sso;
+    let connection = discover(page, &invitation.email).await?;
+    let requires_sso = *requires_sso || connection.is_some_and(|found| found.is_required);
+    let is_admitted = *has_account || may_register(page, &invitation.email).await?;
+    let registers = !has_account && is_admitted && !requires_sso;
+    let mut providers = Vec::new();
+    // A rule may reject the present login of the invited user.
+    if !accepts || (requires_sso && frame.has_errors()) {
+        providers.extend(connection.map(|found| connection_button(page, found, &invitation.email)));
+        if is_admitted && connection.is_none_or(|found| !found.is_required) {
+            providers.extend(provider_buttons(page).await?);
+        }
+    }
     let hint = match current {
         _ if accepts => String::new(),
         Some(current) => fill(&t.invitation_other_account, "email", current.login_name()),
         None if *has_account => t.invitation_has_account.clone(),
         None if registers => t.invitation_register_lead.clone(),
-        None if *requires_sso => t.invitation_sso.clone(),
+        None if requires_sso => t.invitation_sso.clone(),
         None => frame.branded(&t.closed_lead),
     };
     let lead = fill(&t.invitation_lead, "role", role_title(t, invitation.role, role));
@@ -295,10 +328,35 @@ async fn render(
         hint,
         accepts,
         registers,
+        providers,
+        has_connection: connection.is_some(),
         email: &invitation.email,
         fields: form,
     };
     page.show(status, &template)
+}
+
+/// True if the page offers a new account. Its form explains a domain that the tenant rejects.
+async fn may_register(page: &Page, email: &str) -> Result<bool, Error> {
+    match Users::of(&page.owner).require_admission(AccountSource::Invitation(None), email).await {
+        Ok(()) | Err(RequestError::Rejected(Rejection::RegistrationDomainNotAllowed, _)) => {
+            Ok(true)
+        }
+        Err(RequestError::Rejected(..)) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn connection_button(page: &Page, found: Discovery, email: &str) -> ProviderButton {
+    let mut flow = page.frame.flow.with_provider(&found.connection.to_string());
+    flow.login_hint = Some(email.into());
+    let label = &page.frame.t.sign_in_connection;
+    ProviderButton {
+        icon: Icon::named("building"),
+        name: label.clone(),
+        label: label.clone(),
+        address: flow.to(PROVIDER),
+    }
 }
 
 /// Returns the display name of a role in the visitor's language. A custom role has only its own `name`.

@@ -46,6 +46,7 @@ pub mod requirement;
 mod saml;
 pub mod sign_in;
 mod sign_up;
+mod single_sign_on;
 mod steps;
 pub mod time;
 pub mod upstream;

@@ -7,7 +7,6 @@ use janua_actors::extension::WaitingClient;
 use janua_actors::request::context::DeviceInfo;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
-use janua_base::ids::ConnectionId;
 use janua_base::username::LoginName;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -30,8 +29,9 @@ use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::magic_link::send_mail;
 use super::page::Page;
+use super::single_sign_on::{self, Offer};
 use super::texts::fill;
-use super::upstream::{PROVIDER, ProviderButton, provider_buttons, redirect_to_connection};
+use super::upstream::{PROVIDER, ProviderButton, provider_buttons};
 
 /// Path of the page.
 pub const PATH: &str = "/ui/sign-in";
@@ -40,7 +40,8 @@ pub const PATH: &str = "/ui/sign-in";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Public, Limit::Free, show),
-        post(PATH, Access::Public, Limit::Authentication, sign_in),
+        post(PATH, Access::Public, Limit::Authentication, sign_in)
+            .serves_single_sign_on(single_sign_on::by_form),
     ]
 }
 
@@ -54,6 +55,7 @@ struct SignIn<'a> {
     providers: Vec<ProviderButton>,
     has_form: bool,
     has_usernames: bool,
+    sso: Offer,
 }
 
 /// Fields of the login form.
@@ -63,6 +65,8 @@ struct SignIn<'a> {
 pub struct SignInForm {
     form_token: String,
     proof: String,
+    /// `sso` for single sign-on; otherwise empty.
+    action: String,
     /// Email address or username.
     #[schema(value_type = String, example = "alice@example.com")]
     #[garde(dive)]
@@ -85,8 +89,13 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    if let Some(connection) = connection(&page, &form).await? {
-        return redirect_to_connection(&page, &call, connection, form.email.as_sent()).await;
+    let redirect =
+        single_sign_on::redirect(&mut page, &call, &form.action, &form.email, &form.password);
+    if let Some(response) = redirect.await? {
+        return Ok(response);
+    }
+    if page.frame.has_errors() {
+        return render(&page, &call, StatusCode::BAD_REQUEST, form.email.as_sent()).await;
     }
     let error = if page.frame.offers.password || !form.password.as_sent().is_empty() {
         match log_in(&page, &call, &form).await {
@@ -140,15 +149,6 @@ async fn has_form(page: &Page) -> Result<bool, Error> {
 /// True if the page names usernames. Only a password works with one.
 async fn has_usernames(page: &Page) -> Result<bool, Error> {
     Ok(page.frame.offers.password && Users::of(&page.owner).has_usernames().await?)
-}
-
-/// Returns the connection with which the visitor signs in: the organization of the address requires it, or the visitor
-/// has entered no password.
-async fn connection(page: &Page, form: &SignInForm) -> Result<Option<ConnectionId>, Error> {
-    let Ok(email) = form.email.checked("email") else { return Ok(None) };
-    let found = page.owner.discover(&email).await?;
-    let found = found.filter(|found| found.is_required || form.password.as_sent().is_empty());
-    Ok(found.map(|found| found.connection))
 }
 
 async fn log_in(page: &Page, call: &Call, form: &SignInForm) -> Result<LoginResult, Error> {
@@ -210,6 +210,7 @@ pub async fn render(
             providers,
             has_form: has_form(page).await?,
             has_usernames: has_usernames(page).await?,
+            sso: Offer::of(page, email).await?,
         },
     )
 }
@@ -237,6 +238,7 @@ pub async fn preview(
         providers,
         has_form: has_form(&page).await?,
         has_usernames: has_usernames(&page).await?,
+        sso: Offer::of(&page, "").await?,
     };
     template.render().map_err(|error| {
         Error::internal(format!("the preview of the sign-in page could not be rendered: {error}"))

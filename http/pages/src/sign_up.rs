@@ -19,6 +19,7 @@ use super::frame::Frame;
 use super::notice::{Anchor, Notice};
 use super::page::Page;
 use super::proof_of_work::with_proof;
+use super::single_sign_on::{self, Offer};
 use super::upstream::{ProviderButton, provider_buttons};
 
 const PATH: &str = "/ui/sign-up";
@@ -27,7 +28,8 @@ const PATH: &str = "/ui/sign-up";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Public, Limit::Free, show),
-        post(PATH, Access::Public, Limit::Authentication, sign_up),
+        post(PATH, Access::Public, Limit::Authentication, sign_up)
+            .serves_single_sign_on(single_sign_on::by_form),
     ]
 }
 
@@ -37,6 +39,7 @@ struct SignUp<'a> {
     page: &'a Frame,
     providers: Vec<ProviderButton>,
     fields: &'a SignUpForm,
+    sso: Offer,
 }
 
 /// Fields of the registration form.
@@ -46,6 +49,8 @@ struct SignUp<'a> {
 pub struct SignUpForm {
     form_token: String,
     proof: String,
+    /// `sso` for single sign-on; otherwise empty.
+    action: String,
     #[garde(dive)]
     email: Email,
     #[garde(dive)]
@@ -70,6 +75,14 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn sign_up(call: Call, Form(form): Form<SignUpForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
+    let redirect =
+        single_sign_on::redirect(&mut page, &call, &form.action, &form.email, &form.password);
+    if let Some(response) = redirect.await? {
+        return Ok(response);
+    }
+    if page.frame.has_errors() {
+        return render(&page, StatusCode::BAD_REQUEST, &form).await;
+    }
     if !page.frame.registration_is_open {
         return render(&page, StatusCode::FORBIDDEN, &form).await;
     }
@@ -104,9 +117,12 @@ async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registe
 
 async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<Raw, Error> {
     let (frame, t) = (&page.frame, &page.frame.t);
-    if frame.registration_is_open {
-        let providers = provider_buttons(page).await?;
-        return page.show(status, &SignUp { page: frame, providers, fields });
+    let mut sso = Offer::of(page, fields.email.as_sent()).await?;
+    // Without open registration, the connection is the only way that remains.
+    sso.is_required |= sso.is_found && !frame.registration_is_open;
+    if frame.registration_is_open || sso.is_required {
+        let providers = if sso.is_required { Vec::new() } else { provider_buttons(page).await? };
+        return page.show(status, &SignUp { page: frame, providers, fields, sso });
     }
     let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     let notice = Notice::new(frame, &t.closed_title, [frame.branded(&t.closed_lead)]);

@@ -110,6 +110,8 @@ pub async fn provider_buttons(page: &Page) -> Result<Vec<ProviderButton>, Error>
 #[serde(rename_all = "camelCase", default)]
 pub struct ProviderForm {
     form_token: String,
+    /// Token of the invitation to which the login returns; empty for none.
+    token: String,
 }
 
 /// Returns the id of the provider in the parameters of the flow.
@@ -150,20 +152,6 @@ fn start(page: &Page) -> FlowParams {
     }
 }
 
-/// Redirects the browser to the identity provider of an organization, whose form already contains the address.
-pub async fn redirect_to_connection(
-    page: &Page,
-    call: &Call,
-    connection: ConnectionId,
-    email: &str,
-) -> Result<Raw, Error> {
-    let start = FlowParams { login_hint: Some(email.into()), ..start(page) };
-    let connection = connection.to_string();
-    let started =
-        UpstreamLogins::of(&page.owner).start(&call.context(), &connection, start).await?;
-    redirect_to_provider(page, call, &started)
-}
-
 /// Redirects the browser to a provider, and stores the cookie of the flow.
 pub fn redirect_to_provider(page: &Page, call: &Call, started: &StartedFlow) -> Result<Raw, Error> {
     let (t, site) = (&page.frame.t, &started.location);
@@ -180,7 +168,11 @@ pub fn redirect_to_provider(page: &Page, call: &Call, started: &StartedFlow) -> 
 
 async fn start_login(call: Call, Form(form): Form<ProviderForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, "/ui/sign-in", &form.form_token).await?;
-    depart(&page, &call).await
+    let Raw(mut response) = depart(&page, &call).await?;
+    if !form.token.is_empty() {
+        super::invitation::keep_token(&call, &mut response, &form.token);
+    }
+    Ok(Raw(response))
 }
 
 async fn start_only_login(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -193,7 +185,7 @@ async fn start_only_login(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 /// Starts a login at the provider of the flow.
-async fn depart(page: &Page, call: &Call) -> Result<Raw, Error> {
+pub(crate) async fn depart(page: &Page, call: &Call) -> Result<Raw, Error> {
     let (provider, start) = (provider(page)?, start(page));
     let started = UpstreamLogins::of(&page.owner).start(&call.context(), &provider, start).await?;
     redirect_to_provider(page, call, &started)
@@ -219,6 +211,7 @@ async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
             Ok(ProviderLogin::LoggedIn { login_result, .. }) => {
                 page.frame.flow.provider = None;
                 page.frame.flow.reauthenticate = false;
+                page.frame.flow.login_hint = None;
                 page.continue_login(&call, login_result).await
             }
             Ok(ProviderLogin::Linked { .. }) => linked(&mut page, &call).await,
@@ -303,6 +296,7 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
         "insufficient_permissions" => (&t.closed_title, &t.closed_lead),
         "approval_required" => (&t.pending_title, &t.error.approval_required),
         "managed_by_directory" => (&t.problem_title, &t.error.managed_by_directory),
+        "sso_required" => (&t.openid.sso_title, &t.error.sso_required),
         "login_method_disabled" => (&t.problem_title, &t.error.login_method_disabled),
         "email_domain_not_allowed" if is_provider => {
             (&t.problem_title, &t.error.registration_domain)

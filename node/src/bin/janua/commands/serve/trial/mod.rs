@@ -180,8 +180,8 @@ impl Trial {
         }
         if let Some(password) = sso_password {
             text += &format!(
-                "Employee of {}, with single sign-on. Enter only the email address on that page,\n\
-                 and the password at the company's identity provider:\n\n\
+                "Employee of {}, with single sign-on. Enter the email address on that page, and select\n\
+                 \"Continue with single sign-on\". The company's identity provider takes the password:\n\n\
                  \x20 email            {}\n\
                  \x20 password         {password}\n\n",
                 customer::NAME,
