@@ -3,7 +3,8 @@
 //! Invariant: only a form or a completed login issues a ticket, and only a cookie carries it. No link therefore replaces
 //! "Continue as …".
 
-use janua_base::ids::{OrganizationId, SessionId};
+use janua_actors::session::Usage;
+use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
@@ -19,12 +20,15 @@ use crate::form;
 use crate::organizations::memberships;
 use crate::page::Page;
 
+/// Path of the button. As the `return_page` of a single sign-on, it stands for the default application.
+pub(crate) const PATH: &str = "/ui/arrive";
+
 /// The parameter for which an SDK starts a login.
 const PARAMETER: &str = "janua_organization";
 
 /// The endpoint of the button "Back to app".
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![post("/ui/arrive", Access::Session, Limit::Api, go_back).with_impersonation(true)]
+    vec![post(PATH, Access::Session, Limit::Api, go_back).with_impersonation(true)]
 }
 
 async fn go_back(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error> {
@@ -78,6 +82,24 @@ impl Page {
         let ticket = Arrivals::of(&self.owner).issue_ticket(&arrival);
         Cookie::Arrival.set(&call.app, &mut response, &ticket, TICKET_TTL.as_secs());
         Ok(Raw(response))
+    }
+
+    /// Returns the home page of the tenant's default application.
+    pub(crate) fn default_target(&self) -> Option<Url> {
+        Url::parse(&self.frame.branding.application.as_ref()?.0).ok()
+    }
+
+    /// Arrives in the default application, in the organization of a session's connection; `None` if either is absent.
+    pub(crate) async fn arrive_from_tile(
+        &self,
+        call: &Call,
+        user: UserId,
+        session: SessionId,
+    ) -> Result<Option<Raw>, Error> {
+        let Some(target) = self.default_target() else { return Ok(None) };
+        let active = self.owner.check(user, session, Usage::Passive).await?;
+        let Some((organization, _)) = active.session.connection else { return Ok(None) };
+        self.arrive(call, session, organization, target).map(Some)
     }
 
     /// Returns the code to issue, if the browser has a ticket for the login of this flow.

@@ -28,7 +28,6 @@ use janua_state::identity::roles::{RoleId, SystemRole};
 use janua_state::identity::single_sign_on::Discovery;
 use janua_state::identity::users::AccountSource;
 use serde::Deserialize;
-use url::Url;
 use utoipa::ToSchema;
 
 use super::cookies::Cookie;
@@ -157,12 +156,10 @@ async fn finish(
     redirect_url: Option<&str>,
 ) -> Result<Raw, Error> {
     let target = Arrivals::of(&page.owner).target(redirect_url.unwrap_or_default()).await?;
-    let default = page.frame.branding.application.as_ref();
-    let Raw(mut response) =
-        match target.or_else(|| default.and_then(|(url, _)| Url::parse(url).ok())) {
-            Some(target) => page.arrive(call, session, organization, target)?,
-            None => Raw(page.go_to_with("/ui/account", "done=joined")?),
-        };
+    let Raw(mut response) = match target.or_else(|| page.default_target()) {
+        Some(target) => page.arrive(call, session, organization, target)?,
+        None => Raw(page.go_to_with("/ui/account", "done=joined")?),
+    };
     Cookie::Invitation.clear(&call.app, &mut response);
     Ok(Raw(response))
 }

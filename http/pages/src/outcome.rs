@@ -126,6 +126,12 @@ impl Page {
         let return_page = flow.return_page.take();
         let path = match return_page.as_deref() {
             _ if flow.provider.is_some() => "/ui/link",
+            Some(super::arrival::PATH) => {
+                match Box::pin(self.arrive_from_tile(call, session.0, session.1)).await? {
+                    Some(response) => return Ok(response),
+                    None => "/ui/account",
+                }
+            }
             Some(path) => path,
             None if flow.return_to.is_some() => return see_other(&flow.next_page()).map(Raw),
             None => match Cookie::Invitation.of(&call.app, &call.headers) {

@@ -13,7 +13,7 @@ use janua_identity::upstream::ProviderInfo;
 
 use crate::hosted_flow::parameter;
 use crate::page::Page;
-use crate::upstream::ProviderButton;
+use crate::upstream::{PROVIDER, ProviderButton};
 
 /// The endpoint of the form.
 pub fn endpoints() -> Vec<Endpoint> {
@@ -42,5 +42,10 @@ pub async fn connection_button(page: &Page, call: &Call) -> Result<Option<Provid
     let Some(id) = id else { return Ok(None) };
     let Some(name) = Connections::of(&page.owner).public_name(id).await? else { return Ok(None) };
     let provider = ProviderInfo { id: id.to_string(), name, enabled: true, known: false };
-    Ok(Some(ProviderButton::new(page, &provider, &page.frame.t.provider_sign_in, "/ui/provider")))
+    let mut flow = page.frame.flow.with_provider(&provider.id);
+    if flow.redirect.is_none() && flow.return_to.is_none() && flow.return_page.is_none() {
+        flow.return_page = Some(crate::arrival::PATH.into());
+    }
+    let button = ProviderButton::new(page, &provider, &page.frame.t.provider_sign_in, PROVIDER);
+    Ok(Some(ProviderButton { address: flow.to(PROVIDER), ..button }))
 }

@@ -181,12 +181,9 @@ pub async fn render(
     // A change of the account requires a recent login.
     let is_repeated = page.frame.flow.return_page.is_some();
     let is_first = page.frame.flow.pending.is_some()
-        || page
-            .frame
-            .flow
-            .return_page
-            .as_deref()
-            .is_none_or(|path| [super::verify::PATH, super::application::PATH].contains(&path));
+        || page.frame.flow.return_page.as_deref().is_none_or(|path| {
+            [super::verify::PATH, super::application::PATH, super::arrival::PATH].contains(&path)
+        });
     let has_target = page.frame.flow.redirect.is_some() || page.frame.flow.return_to.is_some();
     let signed_in =
         if has_target && !is_repeated { page.session_at_login(call).await? } else { None };

@@ -78,6 +78,7 @@ async fn only_signed_responses_of_the_provider_become_the_last_failure() {
     let page = answer(navigation).await;
     let link = format!("connection={}", scene.connection.text("id"));
     assert!(page.status == 401 && page.text.contains(&link), "{}", page.text);
+    assert!(page.header("refresh").ends_with(&link), "{:?}", page.headers);
     post(&scene, &Assertion { request_id: Some("_ended".into()), ..valid.clone() }, None).await;
     assert_eq!(scene.reason().await, Value::Null);
     post(&scene, &valid, None).await.expect_error(401, "invalid_token");
