@@ -42,6 +42,8 @@ export interface PageQuery {
   organization?: string;
   /** Shows the choice of the organization also to a member of only one. */
   prompt?: 'select_organization';
+  /** Initial value of the email field. */
+  loginHint?: string;
   /** Opaque value that is returned to `redirectUri` with the code. */
   state?: string;
   /** PKCE code challenge for the exchange of the code (RFC 7636). */

@@ -231,7 +231,9 @@ export class JanuaAuth {
     const page = (['sign-up', 'continue'] as const).find((page) => page === parameters.get('page')) ?? 'sign-in';
     const organization = parameters.get('organization') || undefined;
     const prompt = parameters.get('prompt') === 'select_organization' ? 'select_organization' : undefined;
-    return this.client.auth.pageUrl(page, { ...query, tenant, organization, prompt, redirectUri: this.#callbackUrl });
+    const loginHint = parameters.get('login_hint') || undefined;
+    const redirectUri = this.#callbackUrl;
+    return this.client.auth.pageUrl(page, { ...query, tenant, organization, prompt, loginHint, redirectUri });
   }
 
   async #callback(query: URLSearchParams, visit: Visit): Promise<string> {

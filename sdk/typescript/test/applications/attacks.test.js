@@ -103,6 +103,12 @@ async function attack(context, name) {
     assert.deepEqual([location, cookies, proxy.requests], [`${ORIGIN}/auth/login`, [], []]);
   });
 
+  await context.test('a login hint reaches the page as one parameter', async () => {
+    const hint = 'ann+a&state=b@acme.example';
+    const { location } = await new Agent().request(`${url}/auth/login?login_hint=${encodeURIComponent(hint)}`);
+    assert.equal(new URL(location).searchParams.get('login_hint'), hint);
+  });
+
   await context.test('a user of another tenant is not signed in', async () => {
     const attacker = new Agent();
     const page = new URL((await attacker.request(`${url}/auth/login?page=sign-up`)).location);

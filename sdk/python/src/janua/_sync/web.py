@@ -66,6 +66,7 @@ class WebAuth:
 
         - `GET /auth/login`, with `page=sign-up` for the registration, and `organization=…` for an id, a slug or `none`.
           `page=continue&prompt=select_organization` shows the choice of organizations
+        - `GET /auth/login?login_hint=…`, which fills the email field
         - `GET /auth/callback`
         - `POST /auth/logout`
         - `POST /auth/switch?organizationId=…`
@@ -151,7 +152,7 @@ class WebAuth:
         cookies.add_login(login)
         page = request.parameter("page") if request.parameter("page") in ("sign-up", "continue") else "sign-in"
         query = login.query() | {
-            name: value for name in ("organization", "prompt") if (value := request.parameter(name))
+            name: value for name in ("organization", "login_hint", "prompt") if (value := request.parameter(name))
         }
         url = self._sessions.server.auth.page_url(page, tenant=tenant, redirect_uri=self._callback_url, **query)
         return redirect(url)
