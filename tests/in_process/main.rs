@@ -15,6 +15,7 @@ mod console;
 mod cors;
 mod disclosure;
 mod documents;
+mod doors;
 mod embedded;
 mod ended_sessions;
 mod endpoints;

@@ -67,7 +67,13 @@ pub fn token_in(link: &str) -> String {
 impl Api {
     /// Returns the newest mails, newest first, for this operator token.
     pub async fn mails_shown_to(&self, operator: &str) -> Vec<Mail> {
-        let request = self.request(Method::GET, "/admin/outbox?limit=100").bearer_auth(operator);
+        self.newest_mails(operator, 100).await
+    }
+
+    /// Returns at most `max` of these mails.
+    pub async fn newest_mails(&self, operator: &str, max: usize) -> Vec<Mail> {
+        let path = format!("/admin/outbox?limit={max}");
+        let request = self.request(Method::GET, &path).bearer_auth(operator);
         let answer = answer(request).await.expect_ok(200);
         let mails = answer.data()["mails"].as_array().expect("a list").clone();
         mails.iter().map(Mail::of).collect()

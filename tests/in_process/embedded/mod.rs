@@ -28,7 +28,7 @@ use tokio::runtime::Handle;
 const PUBLIC_URL: &str = "http://app.example/auth";
 
 /// Returns a builder with fast hashing, few shards and a free cluster port.
-fn builder(directory: &Path) -> Builder {
+pub fn builder(directory: &Path) -> Builder {
     Node::builder()
         .set("node.data_dir", directory.display())
         .set("http.public_url", PUBLIC_URL)

@@ -1,0 +1,84 @@
+//! The way of an employee from the email address to single sign-on.
+
+use janua_tests::users::PASSWORD;
+use reqwest::Method;
+use serde_json::json;
+
+use super::{SIGN_IN, SIGN_UP, Scene, claims};
+
+const BUTTON: &str = "Continue with single sign-on";
+const ANN: &str = "ann@acme.example";
+
+#[tokio::test]
+async fn the_sign_in_page_offers_an_enabled_connection_and_reveals_no_account() {
+    let scene = Scene::start().await;
+    let acme = scene.organization("acme", false).await;
+    scene.connect(&acme, false).await;
+    assert!(!scene.open(SIGN_IN).await.page.text.contains(BUTTON));
+    scene.connect(&acme, true).await;
+    let mut tab = scene.open(SIGN_IN).await;
+    tab.expect_text(BUTTON);
+    for (email, next_step) in [("", "Enter your work email"), ("a@b.example", "is not set up")] {
+        tab.submit(SIGN_IN, &[("email", email), ("action", "sso")]).await;
+        tab.expect_text(next_step);
+    }
+
+    let (email, wrong) = (("email", ANN), ("password", "Wrong-river-11!"));
+    tab.submit(SIGN_IN, &[email, wrong]).await;
+    tab.expect_text("Your organization uses single sign-on.");
+    let without_account = tab.page.text.clone();
+    scene.api.registration(ANN, PASSWORD).await.expect_ok(201);
+    tab.submit(SIGN_IN, &[email, wrong]).await;
+    assert_eq!(tab.page.text, without_account);
+
+    // A browser may have filled in a password.
+    tab.submit(SIGN_IN, &[email, wrong, ("action", "sso")]).await;
+    assert!(tab.redirect_target().contains("login_hint=ann%40acme.example"));
+}
+
+#[tokio::test]
+async fn no_page_asks_for_a_password_if_the_domain_requires_single_sign_on() {
+    let scene = Scene::start().await;
+    for (name, is_required) in [("optional", false), ("required", true)] {
+        let organization = scene.organization(name, is_required).await;
+        scene.connect(&organization, true).await;
+        let email = format!("ann@{name}.example");
+        scene.invite(&organization, &email).await;
+        for (page, form) in [
+            (scene.last_mail(&email).await.unwrap().page().to_owned(), "/ui/provider"),
+            (format!("{SIGN_IN}?login_hint={email}"), SIGN_IN),
+            (format!("{SIGN_UP}?login_hint={email}"), SIGN_UP),
+        ] {
+            let mut tab = scene.open(&page).await;
+            tab.expect_text(BUTTON);
+            assert_eq!(tab.page.text.contains("type=\"password\""), !is_required, "{page}");
+            assert_eq!(tab.page.text.contains("data-passkey"), form == SIGN_IN, "{page}");
+            tab.submit(form, &[("email", &email), ("action", "sso")]).await;
+            scene.return_from_issuer(&mut tab, &email).await;
+            tab.expect_heading("Your account");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_tile_of_a_provider_ends_in_the_default_application() {
+    let scene = Scene::start().await;
+    let connection = scene.connect(&scene.organization("acme", false).await, true).await;
+    scene.configure(json!({ "applicationUrl": "https://app.example" })).await;
+    let mut tab = scene.open(&format!("{SIGN_IN}?connection={connection}")).await;
+    scene.issuer.sign_in(&mut tab, &claims(ANN)).await;
+    assert!(tab.redirect_target().starts_with("https://app.example/?janua_organization=org_"));
+}
+
+#[tokio::test]
+async fn the_first_single_sign_on_warns_only_a_user_with_another_login_method() {
+    let scene = Scene::start().await;
+    let connection = scene.connect(&scene.organization("acme", false).await, true).await;
+    for (email, password) in [(ANN, None), ("ben@acme.example", Some(PASSWORD))] {
+        let new = json!({ "email": email, "emailVerified": true, "password": password });
+        scene.manage(Method::POST, "/users", new).await;
+        scene.log_in_at(&connection, &claims(email)).await.expect_ok(200);
+        let is_warned = scene.last_mail(email).await.is_some_and(|mail| mail.is_change_notice());
+        assert_eq!(is_warned, password.is_some(), "{email}");
+    }
+}

@@ -1,0 +1,45 @@
+//! Invited people in a tenant with `registration: "invite"`.
+
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::{INVITATION, PROVIDER, Scene, claims};
+
+const ANN: &str = "ann@example.com";
+
+/// Returns the scene, and the path of Ann's invitation.
+async fn invite_ann() -> (Scene, String) {
+    let scene = Scene::start().await;
+    scene.configure(json!({ "registration": "invite" })).await;
+    let invitation = scene.invite(&scene.organization("acme", false).await, ANN).await;
+    (scene, invitation)
+}
+
+#[tokio::test]
+async fn a_provider_on_the_page_admits_only_a_verified_address_and_gives_no_default_group() {
+    let (scene, _) = invite_ann().await;
+    let group = scene.manage(Method::POST, "/groups", json!({ "name": "staff" })).await;
+    let group = group.text_of("id");
+    scene.configure(json!({ "defaultGroupIds": [group] })).await;
+    let unverified = json!({ "sub": "mallory", "email": ANN, "email_verified": false });
+    scene.log_in_at(PROVIDER, &unverified).await.expect_error(403, "insufficient_permissions");
+
+    let mut ann = scene.open(scene.last_mail(ANN).await.unwrap().page()).await;
+    scene.issuer.sign_in(&mut ann, &claims(ANN)).await;
+    ann.submit(INVITATION, &[("action", "accept")]).await;
+    ann.expect_text("You have joined the organization.");
+    let members = scene.manage(Method::GET, &format!("/groups/{group}/members"), Value::Null).await;
+    assert!(!members.text.contains("usr_"), "{}", members.text);
+}
+
+#[tokio::test]
+async fn a_revoked_invitation_admits_nobody() {
+    let (scene, invitation) = invite_ann().await;
+    scene.api.post("/auth/magic-link/send", json!({ "email": ANN })).await.expect_ok(200);
+    let mail = scene.last_mail(ANN).await.unwrap();
+    assert!(mail.link.contains("magic-link"), "an invitation replaces magicLinkSignup");
+    scene.manage(Method::DELETE, &invitation, Value::Null).await;
+    let used = scene.api.post("/auth/magic-link/verify", json!({ "token": mail.token() })).await;
+    used.expect_error(401, "invalid_token");
+    scene.log_in_at(PROVIDER, &claims(ANN)).await.expect_error(403, "insufficient_permissions");
+}
