@@ -7,6 +7,7 @@ use janua_tests::customers::Customer;
 use janua_tests::ldap::{self, BIND_DN, ScriptedDirectory};
 use janua_tests::node::answer;
 use janua_tests::oauth_client::OAuthClient;
+use janua_tests::restored_tenant::expect_valid_audit_log;
 use janua_tests::second_factors::RememberedDevice;
 use janua_tests::users::User;
 use janua_tests::webhook_receiver::Received;
@@ -236,28 +237,71 @@ async fn a_sign_out_and_a_new_key_end_remembered_devices() {
     assert!(RememberedDevice::of(&alice, &mut app).await.skips_factor(&node.api).await);
 }
 
+const CERTIFICATES: &str = "/tenant/saml/certificates";
+
+/// Returns the audit key and the SAML certificates of a tenant.
+async fn keys_of(node: &Node, tenant: &str) -> (Value, Value) {
+    let audit = node.api.for_tenant(tenant).get("/.well-known/audit-keys.json").await;
+    let listed = send(node, tenant, Method::GET, CERTIFICATES, json!({})).await.expect_ok(200);
+    (audit.expect_http(200).body["keys"][0]["x"].clone(), listed.data()["certificates"].clone())
+}
+
 #[tokio::test]
 async fn only_a_copy_and_a_new_key_replace_the_saml_certificates() {
-    let (node, path) = (Node::start().await, "/tenant/saml/certificates");
-    let list = async |tenant: &str| {
-        send(&node, tenant, Method::GET, path, json!({})).await.data()["certificates"].clone()
-    };
-    for _ in 0..2 {
-        node.manage(Method::POST, path, json!({})).await.expect_ok(201);
+    let node = Node::start().await;
+    let without = Backup::of(&node, node.directory()).await;
+    let add = async || node.manage(Method::POST, CERTIFICATES, json!({})).await.expect_ok(201);
+    add().await;
+    let deleted = format!("{CERTIFICATES}/{}", add().await.text_of("id"));
+    let backup = Backup::of_tenant(&node, "default").await;
+    node.manage(Method::DELETE, &deleted, Value::Null).await.expect_ok(200);
+    add().await;
+    let before = keys_of(&node, "default").await;
+    let replace =
+        |file: &Backup| file.restore_tenant(&node, "default").and("--replace").and("--no-save");
+    for file in [&backup, &without] {
+        replace(file).run().await.expect_success();
+        assert_eq!(keys_of(&node, "default").await, before);
     }
-    let (before, backup) = (list("default").await, Backup::of_tenant(&node, "default").await);
-    let replace = || backup.restore_tenant(&node, "default").and("--replace").and("--no-save");
-    node.manage(Method::POST, path, json!({})).await.expect_ok(201);
-    let plain = Janua::command(["tenant", "restore", "--replace", "--no-save", "default"]);
-    let plain = plain.and(&backup.file).against(&node).with("JANUA_RECOVERY_KEY", &backup.key);
-    assert!(plain.run().await.expect_success().stdout.contains("SAML certificate of the backup"));
-    assert_eq!(list("default").await, before);
 
-    let copy = backup.restore_tenant(&node, "default").and("--as=staging");
-    for (restore, tenant) in [(copy, "staging"), (replace().and("--new-key"), "default")] {
-        assert_eq!(restore.run().await.expect_success().json()["newSamlCertificate"], true);
-        let after = list(tenant).await;
+    for (flag, tenant) in [("--as=staging", "staging"), ("--new-key", "default")] {
+        let report = replace(&backup).and(flag).run().await.expect_success().json();
+        assert_eq!(report["newSamlCertificate"], true);
+        let (_, after) = keys_of(&node, tenant).await;
         assert!(after[0]["active"] == true && after[1].is_null(), "{after}");
-        assert_ne!(after[0]["certificate"], before[0]["certificate"]);
+        assert_ne!(after[0]["certificate"], before.1[0]["certificate"]);
     }
+    let of_copy = keys_of(&node, "staging").await;
+    replace(&backup).and("--as=staging").run().await.expect_success();
+    assert_eq!(keys_of(&node, "staging").await, of_copy);
+}
+
+#[tokio::test]
+async fn an_earlier_backup_brings_no_replaced_key_back() {
+    let node = ldap::start_node().await;
+    let acme = Customer::create(&node, "acme").await;
+    let saml = acme.connect_saml(json!({ "enabled": false })).await;
+    let mut app = acme.owner.enrol_app().await;
+    node.manage(Method::POST, CERTIFICATES, json!({})).await.expect_ok(201);
+    let keys = async || {
+        let metadata = node.api.get(&saml.path_of("spMetadataUrl")).await.expect_http(200).text;
+        (keys_of(&node, "default").await, metadata)
+    };
+    let ((stolen, _), backup) = (keys().await, Backup::of_tenant(&node, "default").await);
+    let replace = || backup.restore_tenant(&node, "default").and("--replace");
+    replace().and("--new-key").run().await.expect_success();
+    let renewed = keys().await;
+    assert_ne!(renewed.0.0, stolen.0);
+
+    replace().run().await.expect_success();
+    assert_eq!(keys().await, renewed);
+    acme.owner.log_in_with(&mut app).await;
+    expect_valid_audit_log(&node, "default").await;
+
+    // The tenant of a new cluster has a key, but no certificate.
+    let other = Node::start().await;
+    let (own, _) = keys_of(&other, "default").await;
+    let import = backup.import_tenant(&node, &other, "default").await;
+    import.and("--replace").run().await.expect_success();
+    assert_eq!(keys_of(&other, "default").await, (own, stolen.1));
 }

@@ -1,4 +1,4 @@
-//! A new key for the records of a backup. The cluster then never receives the former one.
+//! Another key for the records of a backup: a new one, or that of the tenant which they replace.
 //!
 //! Invariant: [`KeyChange::convert`] has a case for each restored record with an encrypted value. Single-use tokens,
 //! messages and signing keys are not restored.
@@ -10,6 +10,7 @@ use base64::engine::general_purpose::STANDARD;
 use janua_actors::settings::{decrypt_settings, encrypt_settings};
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
 use janua_base::secret::SecretHash;
 use janua_hooks_state::Hook;
 use janua_ldap_state::LdapConnection;
@@ -17,6 +18,7 @@ use janua_openid_actors::encrypt_saml_key;
 use janua_openid_state::{Client, SamlKeys};
 use janua_saml::KeyPair;
 use janua_services::clock::{Clock, SystemClock};
+use janua_state::cluster::moves::CopiedRecord;
 use janua_state::features::mfa::{Factors, Totp};
 use janua_state::frame::ended_secret::{EncryptedSecret, EndedSecretKey};
 use janua_state::frame::record::{self, Record};
@@ -29,6 +31,8 @@ use janua_state::identity::tenants::{Tenant, is_secret_setting, setting_values};
 use janua_state::identity::users::User;
 use janua_webhooks_state::{Header, Webhook};
 use serde_json::Value;
+
+use super::present_keys::PresentKeys;
 
 /// The secrets that a holder of the former key may know: their names in JSON and in text.
 const EXPOSED: [(&str, &str); 9] = [
@@ -47,11 +51,14 @@ const EXPOSED: [(&str, &str); 9] = [
 pub struct KeyChange {
     former: Key,
     pub key: Key,
+    /// The keys that a replaced tenant keeps; `None` if all are new.
+    present: Option<PresentKeys>,
     /// True for a copy under another id. It receives random secrets for its receivers.
     has_other_id: bool,
     clock: Box<dyn Clock>,
     exposed: BTreeMap<&'static str, u64>,
     certificates: u64,
+    has_saml_keys: bool,
     has_new_idp_certificate: bool,
     has_ended_secret_key: bool,
 }
@@ -64,18 +71,39 @@ impl KeyChange {
         Self {
             former,
             key,
+            present: None,
             has_other_id,
             clock,
             exposed,
             certificates: 0,
+            has_saml_keys: false,
             has_new_idp_certificate: false,
             has_ended_secret_key: false,
         }
     }
 
-    /// The public key of the audit heads before the change.
-    pub fn previous_audit_key(&self) -> Result<String, StorageError> {
-        Ok(AuditKey::derive(&self.former)?.public_key())
+    /// Converts to the keys of the tenant that is replaced.
+    pub fn keeping(present: PresentKeys, former: Key, has_other_id: bool) -> Self {
+        Self { key: present.key.clone(), present: Some(present), ..Self::new(former, has_other_id) }
+    }
+
+    /// The public key of the audit heads in the backup, if it changes.
+    pub fn previous_audit_key(&self) -> Result<Option<String>, StorageError> {
+        let previous = AuditKey::derive(&self.former)?.public_key();
+        Ok(self.changes_key().then_some(previous))
+    }
+
+    /// True if the tenant signs for SAML applications with the keys of the backup.
+    pub fn restores_saml_keys(&self) -> bool {
+        self.present.is_some() && self.present_saml_keys().is_none() && !self.has_other_id
+    }
+
+    fn changes_key(&self) -> bool {
+        self.key != self.former
+    }
+
+    fn present_saml_keys(&self) -> Option<&SamlKeys> {
+        self.present.as_ref()?.saml_keys.as_ref()
     }
 
     /// Returns the value of a record under the new key, and counts its secrets.
@@ -108,21 +136,18 @@ impl KeyChange {
                 self.count("directorySecrets", true);
                 self.reencrypt(LdapConnection::PASSWORD_CONTEXT, &mut connection.bind_password)
             }),
-            Some(SamlKeys::KIND) => edit(&value, |keys: &mut SamlKeys| {
-                let pair = KeyPair::generate_for_identity_provider(self.clock.now());
-                keys.0 = vec![encrypt_saml_key(pair.map_err(damaged)?, &self.key, &*self.clock)?];
-                self.has_new_idp_certificate = true;
-                Ok(())
-            }),
+            Some(SamlKeys::KIND) => edit(&value, |keys| self.convert_saml_keys(keys)),
             Some(EndedSecretKey::KIND) => edit(&value, |key: &mut EndedSecretKey| {
                 self.has_ended_secret_key = true;
                 self.reencrypt(Tenant::KEY_CONTEXT, &mut key.0)
             }),
             // A holder of the former key may have used an authenticator seed on a device of their own.
-            Some(DeviceTokens::KIND) => edit(&value, |tokens: &mut DeviceTokens| {
-                tokens.forget();
-                Ok(())
-            }),
+            Some(DeviceTokens::KIND) if self.changes_key() => {
+                edit(&value, |tokens: &mut DeviceTokens| {
+                    tokens.forget();
+                    Ok(())
+                })
+            }
             Some(User::KIND) => {
                 // The account of a directory has an empty hash.
                 let password = record::decode::<User>(&value)?.password;
@@ -137,20 +162,34 @@ impl KeyChange {
         }
     }
 
-    /// Returns the record that the first change of a tenant's key adds, once all others are converted.
-    pub fn added_record(&self) -> Result<Option<EndedSecretKey>, StorageError> {
-        let key = EndedSecretKey::derive(&self.former);
-        let encrypted = self.encrypt(Tenant::KEY_CONTEXT, key.expose())?;
-        Ok((!self.has_ended_secret_key).then_some(EndedSecretKey(encrypted)))
+    /// Returns the records that the backup lacks, once all others are converted.
+    pub fn added_records(&self, tenant: TenantNumber) -> Result<Vec<CopiedRecord>, StorageError> {
+        let mut added = Vec::new();
+        if self.changes_key() && !self.has_ended_secret_key {
+            let key = EndedSecretKey::derive(&self.former);
+            let value =
+                EndedSecretKey(self.encrypt(Tenant::KEY_CONTEXT, key.expose())?).encode()?;
+            added.push(CopiedRecord { key: record::key::<EndedSecretKey>(tenant, ()), value });
+        }
+        if let Some(keys) = self.present_saml_keys().filter(|_| !self.has_saml_keys) {
+            let key = record::key::<SamlKeys>(tenant, ());
+            added.push(CopiedRecord { key, value: keys.encode()? });
+        }
+        Ok(added)
     }
 
     /// Adds the counts to the report of a restore, and returns them as text.
     pub fn report(&self, report: &mut Value) -> String {
-        let mut text = String::from("It has a new key. The backup still reveals:\n");
-        for (name, label) in EXPOSED {
-            let count = self.exposed.get(name).copied().unwrap_or_default();
-            report["exposed"][name] = count.into();
-            text += &format!("  {label}: {count}\n");
+        let mut text = String::new();
+        if self.present.is_some() {
+            text += "It keeps its present tenant key, audit key and SAML certificates.\n";
+        } else {
+            text += "It has a new key. The backup still reveals:\n";
+            for (name, label) in EXPOSED {
+                let count = self.exposed.get(name).copied().unwrap_or_default();
+                report["exposed"][name] = count.into();
+                text += &format!("  {label}: {count}\n");
+            }
         }
         report["replacedCertificates"] = self.certificates.into();
         if let count @ 1.. = self.certificates {
@@ -217,12 +256,38 @@ impl KeyChange {
                 }
             }
             Protocol::Saml(saml) => {
-                let pair = KeyPair::generate(self.clock.now()).map_err(damaged)?;
-                let context = SamlSettings::key_context(connection.id);
-                saml.private_key = self.encrypt(&context, &pair.private_key)?;
-                saml.certificate = pair.certificate;
-                self.certificates += 1;
+                let (id, present) = (connection.id, self.present.as_ref());
+                let context = SamlSettings::key_context(id);
+                // A deleted connection missed the change of the key, whose cause may be a theft.
+                let is_exposed =
+                    present.is_none_or(|keys| keys.has_changed_key && self.changes_key());
+                if let Some(pair) = present.and_then(|keys| keys.connections.get(&id)) {
+                    (saml.private_key, saml.certificate) = pair.clone();
+                } else if is_exposed || self.has_other_id {
+                    let pair = KeyPair::generate(self.clock.now()).map_err(damaged)?;
+                    saml.private_key = self.encrypt(&context, &pair.private_key)?;
+                    saml.certificate = pair.certificate;
+                    self.certificates += 1;
+                } else {
+                    self.reencrypt(&context, &mut saml.private_key)?;
+                }
             }
+        }
+        Ok(())
+    }
+
+    fn convert_saml_keys(&mut self, keys: &mut SamlKeys) -> Result<(), StorageError> {
+        self.has_saml_keys = true;
+        if let Some(present) = self.present_saml_keys() {
+            keys.clone_from(present);
+        } else if self.restores_saml_keys() {
+            for key in &mut keys.0 {
+                self.reencrypt(key.certificate.id.as_bytes(), &mut key.private_key)?;
+            }
+        } else {
+            let pair = KeyPair::generate_for_identity_provider(self.clock.now());
+            keys.0 = vec![encrypt_saml_key(pair.map_err(damaged)?, &self.key, &*self.clock)?];
+            self.has_new_idp_certificate = true;
         }
         Ok(())
     }
@@ -275,7 +340,6 @@ fn damaged(error: impl ToString) -> StorageError {
 
 #[cfg(all(test, debug_assertions))]
 mod tests {
-    use janua_base::ids::TenantNumber;
     use janua_state::cluster::certificates::{AcmeAccount, HostCertificate};
     use janua_state::cluster::restores::restoration;
     use janua_state::cluster::tenant_registry::BackupRecipient;

@@ -2,6 +2,7 @@
 
 mod consequences;
 mod key_change;
+mod present_keys;
 mod source;
 pub mod tenant;
 

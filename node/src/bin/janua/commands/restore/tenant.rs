@@ -15,7 +15,7 @@ use clap::Args;
 use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
-use janua_base::ids::TenantId;
+use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::task;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::RangeHead;
@@ -24,7 +24,6 @@ use janua_openid_state::SamlKeys;
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::cluster::moves::CopiedRecord;
 use janua_state::cluster::restores::{check_record, credential_name};
-use janua_state::frame::ended_secret::EndedSecretKey;
 use janua_state::frame::record::{self, Record, Restoration};
 use janua_state::identity::tenants::{PublicAddress, Tenant, TenantDomain};
 use janua_storage::restore::tenant::{Selection, read_tenant};
@@ -35,6 +34,7 @@ use tokio::signal::unix::SignalKind;
 use tokio::time::{Instant, sleep};
 
 use super::key_change::KeyChange;
+use super::present_keys::PresentKeys;
 use super::source::LocalBackup;
 use crate::commands::backup::{KeySource, save_tenant};
 use crate::failure::{Failure, failed};
@@ -44,6 +44,9 @@ use crate::shutdown::Signals;
 use crate::table::text;
 
 const PATH: &str = "/admin/tenant-restores";
+
+const UNREAD_KEYS: &str = "Nothing was replaced, because the tenant's present keys cannot be read. \
+    See `janua cluster status`, or renew them with --new-key.";
 
 /// Size of records at which a request ends.
 const REQUEST_BYTES: usize = 256 * 1024;
@@ -78,7 +81,7 @@ pub struct RestoreTenant {
     /// Restore the state at this time (RFC 3339); it needs a backup of the cluster
     #[arg(long, value_name = "TIME")]
     at: Option<Timestamp>,
-    /// Replace the tenant of the backup, or an earlier copy of it; it keeps its API keys and its status
+    /// Replace the tenant of the backup, or an earlier copy of it; it keeps its keys, certificates and status
     #[arg(long)]
     replace: bool,
     /// The new file that first receives the replaced tenant; by default, one in the working directory
@@ -152,8 +155,12 @@ impl Spool {
         Ok(writeln!(self.file, "{}", STANDARD.encode(records))?)
     }
 
-    /// Converts the records, and that of their tenant, to a new key.
-    fn convert(&mut self, change: &mut KeyChange, tenant: &mut Tenant) -> Result<(), StorageError> {
+    /// Returns the records under another key.
+    fn convert(
+        &mut self,
+        change: &mut KeyChange,
+        tenant: TenantNumber,
+    ) -> Result<Self, StorageError> {
         let mut converted = Self::new()?;
         for line in self.lines()? {
             let bytes = STANDARD.decode(line?).map_err(io::Error::other)?;
@@ -162,12 +169,11 @@ impl Spool {
                 converted.add(&key, &change.convert(&key, value)?)?;
             }
         }
-        if let Some(added) = change.added_record()? {
-            converted.add(&record::key::<EndedSecretKey>(tenant.number, ()), &added.encode()?)?;
+        for CopiedRecord { key, value } in change.added_records(tenant)? {
+            converted.add(&key, &value)?;
         }
         converted.write_request()?;
-        *self = converted;
-        change.convert_settings(tenant)
+        Ok(converted)
     }
 
     fn lines(&mut self) -> io::Result<impl Iterator<Item = io::Result<String>>> {
@@ -190,7 +196,7 @@ impl RestoreTenant {
         let backup = self.fetch(remote, &key).await?;
         let scratch = tempfile::tempdir().map_err(temporary)?;
         remove_on_interruption(scratch.path().into())?;
-        let (head, mut tenant, mut spool) = self.read(backup, &key, &signers, scratch.path())?;
+        let (head, tenant, mut spool) = self.read(backup, &key, &signers, scratch.path())?;
         drop(scratch);
         let at = self.at.map(|at| at.min(head.begun));
         let time = at.map(|at| format!(", with its changes up to {at}")).unwrap_or_default();
@@ -198,10 +204,9 @@ impl RestoreTenant {
         let has_other_id = self.restored_id(node, &tenant).await? != tenant.id.as_str();
         let mut change = (self.new_key || has_other_id)
             .then(|| KeyChange::new(Key::new(head.key), has_other_id));
-        if let Some(change) = &mut change {
-            spool.convert(change, &mut tenant).map_err(failed)?;
-        }
-        let mut request = self.request(&head, &tenant, change.as_ref())?;
+        let converted = change.as_mut().map(|change| spool.convert(change, tenant.number));
+        let mut converted = converted.transpose().map_err(failed)?;
+        let mut request = self.request(&head, &tenant, change.as_mut())?;
         let mut saved = None;
         let mut ticket = if let Some(ticket) = self.begin_unless_present(node, &request).await? {
             ticket
@@ -209,9 +214,19 @@ impl RestoreTenant {
             if !self.no_save {
                 saved = Some(self.save_present(node, &key).await?);
             }
+            if !self.new_key {
+                let present =
+                    PresentKeys::fetch(node, self.target(), saved.as_deref(), &key, &signers);
+                let present = present.await.inspect_err(|_| print_error(UNREAD_KEYS))?;
+                let kept =
+                    change.insert(KeyChange::keeping(present, Key::new(head.key), has_other_id));
+                converted = Some(spool.convert(kept, tenant.number).map_err(failed)?);
+                request = self.request(&head, &tenant, Some(kept))?;
+            }
             request["replace"] = true.into();
             node.data_with_retries(|| node.request(Method::POST, PATH).json(&request)).await?["ticket"].take()
         };
+        let mut spool = converted.unwrap_or(spool);
         let (requests, mut shown) = (spool.requests, Instant::now());
         for (sent, records) in spool.lines().map_err(temporary)?.enumerate() {
             if shown.elapsed() >= PROGRESS {
@@ -234,7 +249,7 @@ impl RestoreTenant {
         if self.copy.is_none() {
             lines.extend(missing_domain(&spool.domain.present, &restored));
         }
-        if spool.has_saml_keys && change.is_none() {
+        if spool.has_saml_keys && change.as_ref().is_none_or(KeyChange::restores_saml_keys) {
             lines += "It signs with the SAML certificate of the backup. Applications that pin a later one reject it.\n";
         }
         lines.extend(change.map(|change| change.report(&mut restored)));
@@ -313,8 +328,14 @@ impl RestoreTenant {
         &self,
         head: &RangeHead,
         tenant: &Tenant,
-        change: Option<&KeyChange>,
+        change: Option<&mut KeyChange>,
     ) -> Result<Value, Failure> {
+        let (mut tenant, mut key, mut previous_audit_key) = (tenant.clone(), head.key, None);
+        if let Some(change) = change {
+            change.convert_settings(&mut tenant).map_err(failed)?;
+            previous_audit_key = change.previous_audit_key().map_err(failed)?;
+            key = *change.key.expose();
+        }
         let own = [tenant.id.as_str(), &tenant.slug];
         let [id, slug] = self.copy.as_ref().map_or(own, |name| [name.as_str(); 2]);
         Ok(json!({
@@ -324,8 +345,8 @@ impl RestoreTenant {
             "name": if self.copy.is_some() { slug } else { &tenant.name },
             "replace": false,
             "record": STANDARD.encode(tenant.encode().map_err(failed)?),
-            "key": STANDARD.encode(change.map_or(&head.key, |change| change.key.expose())),
-            "previousAuditKey": change.map(KeyChange::previous_audit_key).transpose().map_err(failed)?,
+            "key": STANDARD.encode(key),
+            "previousAuditKey": previous_audit_key,
             "cluster": STANDARD.encode(head.cluster),
             "dataVersion": head.data_version,
         }))
@@ -401,7 +422,7 @@ fn new_slug(text: &str) -> Result<TenantId, &'static str> {
 }
 
 /// Ends the command on SIGINT or SIGTERM. The directory has the unencrypted records of all tenants, and must not remain.
-pub(super) fn remove_on_interruption(directory: PathBuf) -> Result<(), Failure> {
+pub fn remove_on_interruption(directory: PathBuf) -> Result<(), Failure> {
     let mut signals = Signals::watch(&[SignalKind::interrupt(), SignalKind::terminate()])?;
     let watch = task::named("signals").spawn(async move {
         signals.next().await;
@@ -490,6 +511,7 @@ fn missing_domain(former: &PublicAddress, tenant: &Value) -> Option<String> {
     ))
 }
 
-pub(super) fn temporary(error: impl std::fmt::Display) -> Failure {
+/// The failure of a temporary file or directory.
+pub fn temporary(error: impl std::fmt::Display) -> Failure {
     failed(format!("TMPDIR cannot be used: {error}"))
 }
