@@ -4,7 +4,7 @@ use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use janua_tests::cluster::Cluster;
-use janua_tests::command::Backup;
+use janua_tests::command::{Backup, Janua};
 use janua_tests::node::answer;
 use janua_tests::oauth_client::OAuthClient;
 use janua_tests::small_disk::SmallDisk;
@@ -225,6 +225,39 @@ async fn the_last_space_of_a_disk_remains_for_logouts_and_for_removals_by_the_ba
         answer(node.server(Method::DELETE, &format!("/users/{}{path}", stranger.id)))
             .await
             .expect_ok(200);
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs root"]
+async fn a_full_disk_gives_backups_and_exports_and_logs_them() {
+    for has_recovery_key in [false, true] {
+        let disk = SmallDisk::of(64);
+        let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
+        let first =
+            if has_recovery_key { Some(Backup::of(&node, node.directory()).await) } else { None };
+        let alice = node.register("alice").await;
+        leave_free(&disk, &node, &alice, 256, "is full").await;
+
+        let file = node.directory().join("full");
+        let taken = Janua::command(["backup", "--json"])
+            .and(&file)
+            .against(&node)
+            .run()
+            .await
+            .expect_success();
+        Backup::of_tenant(&node, "default").await;
+        Janua::command(["export"]).against(&node).run().await.expect_success();
+        let users = Janua::command(["users", "export"]).against(&node).run().await;
+        assert!(users.expect_success().stdout.contains(&alice.email));
+        for operation in ["a backup of the cluster", "a backup of tenant default", "an export"] {
+            node.log.wait_for(&format!("no event records {operation}")).await;
+        }
+
+        let printed = || taken.event("recoveryKey")["recoveryKey"].as_str().unwrap().to_owned();
+        let (key, setup) = (first.map_or_else(printed, |first| first.key), Node::prepare());
+        Backup { file, key }.restore(&setup.data_dir()).run().await.expect_success();
+        setup.start().await.api.login(&alice.email, PASSWORD).await.expect_ok(200);
     }
 }
 

@@ -43,6 +43,9 @@ pub fn capability() -> Capability {
             .with_recent_login(true)
             .sends(StatusCode::OK, "application/octet-stream", binary)
             .errors(&[Code::RecoveryKeyConflict]),
+        post("/admin/backup", Access::Operator, Limit::Api, back_up_with_key)
+            .describes("Create a backup, encrypted to a recovery key that is not stored")
+            .sends(StatusCode::OK, "application/octet-stream", binary),
         get("/admin/backups", Access::Operator, Limit::Api, list)
             .describes("List the last 50 backups, newest first"),
         post("/admin/backups", Access::Operator, Limit::Api, start)
@@ -85,6 +88,36 @@ pub struct SetRecoveryKeyRequest {
     #[serde(default, deserialize_with = "json::or_default")]
     #[schema(nullable)]
     replace: bool,
+}
+
+/// The recovery key of one backup, of a tenant or of all tenants.
+#[derive(Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct TenantBackupRequest {
+    /// Public key: 32 bytes (RFC 7748), base64url without padding.
+    #[garde(skip)]
+    #[schema(
+        min_length = 43,
+        max_length = 43,
+        pattern = "^[A-Za-z0-9_-]{43}$",
+        example = "hSDwCYkwp1R0i33ctD73Wg2_Og0mOBr066SpjqqbTmo"
+    )]
+    public_key: String,
+    /// Key that authenticates the backup, in the same form. `janua backup` derives it from the recovery key.
+    #[garde(skip)]
+    #[schema(
+        min_length = 43,
+        max_length = 43,
+        pattern = "^[A-Za-z0-9_-]{43}$",
+        example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg"
+    )]
+    authentication_key: String,
+}
+
+impl TenantBackupRequest {
+    pub(crate) fn recipient(&self) -> Result<Recipient, Error> {
+        recipient(&self.public_key, &self.authentication_key)
+    }
 }
 
 /// The recovery key that backups are encrypted to.
@@ -231,9 +264,17 @@ async fn back_up(call: Call, _: Empty) -> Result<Raw, Error> {
         let key = backups.recovery_key().await?.ok_or(Rejection::RecoveryKeyConflict)?;
         return backup(&call, Body::stream(stream::empty()), key);
     }
-    let running = backups.start_download(&call.context()).await?;
+    download(&call, backups.start_download(&call.context()).await?)
+}
+
+async fn back_up_with_key(call: Call, Json(body): Json<TenantBackupRequest>) -> Result<Raw, Error> {
+    let (backups, to) = (ClusterBackups::of(call.app.runtime()?.node()), body.recipient()?);
+    download(&call, backups.start_download_for(&call.context(), to).await?)
+}
+
+fn download(call: &Call, running: RunningBackup) -> Result<Raw, Error> {
     let key = running.key;
-    backup(&call, Body::stream(stream::unfold(Some(running), next_chunk)), key)
+    backup(call, Body::stream(stream::unfold(Some(running), next_chunk)), key)
 }
 
 /// Returns the next chunk of a download. Its result is recorded before the response ends.
@@ -317,7 +358,7 @@ async fn set(
 }
 
 /// Parses the fields `publicKey` and `authenticationKey`.
-pub(crate) fn recipient(public: &str, authentication: &str) -> Result<Recipient, Error> {
+fn recipient(public: &str, authentication: &str) -> Result<Recipient, Error> {
     let wrong = |field| Error::invalid(vec![Detail::new(field, "must be 32 bytes in base64url")]);
     let public = public.parse().map_err(|_| wrong("publicKey"))?;
     Recipient::parse(public, authentication).map_err(|_| wrong("authenticationKey"))

@@ -84,6 +84,7 @@ export const OMISSIONS = {
   'Replacing the recovery key follows a break-in, when the console may not be trustworthy. Use `janua backup`.': [
     'PUT /admin/backup/recovery-key replace',
   ],
+  'It serves `janua backup` on a full disk, where nobody can sign in to the console.': ['POST /admin/backup'],
   'The warning about a dispute names its command, which repeats the request.': ['POST /admin/cluster/repair…'],
   'The file and its recovery key stay on the machine of the operator. The page of a tenant shows both commands.': [
     'POST /admin/tenants/{tenantId}/backup',

@@ -1,5 +1,6 @@
 //! Export of all users with their credentials, for an import into another tenant.
 
+use janua_actors::cluster::backup::log_if_unrecorded;
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
 use janua_base::ids::UserId;
@@ -65,7 +66,11 @@ impl Users<'_> {
             });
         }
         // A repeated request must not read credentials without an event.
-        self.tenant.propose(&context.for_step(), RecordExport(exported.len() as u64)).await?;
+        let recorded =
+            self.tenant.propose(&context.for_step(), RecordExport(exported.len() as u64)).await;
+        let operation =
+            format!("an export of {} users of tenant {}", exported.len(), self.tenant.id());
+        log_if_unrecorded(recorded, context, &operation)?;
         let next =
             exported.last().filter(|_| exported.len() == PAGE).map(|last| last.user.profile.id);
         Ok((exported, next))

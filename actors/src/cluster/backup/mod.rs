@@ -1,5 +1,6 @@
 //! Backups: the recovery key that encrypts them, and the archive of the cluster.
 
+mod full_disk;
 mod running;
 mod schedule;
 mod tenant;
@@ -8,6 +9,7 @@ mod warnings;
 
 use std::sync::Arc;
 
+pub use full_disk::log_if_unrecorded;
 use janua_base::encryption::Key;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
@@ -83,6 +85,15 @@ impl<'a> ClusterBackups<'a> {
         self.start(context, None).await
     }
 
+    /// Starts a download under a recovery key that the cluster does not store.
+    pub async fn start_download_for(
+        self,
+        context: &Context,
+        to: Recipient,
+    ) -> Result<RunningBackup, RequestError> {
+        self.start_for(&context.for_step(), to, None).await
+    }
+
     /// The last backups.
     pub async fn history(self) -> Result<BackupHistory, RequestError> {
         let history = self.node.get_anywhere::<BackupHistory>(TenantNumber::CLUSTER, ()).await?;
@@ -94,23 +105,40 @@ impl<'a> ClusterBackups<'a> {
         self.node.backup_schedule.as_ref()
     }
 
-    /// Records the start of a backup of every write that was acknowledged before, and starts it.
+    /// Starts a backup under the recovery key of the cluster.
     async fn start(
         self,
         context: &Context,
         scheduled: Option<Scheduled>,
     ) -> Result<RunningBackup, RequestError> {
-        let disputed = self.node.shards.disputed();
         let recipient =
             self.node.get_anywhere::<BackupRecipient>(TenantNumber::CLUSTER, ()).await?;
-        let to = self.decrypt_recipient(&recipient.ok_or(Rejection::RecoveryKeyConflict)?)?;
-        let (key, active) = (to.public, self.register());
+        let recipient = recipient.ok_or(Rejection::RecoveryKeyConflict)?;
+        let to = decrypt_recipient(&self.node.cluster_key, &recipient)?;
+        self.start_for(context, to, scheduled).await
+    }
+
+    /// Records the start of a backup of every write that was acknowledged before, and starts it.
+    async fn start_for(
+        self,
+        context: &Context,
+        to: Recipient,
+        scheduled: Option<Scheduled>,
+    ) -> Result<RunningBackup, RequestError> {
+        let disputed = self.node.shards.disputed();
+        let (key, mut active) = (to.public, self.register());
         let node = self.node.shards.shards().node_id();
         let begun =
             scheduled.as_ref().map_or_else(|| self.node.clock.now(), |scheduled| scheduled.time);
         let start =
             StartBackup { id: active.id, node, key_fingerprint: key.fingerprint(), scheduled };
-        self.node.propose_anywhere(TenantNumber::CLUSTER, context, &start).await?;
+        let recorded = self.node.propose_anywhere(TenantNumber::CLUSTER, context, &start).await;
+        if start.scheduled.is_some() {
+            // Only the history makes a file of the store due, and later deletes it.
+            recorded?;
+        } else if !log_if_unrecorded(recorded, context, "a backup of the cluster")? {
+            active.locations = Some(self.locations().await?);
+        }
         match self.archive(to, begun, disputed).await {
             Ok(archive) => Ok(RunningBackup::new(active, archive, key)),
             Err(error) => {
@@ -156,14 +184,17 @@ impl<'a> ClusterBackups<'a> {
         };
         Ok(Archive::from_parts(parts, order)?)
     }
+}
 
-    fn decrypt_recipient(self, recipient: &BackupRecipient) -> Result<Recipient, RequestError> {
-        let key = self.node.cluster_key.decrypt(AUTHENTICATION, &recipient.authentication)?;
-        let key = Zeroizing::new(key);
-        let wrong = |_| RequestError::unavailable("an authentication key of the wrong length");
-        let authentication = key.as_slice().try_into().map(Key::new).map_err(wrong)?;
-        Ok(Recipient { public: RecoveryPublicKey(recipient.public), authentication })
-    }
+/// Decrypts the stored keys with which a cluster writes its backups.
+pub fn decrypt_recipient(
+    cluster_key: &Key,
+    recipient: &BackupRecipient,
+) -> Result<Recipient, RequestError> {
+    let key = Zeroizing::new(cluster_key.decrypt(AUTHENTICATION, &recipient.authentication)?);
+    let wrong = |_| RequestError::unavailable("an authentication key of the wrong length");
+    let authentication = key.as_slice().try_into().map(Key::new).map_err(wrong)?;
+    Ok(Recipient { public: RecoveryPublicKey(recipient.public), authentication })
 }
 
 /// Returns the reason of an error, for the operator.

@@ -10,6 +10,7 @@ use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::RecoveryPublicKey;
 use janua_engine::backup::{Archive, Checksum};
 use janua_state::cluster::backups::{BackupHistory, BackupResult, FinishBackup};
+use janua_state::cluster::tenant_registry::Location;
 use parking_lot::Mutex;
 
 use super::ClusterBackups;
@@ -29,14 +30,21 @@ pub(crate) struct ActiveBackups(Mutex<HashMap<u64, Timestamp>>);
 pub(super) struct ActiveBackup {
     node: Arc<LocalNode>,
     pub id: u64,
+    /// The locations of tenants at its start, if a full disk has kept it out of the history.
+    pub locations: Option<Vec<Location>>,
 }
 
 impl ActiveBackup {
-    /// Fails if the history has a result of the backup. A copy that it needed may then have been erased.
+    /// Fails if a copy that the backup needed may have been erased: the history has its result, or a tenant has moved
+    /// during an unrecorded backup.
     async fn require_running(&self) -> Result<(), StorageError> {
-        let history = ClusterBackups::of(&self.node).history().await;
-        let running = history.map_err(|error| StorageError::Io(super::reason(&error)))?.running();
-        if running.contains(&self.id) { Ok(()) } else { Err(StorageError::Io(INTERRUPTED.into())) }
+        let backups = ClusterBackups::of(&self.node);
+        let is_running = match &self.locations {
+            Some(before) => backups.locations().await.map(|now| now == *before),
+            None => backups.history().await.map(|history| history.running().contains(&self.id)),
+        };
+        let is_running = is_running.map_err(|error| StorageError::Io(super::reason(&error)))?;
+        if is_running { Ok(()) } else { Err(StorageError::Io(INTERRUPTED.into())) }
     }
 
     pub async fn fail(self, reason: String) {
@@ -104,7 +112,7 @@ impl RunningBackup {
 
     /// Notes progress, so that the backup does not count as stalled.
     pub(super) fn record_progress(&self) {
-        let ActiveBackup { node, id } = &self.active;
+        let ActiveBackup { node, id, .. } = &self.active;
         node.active_backups.0.lock().insert(*id, node.clock.now());
     }
 
@@ -124,7 +132,7 @@ impl ClusterBackups<'_> {
     pub(super) fn register(self) -> ActiveBackup {
         let id = u64::from_be_bytes(self.node.clock.random());
         self.node.active_backups.0.lock().insert(id, self.node.clock.now());
-        ActiveBackup { node: self.node.clone(), id }
+        ActiveBackup { node: self.node.clone(), id, locations: None }
     }
 
     async fn finish(self, id: u64, result: BackupResult) {

@@ -12,7 +12,7 @@ use janua_state::frame::record::{self, Restoration};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::RecordBackup;
 
-use super::ClusterBackups;
+use super::{ClusterBackups, log_if_unrecorded};
 use crate::error::RequestError;
 use crate::request::context::Context;
 use crate::shard::answers_for;
@@ -30,7 +30,9 @@ impl TenantRef {
         let (node, number) = (self.node(), self.number());
         let (cluster, data_version) = ClusterBackups::of(node).cluster_and_version().await?;
         let key = *self.cached().await?.key.expose();
-        self.propose(context, RecordBackup { fingerprint: to.public.fingerprint() }).await?;
+        let recorded =
+            self.propose(context, RecordBackup { fingerprint: to.public.fingerprint() }).await;
+        log_if_unrecorded(recorded, context, &format!("a backup of tenant {}", self.id()))?;
         let records = self.read().await?;
         let walk = records.walk(record::all_of(number));
         // An erasure before the start of the walk would leave a part of the records.

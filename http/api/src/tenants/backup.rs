@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::addressed;
-use crate::backups::{backup, binary, recipient};
+use crate::backups::{TenantBackupRequest, backup, binary};
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -42,7 +42,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn back_up(call: Call, Json(body): Json<TenantBackupRequest>) -> Result<Raw, Error> {
-    let to = recipient(&body.public_key, &body.authentication_key)?;
+    let to = body.recipient()?;
     let archive = addressed(&call).await?.back_up(&call.context(), &to).await?;
     backup(&call, Body::stream(stream::unfold(archive, next_chunk)), to.public)
 }
@@ -96,30 +96,6 @@ fn decode<T>(
     let invalid =
         || Error::invalid(vec![Detail::new(field, "is not as `janua tenant restore` sends it")]);
     STANDARD.decode(text).ok().and_then(parse).ok_or_else(invalid)
-}
-
-/// The recovery key of a tenant's backup.
-#[derive(Deserialize, Validate, ToSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct TenantBackupRequest {
-    /// Public key: 32 bytes (RFC 7748), base64url without padding.
-    #[garde(skip)]
-    #[schema(
-        min_length = 43,
-        max_length = 43,
-        pattern = "^[A-Za-z0-9_-]{43}$",
-        example = "hSDwCYkwp1R0i33ctD73Wg2_Og0mOBr066SpjqqbTmo"
-    )]
-    public_key: String,
-    /// Key that authenticates the backup, in the same form. `janua backup` derives it from the recovery key.
-    #[garde(skip)]
-    #[schema(
-        min_length = 43,
-        max_length = 43,
-        pattern = "^[A-Za-z0-9_-]{43}$",
-        example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg"
-    )]
-    authentication_key: String,
 }
 
 /// Request to start the restore of a tenant.

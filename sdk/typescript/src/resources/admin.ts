@@ -30,6 +30,16 @@ export class Admin extends Resource {
   }
 
   /**
+   * Creates a backup of the cluster, encrypted to a recovery key that is not stored.
+   *
+   * `POST /admin/backup` needs the operator token, or the console's role `operator`.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
+  backupWithKey(key: Body<'POST /admin/backup'>, options?: CallOptions) {
+    return this.client.open('POST /admin/backup', { body: key }, options);
+  }
+
+  /**
    * The last 50 backups, newest first.
    *
    * `GET /admin/backups` needs the operator token, or the console's role `operator`.

@@ -29,6 +29,15 @@ class AsyncAdmin(AsyncResource):
         """
         return self._transport.stream(Request("GET", "/admin/backup", is_stream=True))
 
+    def backup_with_key(self, **fields: Unpack[params.TenantBackupRequest]) -> AsyncIterator[bytes]:
+        """Create a backup, encrypted to a recovery key that is not stored.
+
+        `POST /admin/backup` needs the operator token, or the console's role `operator`.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
+        body = encode(params.TenantBackupRequest, fields)
+        return self._transport.stream(Request("POST", "/admin/backup", json=body, is_stream=True))
+
     def backups(self, **query: Unpack[params.BackupsQuery]) -> AsyncList[models.Backups, models.Backup]:
         """List the last 50 backups, newest first.
 
