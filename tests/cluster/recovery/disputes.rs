@@ -235,8 +235,13 @@ async fn a_recovery_ends_the_dispute_with_a_lost_node() {
     let cluster = Cluster::of(3).await;
     let alice = named_user(&cluster).await;
     start_dispute(&cluster).await;
-    cluster.node(2).kill_9();
-    cluster.recover(1, &[2, 3]).run().await.expect_success();
+    cluster.status_when(2, "both sides have the dispute", |status| status.warns(DISPUTE)).await;
+    cluster.node(2).stop().await;
+    let of_stopped = cluster.recover(2, &[]).and("--json").run().await.event("survived");
+    let dispute = json!({ "shard": 1, "sides": ["node-1", "node-2"], "losers": ["node-1"] });
+    assert_eq!(of_stopped["disputes"], json!([dispute]));
+    let report = cluster.recover(1, &[2, 3]).run().await.expect_success().stdout;
+    assert!(report.contains(DISPUTE) && report.contains("dispute against node-2"), "{report}");
     cluster.status_when(1, "the cluster is healthy", Status::is_healthy).await;
     assert!(alice.log_in().await.me().await.text.contains(RIGHT));
 }

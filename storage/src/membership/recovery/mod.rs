@@ -34,7 +34,7 @@ use janua_state::frame::view::View;
 use janua_state::identity::tenants::{Cause, LostTenant, PendingEpochChange};
 
 use self::survey::ClusterSurvey;
-pub use self::survey::{BestReplica, NodeSurvey, RecoveryReport, ShardLoss};
+pub use self::survey::{BestReplica, DecidedDispute, NodeSurvey, RecoveryReport, ShardLoss};
 use super::control::{ControlRequest, ControlResponse};
 use super::propose::respond;
 use super::{Inner, join, read_registry};

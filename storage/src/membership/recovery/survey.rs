@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
+use janua_engine::Findings;
 use janua_engine::backup::archive::Position;
 use janua_engine::forced_election::{ReplicaState, Survey};
 use janua_state::cluster::copies::{Inventories, Setback, TenantCopy};
@@ -37,6 +39,11 @@ pub struct RecoveryReport {
     pub setbacks: Vec<Setback>,
     /// All members answer, all shards serve, and the registry is complete.
     pub is_finished: bool,
+    /// Disputes with an unreachable side.
+    ///
+    /// Decision: it is filled at any data version. No node receives a report, only the command on the same machine.
+    #[serde(with = "Since::<2>")]
+    pub disputes: Vec<DecidedDispute>,
 }
 
 impl RecoveryReport {
@@ -48,6 +55,34 @@ impl RecoveryReport {
             RecoveryError::Rejected(format!(
                 "the cluster has no node {name}: `janua cluster recover` lists the unreachable ones"
             ))
+        })
+    }
+}
+
+/// A dispute that a recovery decides, because it gives up a side.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DecidedDispute {
+    pub shard: ShardId,
+    /// Names of the nodes whose replicas differ.
+    pub sides: Vec<String>,
+    /// Names of the sides that the recovery gives up.
+    pub losers: Vec<String>,
+}
+
+impl DecidedDispute {
+    /// Returns the dispute of a shard, if one of its sides is lost.
+    pub fn of(
+        shard: ShardId,
+        findings: &Findings,
+        nodes: &[Node],
+        is_lost: impl Fn(u64) -> bool,
+    ) -> Option<Self> {
+        let (sides, name) = (findings.sides(), |id: &u64| repair::name_of(nodes, *id));
+        let losers: Vec<_> = sides.iter().filter(|id| is_lost(**id)).map(name).collect();
+        (!losers.is_empty()).then(|| Self {
+            shard,
+            sides: sides.iter().map(name).collect(),
+            losers,
         })
     }
 }
@@ -315,12 +350,17 @@ impl Inner {
             && !cluster.is_registry_incomplete()
             && cluster.answers.values().all(|answer| answer.is_serving);
         let setbacks = if is_finished { Vec::new() } else { self.setbacks(cluster)? };
+        let is_lost = |id: u64| cluster.unreachable().any(|node| node.id == id);
+        let disputes = self.shards.iter().filter_map(|shard| {
+            DecidedDispute::of(shard.id(), &shard.findings(), &cluster.nodes, is_lost)
+        });
         Ok(RecoveryReport {
             nodes: cluster.nodes.clone(),
             unreachable,
             shards,
             setbacks,
             is_finished,
+            disputes: disputes.collect(),
         })
     }
 }

@@ -7,6 +7,7 @@ use clap::Args;
 use janua::serve::wiring;
 use janua_engine::{is_in_use, reject_obsolete};
 use janua_state::cluster::copies::Setback;
+use janua_storage::membership::recovery::DecidedDispute;
 use serde_json::{Value, json};
 
 use crate::cli::LocalOptions;
@@ -79,6 +80,18 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
              command the --config or --data-dir of one"
         )))
     }
+}
+
+fn disputes_as_text(disputes: &[DecidedDispute]) -> String {
+    let line = |DecidedDispute { shard, sides, losers }: &DecidedDispute| {
+        format!(
+            "Warning: the replicas of {} differ in shard {shard}. A recovery decides this dispute against {}, whose \
+             records may be the right ones. To compare them, start both sides and run `janua cluster repair {shard}`.\n",
+            sides.join(" and "),
+            losers.join(" and ")
+        )
+    };
+    disputes.iter().map(line).collect()
 }
 
 fn setbacks_as_text(setbacks: &[Setback]) -> String {

@@ -10,7 +10,7 @@ use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::{Recover, setbacks_as_json, setbacks_as_text};
+use super::{Recover, disputes_as_text, setbacks_as_json, setbacks_as_text};
 use crate::commands::cluster::coordinator::{Coordinator, PAUSE, UNEXPECTED};
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
@@ -117,6 +117,7 @@ fn report_as_text(report: &RecoveryReport) -> String {
         names => format!("Unreachable nodes: {}\n", names.join(", ")),
     };
     text.push_str(&setbacks_as_text(&report.setbacks));
+    text.push_str(&disputes_as_text(&report.disputes));
     if report.shards.is_empty() {
         return text + "Every shard has a quorum.\n";
     }
@@ -166,6 +167,11 @@ fn report_as_json(report: &RecoveryReport) -> Value {
         })
     };
     let shards: Vec<_> = report.shards.iter().map(shard).collect();
-    let former = setbacks_as_json(&report.setbacks);
-    json!({ "event": "report", "unreachable": names(report), "shards": shards, "formerCopies": former })
+    json!({
+        "event": "report",
+        "unreachable": names(report),
+        "shards": shards,
+        "formerCopies": setbacks_as_json(&report.setbacks),
+        "disputes": report.disputes,
+    })
 }
