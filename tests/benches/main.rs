@@ -42,6 +42,9 @@ struct Cli {
     /// Bytes of metadata in each of these events, at most 16,000
     #[arg(long, default_value_t = 4000)]
     metadata_bytes: usize,
+    /// The build of janua to measure [default: the one beside this program]
+    #[arg(long, value_name = "PROGRAM")]
+    program: Option<PathBuf>,
     /// Another build of janua. Each row is measured with it first, then with this one
     #[arg(long, value_name = "PROGRAM")]
     baseline: Option<PathBuf>,
@@ -100,6 +103,8 @@ enum Row {
     Many,
     /// Restart with many users, against etcd, and the first use of tokens
     Restart,
+    /// Peak memory of the offline commands with 20,000 and 100,000 imported users, against the node
+    Restore,
     /// Requests, restarts, compaction, backup, retention and a new node with many events, against fewer
     History,
     /// Search for an address and permission check for a resource, with many entries
@@ -189,6 +194,9 @@ fn main() {
     machine::print();
     let mut table = Table::default();
     let baseline = cli.baseline.map(|path| &*Box::leak(path.into_boxed_path()));
+    if let Some(path) = cli.program {
+        program::select(path);
+    }
     for row in rows {
         let value = row.to_possible_value().expect("every row has a name");
         let name = value.get_name();
@@ -237,6 +245,7 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
         Row::Memory => rows::memory::measure(effort, table).await,
         Row::Many => rows::many::measure(effort, table).await,
         Row::Restart => rows::restart::measure(effort, table).await,
+        Row::Restore => rows::restore::measure(table).await,
         Row::History => rows::history::measure(effort, table).await,
         Row::Console => rows::console::measure(effort, table).await,
         Row::Lookups => rows::lookups::measure(effort, table).await,

@@ -43,6 +43,7 @@ pub mod oauth_client;
 pub mod oidc_provider;
 pub mod organizations;
 pub mod partial_request;
+pub mod peak_memory;
 pub mod pebble;
 pub mod ports;
 pub mod process;

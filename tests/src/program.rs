@@ -10,7 +10,13 @@ pub fn workspace() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
 }
 
+static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
 static SUBSTITUTE: Mutex<Option<&'static Path>> = Mutex::new(None);
+
+/// Sets the own program, before its first use.
+pub fn select(program: PathBuf) {
+    PROGRAM.set(program.canonicalize().expect("a program")).expect("no earlier use");
+}
 
 /// Replaces the program for the nodes that start from now on, or returns to the own one. Benchmarks compare two builds in
 /// this way.
@@ -23,7 +29,6 @@ pub fn substitute(program: Option<&'static Path>) {
 /// `tests/run` builds it before any test, and sets `PROGRAM_IS_BUILT`. If only this package was built,
 /// the program may be missing or older than its sources. Then this function builds it.
 pub fn janua() -> &'static Path {
-    static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
     if let Some(program) = *SUBSTITUTE.lock().expect("a lock") {
         return program;
     }

@@ -21,7 +21,6 @@ use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_base::version::NEWEST;
-use openraft::EntryPayload;
 use openraft::storage::RaftLogStorage;
 
 use super::data_directory::DataDirectory;
@@ -30,15 +29,15 @@ use super::files::{Disk, RealDisk};
 use super::log::Log;
 use super::log::store::ShardLog;
 use super::payload::payload_of;
-use super::raft::{Entry, LogId, Membership, Vote, position};
-use super::snapshot::{SnapshotFile, Snapshots, snapshot_timeline};
+use super::raft::{Entry, Membership, Vote, position};
+use super::snapshot::{SnapshotFile, Snapshots};
 use super::tree::Tree;
 use super::tree::store::Store;
 use super::{Logic, Options, Timeline, View};
 use crate::backup::archive::Position;
 
-/// Maximum number of entries in one batch.
-const RUN: usize = 512;
+/// Maximum size of the cache of records. A node needs a large one only for its requests.
+pub(crate) const CACHE_BYTES: u64 = 16 * crate::MIB;
 
 /// Point at which the log of a shard is cut off.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,7 +70,7 @@ impl RecoveryTarget {
         let log = Arc::new(Log::open(options, false, &disk, &Arc::default())?);
         let snapshots = Arc::new(Snapshots::open(&disk, dir)?);
         let state = dir.join("state");
-        let store = Store::open(&state, options.cache_bytes, options.shards)
+        let store = Store::open(&state, options.cache_bytes.min(CACHE_BYTES), options.shards)
             .map_err(|error| OpenError::unusable(&state, error))?;
         let (logic, store) = (Arc::new(logic), Arc::new(store));
         Ok(Self { node: options.node, logic, disk, directory, log, store, snapshots })
@@ -89,16 +88,12 @@ impl RecoveryTarget {
         }
         let timeline = self.logic.timeline(&|key| tree.get(key))?;
         let (logic, time) = (self.logic.clone(), timeline.now());
-        Ok(RecoveringShard { shard, logic, tree, timeline, time, run: Vec::new(), is_cut: false })
+        Ok(RecoveringShard { shard, logic, tree, timeline, time, is_cut: false })
     }
 
     /// Finishes a shard: the new node is its only member, and its log begins after the recovered
     /// state.
-    pub async fn finish(
-        &self,
-        mut target: RecoveringShard,
-    ) -> Result<RecoveredShard, StorageError> {
-        target.apply_run()?;
+    pub async fn finish(&self, target: RecoveringShard) -> Result<RecoveredShard, StorageError> {
         let (shard, tree) = (target.shard, target.tree);
         let last = tree.meta().last_applied;
         let last = last.ok_or_else(|| StorageError::Damaged(format!("shard {shard} is empty")))?;
@@ -140,24 +135,22 @@ pub struct RecoveringShard {
     timeline: Box<dyn Timeline>,
     /// Shard time at the last entry before the cut.
     time: Timestamp,
-    run: Vec<Entry>,
     is_cut: bool,
 }
 
 impl RecoveringShard {
     /// Adds the next entry of the log, unless it is beyond `until`.
     pub fn entry(&mut self, bytes: &[u8], until: CutOff) -> Result<(), StorageError> {
-        self.take(codec::decode(bytes)?, until)
+        self.take(&codec::decode::<Entry>(bytes)?, until)
     }
 
     /// Returns the records, instead of finishing the shard.
-    pub fn into_records(mut self) -> Result<View, StorageError> {
-        self.apply_run()?;
-        Ok(View(self.tree))
+    pub fn into_records(self) -> View {
+        View(self.tree)
     }
 
-    fn take(&mut self, entry: Entry, until: CutOff) -> Result<(), StorageError> {
-        if let Some(payload) = payload_of(&entry) {
+    pub(crate) fn take(&mut self, entry: &Entry, until: CutOff) -> Result<(), StorageError> {
+        if let Some(payload) = payload_of(entry) {
             self.timeline.advance(payload)?;
         }
         let time = self.timeline.now();
@@ -170,153 +163,25 @@ impl RecoveringShard {
             return Ok(());
         }
         self.time = time;
-        self.run.push(entry);
-        if self.run.len() == RUN { self.apply_run() } else { Ok(()) }
+        self.apply(entry)
     }
 
-    fn apply_run(&mut self) -> Result<(), StorageError> {
-        let Some(last) = self.run.last().map(|entry| entry.log_id) else { return Ok(()) };
-        let next = self.tree.next_index();
-        if self.run[0].log_id.index() != next {
-            let shard = self.shard;
+    /// Decision: each entry is committed alone, because one part of an import writes thousands of records. The tree
+    /// collects small commits into batches of a bounded size.
+    fn apply(&self, entry: &Entry) -> Result<(), StorageError> {
+        let (shard, next) = (self.shard, self.tree.next_index());
+        if entry.log_id.index() != next {
             return Err(StorageError::Damaged(format!(
                 "log entry {next} of shard {shard} is missing"
             )));
         }
         let mut transaction = Transaction::new(&*self.tree);
-        for entry in self.run.drain(..) {
-            if let Some(payload) = payload_of(&entry) {
-                payload.require_version(NEWEST)?;
-                // The replies are not needed.
-                drop(self.logic.apply(&mut transaction, payload)?);
-            }
+        if let Some(payload) = payload_of(entry) {
+            payload.require_version(NEWEST)?;
+            // The reply is not needed.
+            drop(self.logic.apply(&mut transaction, payload)?);
         }
-        self.tree.commit(&transaction.finish().writes, Some(last), None)?;
+        self.tree.commit(&transaction.finish().writes, Some(entry.log_id), None)?;
         self.tree.flush_if_full()
-    }
-}
-
-/// Data of a shard in the directory of a stopped node.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RecoverableShard {
-    pub shard: ShardId,
-    /// Last entry that this node knew to be acknowledged by a quorum.
-    pub committed: Option<Position>,
-    /// Last entry of this node.
-    pub last: Position,
-    /// Shard time at the last entry.
-    pub time: Timestamp,
-    /// Last entry before the replica was removed from the group, unless it has caught up since.
-    pub held: Option<Position>,
-    /// Voters as known by this node; during a change, those before and after it.
-    pub voters: Vec<BTreeSet<u64>>,
-}
-
-impl RecoverableShard {
-    /// Checks whether a node votes.
-    pub fn has_voter(&self, node: u64) -> bool {
-        self.voters.iter().any(|voters| voters.contains(&node))
-    }
-}
-
-/// Data directory of a stopped node, opened for reading.
-pub struct RecoverySource {
-    logic: Box<dyn Logic>,
-    log: Arc<Log>,
-    snapshots: Snapshots,
-    _directory: DataDirectory,
-}
-
-impl RecoverySource {
-    /// Locks and opens the directory. A torn last write is truncated from the log, as at any start.
-    pub fn open(options: &Options, logic: impl Logic) -> Result<Self, OpenError> {
-        let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-        let directory = DataDirectory::open_present(&disk, &options.data_dir, options.shards)?;
-        let log = Arc::new(Log::open(options, false, &disk, &Arc::default())?);
-        let snapshots = Snapshots::open(&disk, &options.data_dir)?;
-        Ok(Self { logic: Box::new(logic), log, snapshots, _directory: directory })
-    }
-
-    /// Returns the data of a shard; `None` if this node is not a member of its group.
-    pub async fn inspect(&self, shard: ShardId) -> Result<Option<RecoverableShard>, StorageError> {
-        let mut log = ShardLog::open(&self.log, shard)?;
-        // The replica's removal has begun, and any start would continue it.
-        if log.is_removal_pending() {
-            return Ok(None);
-        }
-        let snapshot = self.snapshots.current(shard)?;
-        let timeline = snapshot_timeline(&*self.logic, shard, snapshot.as_ref())?;
-        let (mut covered, mut summary) = (None, ShardSummary { timeline, voters: Vec::new() });
-        if let Some(snapshot) = snapshot {
-            let meta = snapshot.meta(shard)?;
-            covered = meta.last_log_id;
-            summary.voters = meta.last_membership.membership().get_joint_config().clone();
-        }
-        let committed = log.read_committed().await?.max(covered);
-        let Some(last) = log.last().max(covered) else { return Ok(None) };
-        summary.read_log(&log, covered.map_or(0, |covered| covered.index() + 1))?;
-        let ShardSummary { timeline, voters } = summary;
-        let held = log.held().filter(|held| *held > last);
-        let (committed, held) = (committed.as_ref().map(position), held.as_ref().map(position));
-        let (last, time) = (position(&last), timeline.now());
-        Ok(Some(RecoverableShard { shard, committed, last, time, held, voters }))
-    }
-
-    /// Recovers a shard with all entries of this node. The last ones may not have been
-    /// acknowledged, but this can no longer be determined.
-    pub fn recover(
-        &self,
-        shard: ShardId,
-        target: &RecoveryTarget,
-    ) -> Result<RecoveringShard, StorageError> {
-        let log = ShardLog::open(&self.log, shard)?;
-        let snapshot = self.snapshots.current(shard)?.map(|_| self.snapshots.path(shard));
-        let mut recovering = target.shard(shard, snapshot.as_deref())?;
-        let mut next = recovering.tree.next_index();
-        let last = log.last().map_or(0, |last: LogId| last.index());
-        while next <= last {
-            let entries = log.entries(next, next + RUN as u64)?;
-            if entries.is_empty() {
-                return Err(StorageError::Damaged(format!(
-                    "log entry {next} of shard {shard} is no longer stored"
-                )));
-            }
-            next += entries.len() as u64;
-            for entry in entries {
-                recovering.take(entry, CutOff::End)?;
-            }
-        }
-        Ok(recovering)
-    }
-}
-
-/// Time and voters of a shard, read from its snapshot and log.
-struct ShardSummary {
-    timeline: Box<dyn Timeline>,
-    voters: Vec<BTreeSet<u64>>,
-}
-
-impl ShardSummary {
-    /// Updates the summary with the log entries from an index on.
-    fn read_log(&mut self, log: &ShardLog, from: u64) -> Result<(), StorageError> {
-        let mut next = from;
-        let last = log.last().map_or(0, |last: LogId| last.index());
-        while next <= last {
-            let entries = log.entries(next, next + RUN as u64)?;
-            if entries.is_empty() {
-                break;
-            }
-            next += entries.len() as u64;
-            for entry in entries {
-                match entry.payload {
-                    EntryPayload::Blank => {}
-                    EntryPayload::Normal(payload) => self.timeline.advance(&payload)?,
-                    EntryPayload::Membership(members) => {
-                        self.voters = members.get_joint_config().clone();
-                    }
-                }
-            }
-        }
-        Ok(())
     }
 }

@@ -223,7 +223,7 @@ impl Unpacked {
         let (target, received) =
             (RecoveryTarget::begin(&options, StateMachine)?, scratch.join("received"));
         while let Some(shard) = next_shard(&mut archive, restore_point, &target, &received)? {
-            shards.push(shard.into_records()?);
+            shards.push(shard.into_records());
         }
         Ok(Self { shards, signer: verify_signer(archive, &head)?, head, _target: target })
     }

@@ -25,6 +25,7 @@ pub mod overload;
 pub mod refresh;
 pub mod regression;
 pub mod restart;
+pub mod restore;
 pub mod rewrites;
 pub mod scim;
 pub mod start;

@@ -20,8 +20,9 @@ const VERSION: u32 = 1;
 const END: u32 = u32::MAX;
 /// Number of bytes read or written at once.
 const BLOCK: usize = 256 * 1024;
-/// Number of records returned at once.
+/// Number of records returned at once, and the size at which such a run ends earlier.
 const RUN: usize = 4_096;
+const RUN_BYTES: usize = 1024 * 1024;
 /// Maximum length of a key, value or head; a greater length means damage.
 const MAX_LENGTH: u32 = 64 * 1024 * 1024;
 
@@ -149,8 +150,8 @@ impl<'a> Reader<'a> {
     /// Visits the next records without copying them. Returns false if the end was reached before them, and the
     /// checksum matches.
     pub fn visit_run(&mut self, mut visit: impl FnMut(&[u8], &[u8])) -> Result<bool, StorageError> {
-        let first = self.count;
-        while !self.ended && self.count - first < RUN as u64 {
+        let (first, mut bytes) = (self.count, 0);
+        while !self.ended && self.count - first < RUN as u64 && bytes < RUN_BYTES {
             let key = self.source.number()?;
             if key == END {
                 self.end()?;
@@ -160,6 +161,7 @@ impl<'a> Reader<'a> {
             let value = self.source.length()?;
             let (key, value) = self.source.take(key + value)?.split_at(key);
             visit(key, value);
+            bytes += key.len() + value.len();
             self.count += 1;
         }
         Ok(self.count > first)

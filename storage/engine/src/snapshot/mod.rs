@@ -36,6 +36,11 @@ impl SnapshotFile {
         Ok(Self { path: path.into(), file: disk.open(path)? })
     }
 
+    /// Returns the path at which it was opened.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
     /// Reads bytes of the file at an offset.
     pub fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
         self.file.read_at(offset, buffer)
@@ -47,8 +52,13 @@ impl SnapshotFile {
         shard: ShardId,
         key: &[u8],
     ) -> Result<Option<Vec<u8>>, StorageError> {
-        let records = Reader::open(&*self.file, shard)?.next_run()?;
-        Ok(records.into_iter().find(|(found, _)| found == key).map(|(_, value)| value))
+        let mut reader = Reader::open(&*self.file, shard)?;
+        loop {
+            let run = reader.next_run()?;
+            if run.last().is_none_or(|(last, _)| last.as_slice() >= key) {
+                return Ok(run.into_iter().find(|(found, _)| found == key).map(|(_, value)| value));
+            }
+        }
     }
 
     /// Returns the size of the file in bytes.
@@ -93,7 +103,8 @@ impl SnapshotFile {
         Ok(())
     }
 
-    fn is_sound(&self, shard: ShardId) -> bool {
+    /// Checks whether the whole file matches its checksum.
+    pub fn is_sound(&self, shard: ShardId) -> bool {
         self.verify(shard, || ControlFlow::Continue(())).is_ok()
     }
 

@@ -7,6 +7,7 @@ use super::tree::at;
 use super::*;
 use crate::raft::Entry;
 use crate::raft::machine::{BULK_BYTES, MAX_RUN_CHANGES, Machine};
+use crate::recovery::{CutOff, RecoveryTarget};
 
 /// Writes 100 keys for each proposal. The reply is the number of changes before it in its run.
 struct Bulk;
@@ -77,4 +78,16 @@ async fn a_bulk_entry_leaves_no_batch_to_the_next_entry() {
         shard(&shards).write(large_proposal(number, BULK_BYTES)).await.unwrap();
     }
     assert!(!shard(&shards).core.tree().unwrap().stored_blocks().0.is_empty());
+}
+
+#[tokio::test]
+async fn a_restore_keeps_the_writes_of_only_one_entry_in_a_transaction() {
+    let (directory, (sender, places)) = (tempfile::tempdir().unwrap(), std::sync::mpsc::channel());
+    let target = RecoveryTarget::begin(&options(directory.path(), 1), Places(sender)).unwrap();
+    let mut shard = target.shard(janua_base::ids::ShardId(0), None).unwrap();
+    for index in 0..3 {
+        let entry = Entry { log_id: at(index), payload: EntryPayload::Normal(proposal(index)) };
+        shard.take(&entry, CutOff::End).unwrap();
+    }
+    assert_eq!(places.try_iter().collect::<Vec<_>>(), [0, 0, 0]);
 }

@@ -1,7 +1,7 @@
 //! `janua audit verify`: checks that an export of the audit log is complete and unchanged.
 
 use std::fs::File;
-use std::io::{BufRead, BufReader, IsTerminal, Write};
+use std::io::{BufRead, BufReader, IsTerminal, Read, Write};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -14,6 +14,9 @@ use crate::output::print;
 
 /// Interval between two reports of the progress.
 const INTERVAL: Duration = Duration::from_millis(500);
+
+/// Maximum length of a line, far above that of any event.
+const MAX_LINE_BYTES: u64 = 16 << 20;
 
 /// `janua audit …`
 #[derive(Debug, Subcommand)]
@@ -87,7 +90,7 @@ impl Verify {
         let mut file = BufReader::with_capacity(1 << 20, File::open(&self.file)?);
         let mut progress = Progress::new(file.get_ref().metadata()?.len());
         let (mut line, mut number) = (Vec::new(), 1_u64);
-        while file.read_until(b'\n', &mut line)? > 0 {
+        while (&mut file).take(MAX_LINE_BYTES).read_until(b'\n', &mut line)? > 0 {
             if let Err(problem) = take(verifier, &line) {
                 return Ok(Some(format!("line {number}: {problem}")));
             }
