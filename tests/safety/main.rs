@@ -18,5 +18,6 @@ mod purge;
 mod revocation;
 mod secrets;
 mod startup;
+mod stopped_node;
 mod systemd;
 mod unwritable_outputs;

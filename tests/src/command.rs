@@ -140,6 +140,12 @@ impl Backup {
         Self::take(command, node.directory().join(format!("{tenant}.backup"))).await
     }
 
+    /// Creates the first backup from the directory of a stopped node.
+    pub async fn of_stopped(node: &Node) -> Self {
+        let command = Janua::command(["backup", "--data-dir"]).and(node.data_dir());
+        Self::take(command, node.directory().join("stopped.backup")).await
+    }
+
     async fn take(command: Janua, file: std::path::PathBuf) -> Self {
         let taken = command.and("--json").and(&file).run().await.expect_success();
         let key = taken.event("recoveryKey")["recoveryKey"].as_str().expect("a key").to_owned();

@@ -17,7 +17,7 @@ use super::files::{Disk, read_all, write_durably};
 /// it.
 pub const VERSION: u32 = NEWEST as u32;
 /// Name of the marker of a clean stop.
-const CLEAN: &str = "clean";
+pub const CLEAN: &str = "clean";
 /// Content of the marker if log and state are unchanged since the stop.
 const ALL: &[u8] = b"clean\n";
 /// Content of the marker if the state may have been written since the stop.
@@ -99,15 +99,6 @@ impl DataDirectory {
         Claim::take(&**disk, dir)?.open(disk, shards)
     }
 
-    /// Opens an existing data directory; creates none.
-    pub fn open_present(disk: &Arc<dyn Disk>, dir: &Path, shards: u16) -> Result<Self, OpenError> {
-        if dir.join("format").exists() {
-            Self::open(disk, dir, shards)
-        } else {
-            Err(foreign(dir, "it has no `format` file"))
-        }
-    }
-
     /// Raises the version of the directory, before it contains data that older programs cannot
     /// read.
     pub fn raise(&self, version: u16) -> io::Result<()> {
@@ -168,15 +159,31 @@ pub fn is_in_use(dir: &Path) -> bool {
     matches!(lock(dir), Err(OpenError::Locked(_)))
 }
 
+/// Checks whether a directory has the data of a node that does not run. Creates and changes no file.
+pub fn is_stopped(dir: &Path) -> bool {
+    dir.join("format").exists() && !matches!(lock_for_reading(dir), Err(OpenError::Locked(_)))
+}
+
+/// Checks the format of a directory, and locks it if it has a lock file. Creates and changes no file.
+pub fn lock_for_reading(dir: &Path) -> Result<Option<File>, OpenError> {
+    let lock = File::open(dir.join("lock")).ok().map(|file| try_lock(file, dir)).transpose()?;
+    reject_obsolete(dir)?;
+    let format = fs::read(dir.join("format")).map_err(|error| OpenError::unusable(dir, error))?;
+    read_format(dir, &format)?;
+    Ok(lock)
+}
+
 fn lock(dir: &Path) -> Result<File, OpenError> {
-    let unusable = |error: io::Error| OpenError::unusable(dir, error);
     let mut options = File::options();
     let file = options.write(true).create(true).truncate(false).open(dir.join("lock"));
-    let file = file.map_err(unusable)?;
+    try_lock(file.map_err(|error| OpenError::unusable(dir, error))?, dir)
+}
+
+fn try_lock(file: File, dir: &Path) -> Result<File, OpenError> {
     match file.try_lock() {
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => Err(OpenError::Locked(dir.into())),
-        Err(TryLockError::Error(error)) => Err(unusable(error)),
+        Err(TryLockError::Error(error)) => Err(OpenError::unusable(dir, error)),
     }
 }
 

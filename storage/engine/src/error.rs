@@ -4,6 +4,10 @@ use std::path::PathBuf;
 
 use janua_base::version::TooNew;
 
+/// The remedy for damage that no other node repairs.
+const RESTORE: &str = "restore the data directory from a backup; \
+    `janua backup FILE --data-dir DIR` creates one from its sound files";
+
 /// Reasons why a data directory cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
@@ -65,8 +69,9 @@ pub enum OpenError {
     /// The log cannot be read, or lacks a vote.
     #[error(
         "log file {file} is damaged ({problem}): in a cluster, move the data directory aside and start the node \
-         with --replace; otherwise restore the data directory from a backup",
-        file = file.display()
+         with --replace; otherwise {remedy}",
+        file = file.display(),
+        remedy = RESTORE
     )]
     LogDamaged {
         file: PathBuf,
@@ -75,8 +80,9 @@ pub enum OpenError {
     },
     /// A log entry that is not applied yet is damaged.
     #[error(
-        "log file {file} is damaged ({problem}): restore the data directory from a backup",
-        file = file.display()
+        "log file {file} is damaged ({problem}): {remedy}",
+        file = file.display(),
+        remedy = RESTORE
     )]
     EntryDamaged {
         file: PathBuf,
@@ -85,8 +91,9 @@ pub enum OpenError {
     },
     /// A required snapshot is damaged.
     #[error(
-        "snapshot {file} is damaged ({problem}): restore the data directory from a backup",
-        file = file.display()
+        "snapshot {file} is damaged ({problem}): {remedy}",
+        file = file.display(),
+        remedy = RESTORE
     )]
     SnapshotDamaged {
         file: PathBuf,

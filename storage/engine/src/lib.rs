@@ -40,6 +40,7 @@ mod shard;
 mod shards;
 mod snapshot;
 mod space;
+pub mod stopped_node;
 mod supervise;
 mod suspend;
 mod threads;
@@ -58,7 +59,7 @@ use std::time::Duration;
 
 pub use self::applied::AppliedEntry;
 pub use self::data_directory::{
-    Claim, VERSION as DATA_VERSION, is_in_use, reject_obsolete, shards_of,
+    Claim, VERSION as DATA_VERSION, is_in_use, is_stopped, reject_obsolete, shards_of,
 };
 pub use self::dispute::Findings;
 pub use self::error::{Cause, OpenError, Unavailable};

@@ -57,7 +57,7 @@ pub enum Command {
     Serve(Serve),
     /// Run a local demo cluster with simulated users, and kill nodes by key press
     Demo(Demo),
-    /// Write a backup of a running cluster to a file or its store, encrypted to the recovery key
+    /// Write a backup of a cluster to a file or its store, encrypted to the recovery key
     Backup(Backup),
     /// Create the data directory of a new cluster from a backup
     Restore(Restore),

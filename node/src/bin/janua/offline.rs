@@ -7,12 +7,15 @@ use janua::config::Config;
 use janua::serve::wiring;
 use janua_actors::cluster::bootstrap::cluster_exists;
 use janua_actors::runtime::{self, Runtime};
+use janua_base::timestamp::Timestamp;
+use janua_engine::stopped_node::RecoverableShard;
 use janua_engine::{Components, Options, Shards, shards_of};
 use janua_services::clock::{SharedClock, SystemClock};
 use janua_storage::cluster_key;
 use janua_storage::membership::node_identity::NodeIdentity;
 use janua_storage::replication::StateMachine;
 use janua_storage::secret_file::WrappingKeys;
+use serde_json::{Value, json};
 
 use crate::failure::{Failure, failed};
 
@@ -62,6 +65,30 @@ impl OfflineNode {
         self.runtime.stop().await;
         self.shards.close().await;
     }
+}
+
+/// Returns a warning for each shard with damaged files.
+pub fn damage_as_text(shards: &[RecoverableShard]) -> String {
+    let line = |one: &RecoverableShard| {
+        let found =
+            last_time(one).map_or("no change".into(), |time| format!("the changes until {time}"));
+        format!(
+            "Warning: the log or snapshot of shard {} is damaged. Its database and other sound files have {found}.\n",
+            one.shard
+        )
+    };
+    shards.iter().filter(|one| one.is_damaged).map(line).collect()
+}
+
+/// Lists the shards with damaged files, and the time of their data.
+pub fn damage_as_json(shards: &[RecoverableShard]) -> Value {
+    let object = |one: &RecoverableShard| json!({ "shard": one.shard.0, "time": last_time(one) });
+    shards.iter().filter(|one| one.is_damaged).map(object).collect()
+}
+
+/// Returns the time of the last entry; `None` for an empty log.
+pub fn last_time(shard: &RecoverableShard) -> Option<String> {
+    (shard.time > Timestamp::default()).then(|| shard.time.to_string())
 }
 
 /// Runs an asynchronous command on a new runtime.

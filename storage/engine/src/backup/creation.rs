@@ -1,4 +1,4 @@
-//! Backup of a running node: the latest snapshot of each shard and the log after it. The log ends
+//! Backup of a node: the latest snapshot of each shard and the log after it. The log ends
 //! at a position that covers every write acknowledged before the backup began.
 
 use std::ops::ControlFlow;
@@ -12,6 +12,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use janua_base::task::{self, Task};
 use janua_base::timestamp::Timestamp;
+use openraft::EntryPayload;
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
@@ -27,6 +28,7 @@ use crate::payload::payload_of;
 use crate::raft::{Entry, LogId, position};
 use crate::shard::Shard;
 use crate::snapshot::{SnapshotFile, snapshot_timeline};
+use crate::stopped_node::StoppedReplica;
 use crate::tree::RangeWalk;
 
 /// Number of entries read at once.
@@ -156,6 +158,10 @@ pub enum Part {
     Local(LocalPart),
     /// Part from another node.
     Remote(FetchPart),
+    /// Part from the directory of a stopped node.
+    Stopped(Box<StoppedReplica>),
+    /// Shard of which a stopped node has no data. It is restored empty.
+    Missing(ShardId),
 }
 
 /// Replica, and the position up to which it is backed up.
@@ -225,6 +231,8 @@ fn write(
         match part {
             Part::Local(local) => write_shard(&local, &mut archive)?,
             Part::Remote(fetch) => copy(fetch(), &mut archive)?,
+            Part::Stopped(replica) => write_stopped(&replica, &mut archive)?,
+            Part::Missing(shard) => write_empty(shard, &mut archive)?,
         }
     }
     archive.finish(&Signer::of(&options.key)?)
@@ -242,6 +250,31 @@ fn copy(
             None => return Err(StorageError::Io("a part from another node is truncated".into())),
         }
     }
+}
+
+fn write_stopped(
+    replica: &StoppedReplica,
+    archive: &mut Writer<'_, Encryptor>,
+) -> Result<(), StorageError> {
+    let summary = &replica.summary;
+    archive.item(&Item::Shard(ShardHead {
+        shard: summary.shard,
+        snapshot: replica.start.as_ref().map(position),
+        time: replica.start_time,
+    }))?;
+    if let Some(snapshot) = &replica.snapshot {
+        write_snapshot(snapshot, archive)?;
+    }
+    replica.visit_entries(|entry| write_entries(&[entry], archive))?;
+    archive.item(&Item::ShardEnd(ShardEnd { last: summary.last, time: summary.time }))
+}
+
+/// Writes a shard whose log has one blank entry.
+fn write_empty(shard: ShardId, archive: &mut Writer<'_, Encryptor>) -> Result<(), StorageError> {
+    let (log_id, time) = (LogId::new(1.into(), 0), Timestamp::default());
+    archive.item(&Item::Shard(ShardHead { shard, snapshot: None, time }))?;
+    write_entries(&[Entry { log_id, payload: EntryPayload::Blank }], archive)?;
+    archive.item(&Item::ShardEnd(ShardEnd { last: position(&log_id), time }))
 }
 
 fn write_shard(

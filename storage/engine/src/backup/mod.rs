@@ -1,5 +1,5 @@
 //! Backups: the archive format (`archive`), its encryption (`stream`), its signature (`signer`) and the recovery key
-//! (`recovery_key`). A running node writes archives (`creation`), and `recovery`
+//! (`recovery_key`). A node writes archives (`creation`), and `recovery`
 //! creates data directories from them.
 //!
 //! Decision: an archive is encrypted to the public half of the recovery key, and authenticated by a

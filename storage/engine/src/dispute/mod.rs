@@ -74,6 +74,10 @@ impl Disputes {
         Ok(Self { log, shard, stored: Mutex::new(state.clone()), state: Mutex::new(state) })
     }
 
+    pub fn findings(&self) -> Findings {
+        self.state.lock().findings.clone()
+    }
+
     /// Changes the state, and queues its write. Returns `false` if the log is too busy; the next call then repeats it.
     fn update(&self, change: impl FnOnce(&mut State)) -> bool {
         let (mut state, mut stored) = (self.state.lock(), self.stored.lock());
@@ -95,7 +99,7 @@ pub(crate) fn is_majority(voters: &[BTreeSet<u64>], counts: impl Fn(u64) -> bool
 impl Shard {
     /// Returns the differences between the replicas, as known by this node.
     pub fn findings(&self) -> Findings {
-        self.disputes.state.lock().findings.clone()
+        self.disputes.findings()
     }
 
     /// Checks whether replicas differ without a decision, or this one has lost and is not deleted yet.

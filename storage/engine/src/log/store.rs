@@ -165,6 +165,11 @@ impl ShardLog {
         self.0.state.lock().last
     }
 
+    /// Returns the last entry that is known to be committed.
+    pub fn committed(&self) -> Option<LogId> {
+        self.0.state.lock().committed
+    }
+
     /// Returns the term of the last vote; 0 if there is none.
     pub fn voted_term(&self) -> u64 {
         self.0.state.lock().vote.as_ref().map_or(0, |vote| vote.leader_id.term)
@@ -354,7 +359,7 @@ impl RaftLogStorage<Types> for ShardLog {
     }
 
     async fn read_committed(&mut self) -> Result<Option<LogId>, io::Error> {
-        Ok(self.0.state.lock().committed)
+        Ok(self.committed())
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<Types>) -> Result<(), io::Error>

@@ -33,6 +33,19 @@ pub fn first_damaged(disk: &dyn Disk, dir: &Path) -> Option<PathBuf> {
     log_files(disk, dir).into_iter().find(|path| !is_whole(path).unwrap_or(false))
 }
 
+/// Removes everything from the first damaged batch on. It loses acknowledged entries, so it is only for a copy.
+pub fn cut_at_damage(disk: &dyn Disk, dir: &Path) -> io::Result<()> {
+    let mut files = log_files(disk, dir).into_iter();
+    for path in files.by_ref() {
+        let file = disk.open(&path)?;
+        if let Some(at) = first_undecodable(&path, &*file)? {
+            file.truncate(at)?;
+            break;
+        }
+    }
+    files.try_for_each(|later| disk.remove(&later))
+}
+
 /// Returns a damaged file of a log that is in use. The newest file may end in a batch that is being written.
 pub fn find_damage(disk: &dyn Disk, dir: &Path) -> Option<PathBuf> {
     let is_damaged = |path: &Path| {

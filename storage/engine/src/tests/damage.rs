@@ -68,7 +68,7 @@ async fn a_damaged_database_is_reloaded_without_loss() {
     }
 }
 
-fn remove_a_record(dir: &Path) {
+pub(super) fn remove_a_record(dir: &Path) {
     let db = sled::open(dir.join("state")).expect("a state");
     for name in db.tree_names() {
         let tree = db.open_tree(name).expect("a tree");
@@ -119,7 +119,7 @@ async fn a_record_that_is_missing_after_a_clean_stop_is_noticed_soon() {
 }
 
 /// Returns the newest file of the log and its content.
-fn log_file(dir: &Path) -> (PathBuf, Vec<u8>) {
+pub(super) fn log_file(dir: &Path) -> (PathBuf, Vec<u8>) {
     let mut files: Vec<_> = RealDisk.list(&dir.join("log")).expect("the log");
     files.retain(|path| path.extension().is_some_and(|kind| kind == "raftlog"));
     files.sort();

@@ -34,6 +34,7 @@ mod reload;
 mod runs;
 pub(super) mod simulation;
 mod snapshots;
+mod stopped_node;
 mod tree;
 mod truncation;
 mod unsynced;

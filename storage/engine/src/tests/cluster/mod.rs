@@ -24,8 +24,8 @@ use crate::link::wire::{Request, Response};
 use crate::link::{Lane, PeerError, ProcessInfo};
 use crate::raft::machine::Machine;
 use crate::raft::{LogId, Types, Vote};
-use crate::recovery::{RecoverableShard, RecoverySource};
 use crate::snapshot::SnapshotFile;
+use crate::stopped_node::{RecoverableShard, StoppedNode};
 
 /// Time limit for any step on a busy machine.
 const WAIT_LIMIT: Duration = Duration::from_secs(60);

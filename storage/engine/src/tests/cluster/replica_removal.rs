@@ -127,9 +127,10 @@ async fn a_removed_replica_votes_for_no_candidate_with_fewer_entries() {
 /// Returns the data that a stopped node has of the tests' shard.
 async fn survived(node: &Linked) -> Option<RecoverableShard> {
     node.shards.close().await;
-    let source =
-        RecoverySource::open(&options(node.directory.path(), 2), Pairs).expect("a data directory");
-    source.inspect(shard(&node.shards).id()).await.expect("a sound directory")
+    let scratch = tempfile::tempdir().expect("a directory");
+    let stopped = StoppedNode::open(&options(node.directory.path(), 2), &Pairs, scratch.path());
+    let index = usize::from(shard(&node.shards).id().0);
+    stopped.expect("a data directory").replicas.remove(index).map(|replica| replica.summary)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

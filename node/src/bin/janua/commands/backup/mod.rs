@@ -1,6 +1,7 @@
-//! `janua backup`: writes an encrypted backup of a running cluster or of one tenant to a file, or to standard output.
+//! `janua backup`: writes an encrypted backup of a cluster or of one tenant to a file, or to standard output.
 
 mod scheduled;
+mod stopped;
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{IsTerminal, Write};
@@ -10,10 +11,10 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use janua_base::ids::TenantId;
-use janua_engine::backup::Checksum;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryKey, RecoveryPublicKey};
+use janua_engine::backup::{Archive, Checksum};
 use janua_services::clock::{Clock, SystemClock};
-use reqwest::{Method, Response};
+use reqwest::{Method, Response, StatusCode};
 use serde_json::{Value, json};
 
 use crate::failure::{Failure, failed};
@@ -24,8 +25,12 @@ use crate::remote::{OperatorClient, Remote, tenant_name};
 /// Interval between progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
+/// The purpose of a recovery key that the cluster does not store.
+const ONE_BACKUP: &str = "this backup. Store it apart from the file";
+
 /// `janua backup`
 #[derive(Debug, Args)]
+#[command(after_help = "With --data-dir, it also reads a stopped node, and changes nothing there.")]
 pub struct Backup {
     /// The file to write, which must not exist; `-` is standard output, and all else then goes to standard error
     #[arg(required_unless_present = "scheduled")]
@@ -100,6 +105,42 @@ impl KeySource {
     }
 }
 
+/// A backup that has begun.
+struct PendingBackup<'a> {
+    chunks: Chunks<'a>,
+    to: RecoveryPublicKey,
+    signer: String,
+    disputed: Vec<u16>,
+}
+
+/// The source of a backup's bytes.
+enum Chunks<'a> {
+    Download(&'a OperatorClient, Box<Response>),
+    Local(Archive),
+}
+
+impl<'a> PendingBackup<'a> {
+    fn download(node: &'a OperatorClient, to: RecoveryPublicKey, response: Response) -> Self {
+        let signer =
+            response.headers().get("x-janua-signer").and_then(|signer| signer.to_str().ok());
+        let signer = signer.unwrap_or_default().to_owned();
+        let disputed = response.headers().get_all("x-janua-disputed-shards").iter();
+        let disputed = disputed.filter_map(|shard| shard.to_str().ok()?.parse().ok()).collect();
+        Self { chunks: Chunks::Download(node, Box::new(response)), to, signer, disputed }
+    }
+}
+
+impl Chunks<'_> {
+    async fn next(&mut self) -> Result<Option<Vec<u8>>, Failure> {
+        match self {
+            Self::Download(node, response) => {
+                Ok(response.chunk().await.map_err(|error| node.failure(&error))?.map(Vec::from))
+            }
+            Self::Local(archive) => archive.next().await.transpose().map_err(failed),
+        }
+    }
+}
+
 /// Size, checksum and signer of a complete backup.
 struct BackupSummary {
     bytes: u64,
@@ -123,31 +164,43 @@ pub fn run(command: &Backup) -> Result<(), Failure> {
         require_new(file)?;
     }
     let given = command.key.read()?;
-    let node = command.remote.node()?;
-    block_on(async {
-        let request = request_backup(&node, given, command);
-        let summary = if command.is_piped() {
-            let unwritable = |error| failed(format!("standard output cannot be written: {error}"));
-            download(&node, request.await?, &mut std::io::stdout(), unwritable).await?
-        } else {
-            write_backup(&node, file, request).await?
-        };
-        let BackupSummary { bytes, sha256, signer, fingerprint, disputed } = summary;
-        let object = json!({
-            "event": "backup",
-            "file": file,
-            "bytes": bytes,
-            "sha256": sha256,
-            "signer": signer,
-            "disputed": disputed,
-            "recoveryKeyFingerprint": fingerprint,
-        });
-        let text = format!(
-            "{}: {bytes} bytes, encrypted to the recovery key {fingerprint}\nsigner {signer}\nSHA-256 {sha256}\n",
-            file.display()
-        );
-        command.report(&object, &(text + &dispute_warnings(disputed)))
-    })
+    let directory = command.remote.location.data_dir.as_deref().map(Path::new);
+    let (object, text) = if directory.is_some_and(janua_engine::is_stopped) {
+        block_on(stopped::run(command, file, given))?
+    } else {
+        let node = command.remote.node()?;
+        block_on(save(command, file, request_backup(&node, given, command)))?
+    };
+    command.report(&object, &text)
+}
+
+/// Writes a backup to the file or to standard output, and returns the report as JSON and as text.
+async fn save<'a>(
+    command: &Backup,
+    file: &Path,
+    request: impl Future<Output = Result<PendingBackup<'a>, Failure>>,
+) -> Result<(Value, String), Failure> {
+    let summary = if command.is_piped() {
+        let unwritable = |error| failed(format!("standard output cannot be written: {error}"));
+        copy(request.await?, &mut std::io::stdout(), unwritable).await?
+    } else {
+        write_backup(file, request).await?
+    };
+    let BackupSummary { bytes, sha256, signer, fingerprint, disputed } = summary;
+    let object = json!({
+        "event": "backup",
+        "file": file,
+        "bytes": bytes,
+        "sha256": sha256,
+        "signer": signer,
+        "disputed": disputed,
+        "recoveryKeyFingerprint": fingerprint,
+    });
+    let text = format!(
+        "{}: {bytes} bytes, encrypted to the recovery key {fingerprint}\nsigner {signer}\nSHA-256 {sha256}\n",
+        file.display()
+    );
+    Ok((object, text + &dispute_warnings(disputed)))
 }
 
 /// Returns a line for each disputed shard of a backup.
@@ -160,34 +213,42 @@ pub fn dispute_warnings(shards: impl IntoIterator<Item = impl std::fmt::Display>
     shards.into_iter().map(warning).collect()
 }
 
-/// Requests the backup, and returns the key to which it is encrypted.
-async fn request_backup(
-    node: &OperatorClient,
+/// Requests the backup from a running node.
+async fn request_backup<'a>(
+    node: &'a OperatorClient,
     given: Option<RecoveryKey>,
     command: &Backup,
-) -> Result<(RecoveryPublicKey, Response), Failure> {
+) -> Result<PendingBackup<'a>, Failure> {
     let Some(tenant) = &command.tenant else {
-        let to = ensure_recovery_key(node, given, command).await?;
-        return Ok((to, node.send(node.request(Method::GET, "/admin/backup")).await?));
+        return match ensure_recovery_key(node, given, command).await? {
+            ClusterRecipient::Stored(to) => {
+                let response = node.send(node.request(Method::GET, "/admin/backup")).await?;
+                Ok(PendingBackup::download(node, to, response))
+            }
+            ClusterRecipient::Unstored(to) => request_with_key(node, "/admin/backup", &to).await,
+        };
     };
     if given.is_some() {
         print_error("The given recovery key is not used: the backup of a tenant has a new one.");
     }
     let (key, to) = create_recovery_key()?;
-    let response = request_tenant_backup(node, tenant, &to).await?;
-    print_recovery_key(command, &key, "this backup. Store it apart from the file")?;
+    let response = request_with_key(node, &tenant_path(tenant), &to).await?;
+    print_recovery_key(command, &key, ONE_BACKUP)?;
     Ok(response)
 }
 
-async fn request_tenant_backup(
-    node: &OperatorClient,
-    tenant: &TenantId,
+fn tenant_path(tenant: &TenantId) -> String {
+    format!("/admin/tenants/{tenant}/backup")
+}
+
+async fn request_with_key<'a>(
+    node: &'a OperatorClient,
+    path: &str,
     to: &Recipient,
-) -> Result<(RecoveryPublicKey, Response), Failure> {
+) -> Result<PendingBackup<'a>, Failure> {
     let body = json!({ "publicKey": to.public.to_string(), "authenticationKey": *to.authentication_text() });
-    let path = format!("/admin/tenants/{tenant}/backup");
-    let response = node.send_with_retries(|| node.request(Method::POST, &path).json(&body)).await?;
-    Ok((to.public, node.require_success(response).await?))
+    let response = node.send_with_retries(|| node.request(Method::POST, path).json(&body)).await?;
+    Ok(PendingBackup::download(node, to.public, node.require_success(response).await?))
 }
 
 /// Writes the backup of a tenant to a new file, under a given recovery key.
@@ -199,11 +260,18 @@ pub async fn save_tenant(
 ) -> Result<(), Failure> {
     require_new(file)?;
     let to = key.recipient().map_err(failed)?;
-    write_backup(node, file, request_tenant_backup(node, tenant, &to)).await.map(drop)
+    write_backup(file, request_with_key(node, &tenant_path(tenant), &to)).await.map(drop)
 }
 
 fn require_new(file: &Path) -> Result<(), Failure> {
     if file.exists() { Err(failed(format!("{} exists already", file.display()))) } else { Ok(()) }
+}
+
+/// The recovery key for a backup of a running cluster.
+enum ClusterRecipient {
+    Stored(RecoveryPublicKey),
+    /// A new key for which the disk has no room.
+    Unstored(Recipient),
 }
 
 /// Returns the recovery key of the cluster, and creates one for the first backup.
@@ -211,40 +279,59 @@ async fn ensure_recovery_key(
     node: &OperatorClient,
     given: Option<RecoveryKey>,
     command: &Backup,
-) -> Result<RecoveryPublicKey, Failure> {
+) -> Result<ClusterRecipient, Failure> {
     let path = "/admin/backup/recovery-key";
     let current = node.data(node.request(Method::GET, path)).await?;
     let current = current["publicKey"].as_str().map(str::parse::<RecoveryPublicKey>).transpose();
     let current = current.map_err(|_| failed("the node returned an invalid recovery key"))?;
-    let requested = given.as_ref().map(RecoveryKey::recipient).transpose().map_err(failed)?;
     if let Some(current) = current.filter(|_| !command.new_recovery_key) {
-        let other =
-            requested.map(|requested| requested.public).filter(|requested| *requested != current);
-        return match other {
-            None => Ok(current),
-            Some(other) => Err(failed(format!(
-                "backups of this cluster are encrypted to the recovery key {}, and {} was given: \
-                 --new-recovery-key changes that",
-                current.fingerprint(),
-                other.fingerprint()
-            ))),
-        };
+        require_same_key(current, given.as_ref())?;
+        return Ok(ClusterRecipient::Stored(current));
     }
-    let recipient = match requested {
-        Some(requested) => requested,
-        None => {
-            let (key, recipient) = create_recovery_key()?;
-            print_recovery_key(command, &key, "the cluster's backups. Store it apart from them")?;
-            recipient
-        }
-    };
+    let recipient =
+        given_or_new_key(command, given, "the cluster's backups. Store it apart from them")?;
     let body = json!({
         "publicKey": recipient.public.to_string(),
         "authenticationKey": *recipient.authentication_text(),
         "replace": command.new_recovery_key,
     });
-    node.data(node.request(Method::PUT, path).json(&body)).await?;
-    Ok(recipient.public)
+    let response = node.send_with_retries(|| node.request(Method::PUT, path).json(&body)).await?;
+    if response.status() == StatusCode::INSUFFICIENT_STORAGE {
+        print_error(
+            "Warning: the node's disk is full, so this recovery key is not stored for later backups.",
+        );
+        return Ok(ClusterRecipient::Unstored(recipient));
+    }
+    node.require_success(response).await?;
+    Ok(ClusterRecipient::Stored(recipient.public))
+}
+
+fn require_same_key(
+    current: RecoveryPublicKey,
+    given: Option<&RecoveryKey>,
+) -> Result<(), Failure> {
+    let given = given.map(RecoveryKey::public).transpose().map_err(failed)?;
+    let Some(other) = given.filter(|given| *given != current) else { return Ok(()) };
+    Err(failed(format!(
+        "backups of this cluster are encrypted to the recovery key {}, and {} was given: \
+         --new-recovery-key changes that",
+        current.fingerprint(),
+        other.fingerprint()
+    )))
+}
+
+/// Returns the given key, or else prints a new one.
+fn given_or_new_key(
+    command: &Backup,
+    given: Option<RecoveryKey>,
+    purpose: &str,
+) -> Result<Recipient, Failure> {
+    if let Some(given) = given {
+        return given.recipient().map_err(failed);
+    }
+    let (key, recipient) = create_recovery_key()?;
+    print_recovery_key(command, &key, purpose)?;
+    Ok(recipient)
 }
 
 fn create_recovery_key() -> Result<(RecoveryKey, Recipient), Failure> {
@@ -264,13 +351,12 @@ fn print_recovery_key(command: &Backup, key: &RecoveryKey, purpose: &str) -> Res
     command.report(&object, &text)
 }
 
-/// Downloads into a temporary file, and renames it when it is complete.
+/// Writes into a temporary file, and renames it when it is complete.
 ///
 /// The file is created first: a backup that cannot be written does not change the recovery key.
-async fn write_backup(
-    node: &OperatorClient,
+async fn write_backup<'a>(
     file: &Path,
-    request: impl Future<Output = Result<(RecoveryPublicKey, Response), Failure>>,
+    request: impl Future<Output = Result<PendingBackup<'a>, Failure>>,
 ) -> Result<BackupSummary, Failure> {
     let mut partial = file.as_os_str().to_owned();
     partial.push(".partial");
@@ -281,7 +367,7 @@ async fn write_backup(
     let out = options.write(true).create(true).truncate(true).mode(0o600).open(&partial);
     let mut out = out.map_err(write_failure)?;
     let written = async {
-        let summary = download(node, request.await?, &mut out, write_failure).await?;
+        let summary = copy(request.await?, &mut out, write_failure).await?;
         out.sync_all().map_err(write_failure).map(|()| summary)
     };
     // An incomplete backup is useless.
@@ -292,16 +378,15 @@ async fn write_backup(
     Ok(summary)
 }
 
-async fn download(
-    node: &OperatorClient,
-    (to, mut response): (RecoveryPublicKey, Response),
+async fn copy(
+    PendingBackup { mut chunks, to, signer, disputed }: PendingBackup<'_>,
     out: &mut impl Write,
     write_failure: impl Fn(std::io::Error) -> Failure,
 ) -> Result<BackupSummary, Failure> {
     let mut checksum = Checksum::default();
     let (mut bytes, mut reported_at) = (0, Instant::now());
     let reports_progress = std::io::stderr().is_terminal();
-    while let Some(chunk) = response.chunk().await.map_err(|error| node.failure(&error))? {
+    while let Some(chunk) = chunks.next().await? {
         out.write_all(&chunk).map_err(&write_failure)?;
         checksum.add(&chunk);
         bytes += chunk.len() as u64;
@@ -312,14 +397,11 @@ async fn download(
     }
     out.flush().map_err(write_failure)?;
     print_error(&format!("{bytes} bytes received"));
-    let signer = response.headers().get("x-janua-signer").and_then(|signer| signer.to_str().ok());
-    let disputed = response.headers().get_all("x-janua-disputed-shards").iter();
-    let disputed = disputed.filter_map(|shard| shard.to_str().ok()?.parse().ok()).collect();
     Ok(BackupSummary {
         bytes,
         disputed,
         sha256: checksum.hex(),
         fingerprint: to.fingerprint(),
-        signer: signer.unwrap_or_default().into(),
+        signer,
     })
 }

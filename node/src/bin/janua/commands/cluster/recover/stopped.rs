@@ -17,8 +17,8 @@ use janua_engine::stopped_node::{RecoverableShard, StoppedNode};
 use janua_engine::{Options, shards_of};
 use janua_identity::tenants::ForkReport;
 use janua_services::clock::{Clock, SystemClock};
-use janua_state::cluster::{FOUNDER, nodes};
 use janua_state::cluster::copies::Setback;
+use janua_state::cluster::{FOUNDER, nodes};
 use janua_storage::membership::liveness::{self, LiveMember};
 use janua_storage::membership::node_identity::{NodeIdentity, hex};
 use janua_storage::membership::recovery::DecidedDispute;
@@ -116,7 +116,11 @@ impl Forecast {
         forecast.map_err(failed)
     }
 
-    fn replay(source: &StoppedNode, target: &RecoveryTarget, me: u64) -> Result<Self, StorageError> {
+    fn replay(
+        source: &StoppedNode,
+        target: &RecoveryTarget,
+        me: u64,
+    ) -> Result<Self, StorageError> {
         let (mut shards, mut times, mut disputes) = (Vec::new(), BTreeMap::new(), Vec::new());
         for replica in source.replicas.iter().flatten() {
             let RecoverableShard { shard, time, findings, .. } = &replica.summary;
