@@ -2,6 +2,8 @@
 
 use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
+use janua_state::identity::api_keys::{ApiKey, Usage};
+use janua_state::identity::hooks::application_rules;
 use janua_state::identity::statistics::{DAY_MS, DayCounts, Totals};
 
 /// Number of days with sample figures in a trial.
@@ -24,6 +26,21 @@ impl<'a> Statistics<'a> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         Ok((view.totals()?, view.last_days(self.tenant.node().clock.now(), days)?))
+    }
+
+    /// True if the tenant has a client, or a used API key. Its initial keys do not count, because setup scripts use them.
+    pub async fn has_application(self) -> Result<bool, RequestError> {
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        if application_rules().map_or(Ok(false), |rules| rules.has_clients(&view))? {
+            return Ok(true);
+        }
+        for key in view.list::<ApiKey>(())?.iter().filter(|key| key.is_configurable) {
+            if view.get::<Usage>(key.id)?.is_some_and(|usage| usage.last_used.is_some()) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Fills the days before the tenant's creation with the sample figures of a trial.

@@ -168,6 +168,10 @@ impl ApplicationRules for ClientRules {
         }))
     }
 
+    fn has_clients(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        Ok(!view.first::<Client>((), 1)?.is_empty())
+    }
+
     fn adopt_keys(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let mut kept = BTreeMap::<ApplicationId, Vec<ApplicationSecret>>::new();
         for key in context.list::<ApiKey>(())? {

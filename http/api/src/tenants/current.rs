@@ -86,8 +86,14 @@ async fn statistics(
     if call.app.settings.has_sample_figures && tenant.number() == TenantNumber::DEFAULT {
         Statistics::of(tenant).add_sample_figures(&mut days).await?;
     }
+    let has_application = Statistics::of(tenant).has_application().await?;
     let days = days.into_iter().map(DayStats::from).collect();
-    Ok(Data(TenantStats { users: totals.users, organizations: totals.organizations, days }))
+    Ok(Data(TenantStats {
+        users: totals.users,
+        organizations: totals.organizations,
+        has_application,
+        days,
+    }))
 }
 
 async fn rotate_signing_key(call: Call, _: Empty) -> Result<Data<SigningKey>, Error> {
@@ -207,6 +213,7 @@ pub struct StatsQuery {
 
 /// Statistics of a tenant.
 #[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct TenantStats {
     /// Current number of users in the tenant.
     #[schema(example = 1250)]
@@ -214,6 +221,8 @@ pub struct TenantStats {
     /// Current number of organizations in the tenant.
     #[schema(example = 40)]
     organizations: u32,
+    /// True if the tenant has a client, or has used an API key other than its initial ones.
+    has_application: bool,
     /// Every day of the period, oldest first.
     days: Vec<DayStats>,
 }

@@ -1,6 +1,6 @@
 /** Choices that stay in this browser. An empty value follows the system. */
 
-/** @typedef {'language' | 'scheme' | `${'checklist' | 'clients'}.${string}`} Preference */
+/** @typedef {'language' | 'scheme' | `checklist.${string}`} Preference */
 
 /** @param {Preference} name */
 export function preference(name) {

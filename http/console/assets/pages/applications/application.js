@@ -19,7 +19,7 @@ import {
   tags,
   time,
 } from '../../components/index.js';
-import { action, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
+import { action, html, link, request, t, useQuery } from '../../lib/index.js';
 import { Access } from './access.js';
 import { Claims } from './claims.js';
 import { issuerOf, presetOf } from './connect.js';
@@ -66,7 +66,6 @@ function tabsOf({ saml, sdk, forwardAuth }) {
 export function Application({ tenant, id, tab, params }) {
   const query = useQuery(request('GET /clients/{clientId}', { path: { clientId: id } }));
   const shown = query.data;
-  if (shown) setPreference(`clients.${tenant.id}`, '1');
   const href = (/** @type {string} */ tab) => link(`applications/${id}/${tab}`);
   return html`
     <${Page}

@@ -18,7 +18,7 @@ import {
   time,
   useList,
 } from '../../components/index.js';
-import { action, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
+import { action, html, link, request, t, useQuery } from '../../lib/index.js';
 import { placesOf, saveSection } from '../settings/section.js';
 import { Claims } from './claims.js';
 import { callbackOf, connectApplication, issuerOf, presetOf } from './connect.js';
@@ -68,7 +68,6 @@ export function Applications(props) {
 /** @param {PageProps} props */
 function Clients({ tenant, params: { search, cursor } }) {
   const query = useQuery(request('GET /clients', { query: { search, cursor, limit: PAGE_SIZE } }));
-  if (query.data && !search) setPreference(`clients.${tenant.id}`, String(query.data.totalCount));
   const example = { name: 'Wiki', redirectUris: ['https://wiki.example.com/callback'] };
   return html`
     <div class="filters"><${SearchFilter} label=${t('Search applications')} /></div>

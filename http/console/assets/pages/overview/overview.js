@@ -109,11 +109,10 @@ export function signInUrl({ publicUrl, id }) {
 /** @param {{ tenant: Tenant, stats: Output<'GET /tenant/stats'>, onHide: () => void }} props */
 function Checklist({ tenant, stats, onHide }) {
   const hasLogin = stats.days.some((day) => day.logins + day.signUps > 0);
-  // With users, the page has no request left. The number from the last visit of "Applications" then counts.
+  // With users, the page has no request left.
   const clients = useQuery(stats.users ? undefined : request('GET /clients', { query: { limit: 1 } }));
-  const hasClient = Number(clients.data?.totalCount ?? preference(`clients.${tenant.id}`)) > 0;
   const steps = [
-    applicationStep(tenant, hasClient),
+    applicationStep(tenant, stats.hasApplication),
     loginStep(clients.data?.clients[0]?.homeUrl ?? signInUrl(tenant), hasLogin),
     mailStep(tenant),
     brandingStep(tenant),
@@ -137,12 +136,12 @@ function Checklist({ tenant, stats, onHide }) {
     <//>`;
 }
 
-/** @type {(tenant: Tenant, hasClient: boolean) => Step} */
-function applicationStep(tenant, hasClient) {
+/** @type {(tenant: Tenant, hasApplication: boolean) => Step} */
+function applicationStep(tenant, hasApplication) {
   return {
     title: t('Connect your application'),
     text: t('Choose your framework or product.'),
-    isDone: hasClient || tenant.settings.redirectUrls.length > 0,
+    isDone: hasApplication || tenant.settings.redirectUrls.length > 0,
     button: actionButton(connectApplication(tenant), 'primary'),
   };
 }

@@ -126,6 +126,9 @@ pub trait ApplicationRules: Sync {
         address: Option<IpAddr>,
     ) -> Result<ControlFlow<AccessStep, AdmittedLogin>, StorageError>;
 
+    /// True if the tenant has a client.
+    fn has_clients(&self, view: &View<'_>) -> Result<bool, StorageError>;
+
     /// Makes the keys that a restored tenant has kept the secrets of their applications, and removes those without one.
     fn adopt_keys(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError>;
 
