@@ -282,6 +282,7 @@ impl From<UpstreamError> for RequestError {
                 Self::Rejected(Rejection::InvalidCredentials, details.into_iter().collect())
             }
             UpstreamError::Unavailable(reason) => Self::Unavailable { reason },
+            UpstreamError::Fault(error) => (*error).into(),
             UpstreamError::Pool(error) => error.into(),
         }
     }

@@ -187,7 +187,10 @@ impl<'a> SetupLinks<'a> {
         let context = &context.for_step();
         let logins = UpstreamLogins::of(self.tenant);
         logins
-            .propose_flow(context, logins.prepare_flow(&provider, params, FlowPurpose::Test))
+            .propose_flow(
+                context,
+                logins.prepare_flow(context, &provider, params, FlowPurpose::Test),
+            )
             .await
     }
 

@@ -7,6 +7,9 @@ use janua_state::identity::single_sign_on::saml::{Failure, Warning};
 use crate::page::Page;
 use crate::time::Time;
 
+/// Maximum length of a received value on a page, in characters.
+const MAX_VALUE_LENGTH: usize = 120;
+
 /// A connection with its problems.
 pub struct ConnectionRow {
     pub protocol: &'static str,
@@ -15,7 +18,9 @@ pub struct ConnectionRow {
     pub is_enabled: bool,
     /// Each warning, with the time that follows its text.
     pub warnings: Vec<(String, Option<Time>)>,
-    /// Reason and message of the last rejected response, and its time.
+    /// The cause and its time, if the connection is failing.
+    pub fault: Option<(String, Time)>,
+    /// The last failure and its time, unless it is that fault.
     pub failure: Option<(String, Time)>,
 }
 
@@ -28,13 +33,39 @@ impl ConnectionRow {
             Warning::CertificateExpiring(at) => (t.connection_expiring.clone(), Some(Time(at))),
             Warning::CertificateExpired(at) => (t.connection_expired.clone(), Some(Time(at))),
         };
-        let failure = |Failure { reason, message, at }| (format!("{reason}: {message}"), Time(at));
+        let fault = connection.fault.as_ref().filter(|_| connection.is_failing());
         Self {
             protocol: if saml.is_some() { "SAML 2.0" } else { "OpenID Connect" },
             issuer: connection.issuer().into(),
             is_enabled: connection.is_enabled,
             warnings: Saml::of(&page.owner).warnings(connection).into_iter().map(warning).collect(),
-            failure: saml.and_then(|saml| saml.last_failure.clone()).map(failure),
+            fault: fault.map(describe),
+            failure: connection.last_failure().filter(|last| Some(*last) != fault).map(describe),
         }
+    }
+}
+
+/// The text and time of a failure. A stranger may have chosen the received value, so it is shortened and quoted.
+fn describe(Failure { reason, message, at }: &Failure) -> (String, Time) {
+    let text = match message.split_once(", received ") {
+        Some((expected, value)) => {
+            let value = value.replace('"', "'");
+            format!("{reason}: {expected}, received \"{value:.MAX_VALUE_LENGTH$}\"")
+        }
+        None => format!("{reason}: {message}"),
+    };
+    (text, Time(*at))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_received_value_is_short_and_cannot_leave_its_quotes() {
+        let message = format!("Expected an issuer, received \"{}", "x".repeat(400));
+        let failure = Failure { reason: "issuer".into(), message, at: Default::default() };
+        let expected = format!("issuer: Expected an issuer, received \"'{}\"", "x".repeat(119));
+        assert_eq!(describe(&failure).0, expected);
     }
 }

@@ -187,8 +187,22 @@ async fn start_only_login(call: Call, _: Empty) -> Result<Raw, Error> {
 /// Starts a login at the provider of the flow.
 pub(crate) async fn depart(page: &Page, call: &Call) -> Result<Raw, Error> {
     let (provider, start) = (provider(page)?, start(page));
-    let started = UpstreamLogins::of(&page.owner).start(&call.context(), &provider, start).await?;
-    redirect_to_provider(page, call, &started)
+    let started = UpstreamLogins::of(&page.owner).start(&call.context(), &provider, start).await;
+    if matches!(started, Err(RequestError::Unavailable { .. })) && is_connection(page) {
+        let (frame, t) = (&page.frame, &page.frame.t);
+        let mut flow = frame.flow.clone();
+        flow.provider = None;
+        let sign_in = Anchor { address: flow.to("/ui/sign-in"), label: t.sign_in.clone() };
+        let lines = [&t.connection_login_failed, &t.connection_help];
+        let notice = Notice::new(frame, &t.problem_title, lines).with(sign_in);
+        return page.show(StatusCode::SERVICE_UNAVAILABLE, &notice);
+    }
+    redirect_to_provider(page, call, &started?)
+}
+
+/// True if the provider of the flow is the connection of an organization.
+fn is_connection(page: &Page) -> bool {
+    page.frame.flow.provider.as_ref().is_some_and(|name| name.parse::<ConnectionId>().is_ok())
 }
 
 /// Splits `state` into the value that binds the flow to the browser and the parameters of the flow.
@@ -281,8 +295,7 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
     if let Some(code) = limits.into_iter().find(|code| code.as_str() == error) {
         return Err(code.into());
     }
-    let is_provider =
-        page.frame.flow.provider.as_ref().is_some_and(|name| name.parse::<ConnectionId>().is_err());
+    let is_connection = is_connection(&page);
     if error != Code::AccountLinkRequired.as_str() {
         page.frame.flow.provider = None;
     }
@@ -298,15 +311,20 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
         "managed_by_directory" => (&t.problem_title, &t.error.managed_by_directory),
         "sso_required" => (&t.openid.sso_title, &t.error.sso_required),
         "login_method_disabled" => (&t.problem_title, &t.error.login_method_disabled),
-        "email_domain_not_allowed" if is_provider => {
+        "email_domain_not_allowed" if !is_connection => {
             (&t.problem_title, &t.error.registration_domain)
         }
         "email_domain_not_allowed" => (&t.problem_title, &t.address_rejected),
         "access_denied" => (&t.problem_title, &t.provider_denied),
+        _ if is_connection => (&t.problem_title, &t.connection_login_failed),
         _ => (&t.problem_title, &t.provider_failed),
     };
-    let notice = Notice::new(frame, title, [frame.branded(lead)]).with(sign_in);
-    page.show(StatusCode::OK, &notice)
+    let notice = if is_connection {
+        Notice::new(frame, title, [frame.branded(lead), t.connection_help.clone()])
+    } else {
+        Notice::new(frame, title, [frame.branded(lead)])
+    };
+    page.show(StatusCode::OK, &notice.with(sign_in))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {

@@ -4,6 +4,7 @@ mod administration;
 mod certified_issuers;
 mod directories;
 mod earlier_access;
+mod failures;
 mod former_managers;
 mod guests;
 mod logins;

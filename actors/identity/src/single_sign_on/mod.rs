@@ -4,6 +4,7 @@ mod changes;
 mod connections;
 mod discovery;
 mod domains;
+mod failures;
 mod saml;
 
 pub use changes::{ConnectionKind, ConnectionUpdate};

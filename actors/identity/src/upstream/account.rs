@@ -14,6 +14,7 @@ use janua_state::identity::single_sign_on::saml::{Failure, ReceivedAttributes};
 
 use super::start::FlowSecrets;
 use super::{FlowProvider, ProviderResponse, UpstreamLogins};
+use crate::single_sign_on::Connections;
 
 /// Flow that was claimed by one request.
 pub(super) struct ClaimedFlow<'a> {
@@ -80,7 +81,7 @@ impl UpstreamLogins<'_> {
         claimed: &ClaimedFlow<'_>,
         response: &ProviderResponse,
     ) -> Result<(Account, Option<ProviderTokens>), RequestError> {
-        let fetched = self.fetch_account_once(claimed, response).await;
+        let fetched = self.fetch_account_once(context, claimed, response).await;
         if let Err(RequestError::Unavailable { .. } | RequestError::Overloaded { .. }) = &fetched {
             let release =
                 Release { state: claimed.state.hash(), claim: claimed.claim, exchanged: None };
@@ -89,12 +90,28 @@ impl UpstreamLogins<'_> {
         fetched
     }
 
+    /// Stores an error that the OpenID provider of a connection has sent through the browser.
+    pub(super) async fn record_denial(
+        self,
+        context: &Context,
+        claimed: &ClaimedFlow<'_>,
+        response: &ProviderResponse,
+    ) {
+        if let (FlowProvider::OAuth(provider), ProviderResponse::Error(error)) =
+            (claimed.provider, response)
+        {
+            Box::pin(Connections::of(self.tenant).record_denial(context, provider, error)).await;
+        }
+    }
+
     async fn fetch_account_once(
         self,
+        context: &Context,
         claimed: &ClaimedFlow<'_>,
         response: &ProviderResponse,
     ) -> Result<(Account, Option<ProviderTokens>), RequestError> {
         let ProviderResponse::Code(code) = response else {
+            self.record_denial(context, claimed, response).await;
             return Err(Rejection::InvalidCredentials.into());
         };
         let upstream = &self.tenant.node().upstream;
@@ -103,8 +120,10 @@ impl UpstreamLogins<'_> {
             return Ok((login.ok_or(Rejection::InvalidCredentials)?.account.clone(), None));
         };
         let payer = self.tenant.payer(provider.organization());
+        let connections = Connections::of(self.tenant);
+        let issuer = upstream.issuer(payer, provider).await;
         // The settings may have changed since the flow started.
-        if upstream.issuer(payer, provider).await? != flow.issuer {
+        if connections.record_result(context, provider, issuer).await? != flow.issuer {
             return Err(Rejection::InvalidToken.into());
         }
         if let Some((_, account, tokens)) =
@@ -117,7 +136,8 @@ impl UpstreamLogins<'_> {
         let redirect_uri = &flow.redirect_uri;
         let callback = CodeExchange { redirect_uri, code: code.expose(), nonce, verifier, demand };
         let key = self.tenant.encryption_key().await?;
-        let (mut account, tokens) = upstream.account(payer, provider, callback).await?;
+        let fetched = upstream.account(payer, provider, callback).await;
+        let (mut account, tokens) = connections.record_result(context, provider, fetched).await?;
         if self.tenant.node().agreed_version() >= 2 {
             account.client_id = Some(provider.client_id.clone());
         } else {

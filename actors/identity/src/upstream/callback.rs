@@ -25,7 +25,7 @@ use sha2::{Digest, Sha256};
 use super::account::ClaimedFlow;
 use super::start::{FlowSecrets, flow_name};
 use super::{FlowProvider, ProviderLogin, UpstreamLogins};
-use crate::single_sign_on::Saml;
+use crate::single_sign_on::Connections;
 
 /// Parameters of a callback.
 #[derive(Debug, Clone)]
@@ -175,7 +175,7 @@ impl UpstreamLogins<'_> {
             if let Some(connection) = &mut provider.connection {
                 connection.is_test = flow.purpose == Purpose::Test;
             }
-            self.requires_issuer(provider, callback).await?;
+            self.requires_issuer(context, provider, callback).await?;
         }
         let page = self.page(&provider, Some(&flow.return_to)).await;
         let page = page.map_err(|_| Rejection::InvalidToken)?;
@@ -194,8 +194,8 @@ impl UpstreamLogins<'_> {
             && let (FlowProvider::Saml(connection), Some(Ok(login))) =
                 (&provider, claimed.saml_login())
         {
-            Saml::of(self.tenant)
-                .record_rejection(context, connection, &login.account, rejection)
+            Connections::of(self.tenant)
+                .record_rejection_v1(context, connection, &login.account, rejection)
                 .await;
         }
         Ok(CallbackRedirect { page, page_state, outcome })
@@ -217,6 +217,7 @@ impl UpstreamLogins<'_> {
             return self.tenant.propose_with(context, record).await.map(|_| Outcome::Tested);
         }
         if let Some(error) = claimed.denial(response) {
+            self.record_denial(context, claimed, response).await;
             return Ok(Outcome::Denied(error.into()));
         }
         let done = self.tenant.propose_with(context, async {
@@ -294,12 +295,16 @@ impl UpstreamLogins<'_> {
     /// Invariant: such a provider has not issued a response without `iss`.
     async fn requires_issuer(
         self,
+        context: &Context,
         provider: &Provider,
         back: &CallbackParams,
     ) -> Result<(), RequestError> {
+        if back.issuer.is_some() {
+            return Ok(());
+        }
         let payer = self.tenant.payer(provider.organization());
-        let must = back.issuer.is_none()
-            && self.tenant.node().upstream.requires_issuer(payer, provider).await?;
+        let must = self.tenant.node().upstream.requires_issuer(payer, provider).await;
+        let must = Connections::of(self.tenant).record_result(context, provider, must).await?;
         if must { Err(Rejection::InvalidToken.into()) } else { Ok(()) }
     }
 

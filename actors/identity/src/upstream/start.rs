@@ -84,7 +84,8 @@ impl UpstreamLogins<'_> {
     ) -> Result<StartedFlow, RequestError> {
         let provider = self.enabled_provider(provider).await?;
         let context = &context.for_step();
-        self.propose_flow(context, self.prepare_flow(&provider, start, Purpose::LogIn)).await
+        self.propose_flow(context, self.prepare_flow(context, &provider, start, Purpose::LogIn))
+            .await
     }
 
     /// Starts a flow that links `provider` to the caller's account. Requires a recent login or the
@@ -117,7 +118,7 @@ impl UpstreamLogins<'_> {
                 session: caller.session(),
                 cookie: caller.cookie(),
             };
-            Ok(self.prepare_flow(&provider, start, purpose).await?.with_permit(permit))
+            Ok(self.prepare_flow(context, &provider, start, purpose).await?.with_permit(permit))
         };
         self.propose_flow(context, departing).await
     }
@@ -136,6 +137,7 @@ impl UpstreamLogins<'_> {
     /// Creates the command that starts a flow, with its secrets and the URL at the provider.
     pub async fn prepare_flow(
         self,
+        context: &Context,
         provider: &FlowProvider,
         start: FlowParams,
         purpose: Purpose,
@@ -155,10 +157,11 @@ impl UpstreamLogins<'_> {
         let (issuer, redirect_uri, location) = match provider {
             FlowProvider::OAuth(provider) => {
                 let payer = self.tenant.payer(provider.organization());
-                let issuer = node.upstream.issuer(payer, provider).await?;
+                let connections = Connections::of(self.tenant);
+                let issuer = node.upstream.issuer(payer, provider).await;
+                let issuer = connections.record_result(context, provider, issuer).await?;
                 let redirect_uri = match provider.name.parse() {
                     Ok(id) if provider.organization().is_some() => {
-                        let connections = Connections::of(self.tenant);
                         connections.callback_url(id, connections.find(id).await?.as_ref())
                     }
                     _ => select_redirect_uri(provider, &page, &self.tenant.urls()),

@@ -172,7 +172,7 @@ fn issuer(provider: &Provider) -> Result<(&str, &ProviderQuirks), UpstreamError>
     }
 }
 
-async fn fetch(
+pub(super) async fn fetch(
     provider: &Provider,
     client: &Outbound,
     now: Timestamp,

@@ -87,7 +87,9 @@ pub async fn exchange(
 ) -> Result<Tokens, UpstreamError> {
     let mut refused = String::from("invalid_client");
     let endpoint = TokenEndpoint { upstream, provider };
+    let mut may_be_malformed = false;
     for method in choices {
+        may_be_malformed |= refused == "invalid_request";
         let client = client(provider, url, Some(callback.redirect_uri), *method)?;
         refused = match request(&client, provider, callback).request_async(&endpoint).await {
             Ok(response) => return Ok(response.into()),
@@ -97,7 +99,11 @@ pub async fn exchange(
             break;
         }
     }
-    Err(token_error(provider, &refused))
+    Err(match token_error(provider, &refused) {
+        // A stranger's malformed code may have led from the client's method to one that the provider rejects.
+        UpstreamError::Fault(error) if may_be_malformed => *error,
+        error => error,
+    })
 }
 
 /// Exchanges a refresh token in the same way. Returns `None` if the provider has ended the grant.

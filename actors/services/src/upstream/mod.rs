@@ -48,6 +48,9 @@ use janua_base::payer::Payer;
 /// Timeout for all requests of one operation; shorter than the timeout of an incoming request.
 const CONVERSATION: Duration = Duration::from_secs(10);
 
+/// Timeout of [`UpstreamClient::is_down`]. It may follow a [`CONVERSATION`] within one incoming request.
+const PROBE: Duration = Duration::from_secs(3);
+
 /// Client for all providers of a node.
 pub struct UpstreamClient {
     pub configured: BTreeMap<String, DeploymentProvider>,
@@ -126,6 +129,16 @@ impl UpstreamClient {
                 Ok(found.metadata.issuer.clone())
             }
         }
+    }
+
+    /// True if an issuer does not serve its metadata and keys now. These requests contain no input of a stranger.
+    pub async fn is_down(&self, payer: Payer, provider: &Provider) -> bool {
+        // A stranger can occupy the slots, so their absence proves nothing.
+        let Ok(Ok(_slot)) = timeout(PROBE / 10, self.outbound.slot(payer)).await else {
+            return false;
+        };
+        let fetch = documents::fetch(provider, &self.outbound, self.clock.now());
+        !matches!(timeout(PROBE, Box::pin(fetch)).await, Ok(Ok(_)))
     }
 
     /// True if the provider's responses contain `iss` (RFC 9207 §3).
@@ -274,25 +287,26 @@ fn token_error(provider: &Provider, code: &str) -> UpstreamError {
         | "incorrect_client_credentials" => {
             tracing::warn!(provider = %name, code, "a provider rejects this client");
             UpstreamError::unavailable(format!("the provider {name} rejects this client: {code}"))
+                .into_fault()
         }
         "server_error" | "temporarily_unavailable" => {
             UpstreamError::unavailable(format!("the provider {name} is unavailable: {code}"))
         }
-        _ => rejected_login(provider, format!("the provider rejected the code: {code}")),
+        _ => rejected_login(provider, format!("the provider rejected the code: \"{code:.64}\"")),
     }
 }
 
 /// Rejects an invalid response of a provider. The reason is logged for the operator, because it may
-/// be an attack. The person who tests a connection receives it too.
+/// be an attack. The owners of a connection receive it too.
 fn invalid_response(provider: &Provider, reason: impl std::fmt::Display) -> UpstreamError {
     let reason = format!("{:.1000}", reason.to_string());
     tracing::warn!(provider = %provider.name, %reason, "the response of a provider was rejected");
     rejected_login(provider, reason)
 }
 
-/// The error of a login that the provider has not confirmed. Only a test login reports the reason.
+/// The error of a login that the provider has not confirmed. Only that of a connection has the reason.
 fn rejected_login(provider: &Provider, reason: String) -> UpstreamError {
-    UpstreamError::LoginRejected(provider.is_test().then_some(reason))
+    UpstreamError::LoginRejected(provider.connection.is_some().then_some(reason))
 }
 
 /// Converts a provider's text for a profile: one line of limited length.

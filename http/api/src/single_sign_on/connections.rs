@@ -332,10 +332,9 @@ pub struct Connection {
     /// SAML: page that receives IdP-initiated logins; `null` if they are off.
     #[schema(example = "https://app.example.com/auth/callback")]
     idp_initiated_redirect_uri: Option<String>,
-    /// SAML: problems with the metadata or the certificates that an owner should correct.
+    /// Problems that an owner should correct.
     warnings: Vec<ConnectionWarning>,
-    /// SAML: the last rejected response; `null` if there was none. It remains after successful
-    /// logins.
+    /// The last failed login; `null` if there was none. It remains after successful logins.
     last_failure: Option<ConnectionFailure>,
     /// Time at which the connection was created.
     created_at: Timestamp,
@@ -359,6 +358,9 @@ impl Connection {
         let sp = saml.map(|saml| Saml::of(tenant).service_provider_urls(&connection, saml));
         let mapping =
             connection.role_mapping.iter().map(|(group, role)| (group.clone(), role.name()));
+        let fault = connection.fault.as_ref().filter(|_| connection.is_failing());
+        let warnings =
+            Saml::of(tenant).warnings(&connection).into_iter().map(ConnectionWarning::from);
         Self {
             id: connection.id,
             r#type: if saml.is_some() { ConnectionType::Saml } else { ConnectionType::Oidc },
@@ -382,8 +384,8 @@ impl Connection {
             certificates: idp.iter().flat_map(|idp| &idp.certificates).map(Into::into).collect(),
             attribute_mapping: saml.map(|saml| saml.attribute_mapping.clone().into()),
             idp_initiated_redirect_uri: saml.and_then(|saml| saml.idp_initiated_page.clone()),
-            warnings: Saml::of(tenant).warnings(&connection).into_iter().map(Into::into).collect(),
-            last_failure: saml.and_then(|saml| saml.last_failure.clone()).map(Into::into),
+            warnings: fault.map(ConnectionWarning::of_fault).into_iter().chain(warnings).collect(),
+            last_failure: connection.last_failure().cloned().map(Into::into),
             created_at: connection.created,
         }
     }

@@ -91,7 +91,7 @@ pub struct ConnectionCertificate {
 /// A condition of a connection that an owner should correct.
 #[derive(Serialize, ToSchema)]
 pub struct ConnectionWarning {
-    /// `metadata_unavailable`, `certificate_expiring` or `certificate_expired`.
+    /// `connection_failing`; for SAML `metadata_unavailable`, `certificate_expiring` or `certificate_expired`.
     #[schema(example = "certificate_expiring")]
     code: &'static str,
     /// Explanation of the problem, as readable text.
@@ -101,19 +101,26 @@ pub struct ConnectionWarning {
     message: String,
 }
 
-/// A rejected SAML response.
+impl ConnectionWarning {
+    /// Creates the warning of a failing connection.
+    pub fn of_fault(fault: &Failure) -> Self {
+        Self { code: "connection_failing", message: format!("Logins fail: {}", fault.message) }
+    }
+}
+
+/// A failed login through a connection.
 #[derive(Serialize, ToSchema)]
 pub struct ConnectionFailure {
-    /// `structure`, `status`, `signature`, `algorithm`, `decryption`, `issuer`, `audience`, `recipient`, `time`,
-    /// `request`, `replay` or `account`.
+    /// `status` or `account`. OIDC: also `provider` or `token`. SAML: also `structure`, `signature`, `algorithm`,
+    /// `decryption`, `issuer`, `audience`, `recipient`, `time`, `request` or `replay`.
     #[schema(example = "audience")]
     reason: String,
-    /// The expected and the received value. It contains text of an anonymous sender: escape it.
+    /// The cause, as readable text. It may contain text of an anonymous sender: escape it.
     #[schema(
         example = "Expected the audience https://id.example.com/auth/saml/…, received urn:other"
     )]
     message: String,
-    /// Time at which the response was rejected.
+    /// Time at which the login failed.
     at: Timestamp,
 }
 

@@ -258,8 +258,11 @@ async fn change(
         }
         _ => return Err(Error::not_found()),
     }
-    let next =
-        if form.action == "connect" { Step::Directory } else { Step::of_action(&form.action) };
+    let next = match form.action.as_str() {
+        "connect" if setup.connection.as_ref().is_some_and(Connection::is_failing) => Step::Test,
+        "connect" => Step::Directory,
+        action => Step::of_action(action),
+    };
     page.go_to_with(SETUP_PAGE, &format!("step={}&done={}", next.name(), form.action))
 }
 
@@ -354,7 +357,7 @@ fn render(
             .and_then(Connection::oidc)
             .is_some_and(|oidc| oidc.client_secret.is_some()),
         has_verified_domain: Step::Domain.is_complete(setup),
-        is_connected: Step::Provider.is_complete(setup),
+        is_connected: connection.is_some_and(Connection::is_complete),
         is_ready: is_enabled || Step::Test.is_complete(setup),
         tests: setup.tests.iter().map(|test| TestRow::of(test, t)).collect(),
         mapping: MappingRow::all(frame, connection),

@@ -64,7 +64,9 @@ impl Step {
 
     /// True if the step needs no further input.
     pub(super) fn is_complete(self, setup: &Setup) -> bool {
+        let is_failing = setup.connection.as_ref().is_some_and(|known| known.is_failing());
         match self {
+            Self::Provider | Self::Test if is_failing => false,
             Self::Domain => setup.domains.iter().any(|domain| domain.verified.is_some()),
             Self::Provider => setup.connection.as_ref().is_some_and(|known| known.is_complete()),
             Self::Directory => setup.requests.iter().any(|request| request.reason.is_none()),

@@ -194,7 +194,8 @@ impl Command for CreateSetupLink {
             return Err(Rejection::TooMany.into());
         }
         let connections = context.list::<Connection>(organization)?;
-        let connection = connections.first().map_or(self.connection, |known| known.id);
+        let failing = connections.iter().find(|known| known.is_failing());
+        let connection = failing.or(connections.first()).map_or(self.connection, |known| known.id);
         let email = self.mail.as_ref().map(|(email, _)| email.clone());
         let payload = SetupToken { organization, connection, email };
         let expires = OneTimeToken::issue(context, self.token, &payload, self.ttl_ms)?;

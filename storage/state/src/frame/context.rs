@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
-use janua_base::ids::{OrganizationId, SessionId, TenantNumber, UserId};
+use janua_base::ids::{ConnectionId, OrganizationId, SessionId, TenantNumber, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::records::Records;
 use janua_base::space::SpaceState;
@@ -46,6 +46,8 @@ pub struct ApplyContext<'c, 't> {
     pub(crate) has_sent_message: bool,
     /// Method and user, if the command is a login.
     pub(crate) login_attempt: Option<(&'static str, Option<UserId>)>,
+    /// The connection of that login, if it has one, with the user's email address.
+    pub(crate) login_connection: Option<(ConnectionId, Option<String>)>,
     /// Language of the client.
     pub(crate) locale: Option<String>,
     /// The features of all organizations, unless the tenant has its own setting.
@@ -88,6 +90,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
             mail_channel: Channel::Mail,
             has_sent_message: false,
             login_attempt: None,
+            login_connection: None,
             locale: None,
             default_self_service: Features::default(),
             seed: [0; 32],

@@ -4,7 +4,6 @@
 //! connection's organization.
 
 mod extension;
-mod failures;
 mod metadata;
 mod requests;
 mod responses;

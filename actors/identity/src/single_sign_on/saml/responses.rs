@@ -145,10 +145,14 @@ impl Saml<'_> {
                 (Reason::Replay, format!("Expected an unused assertion ID, received {id}"))
             }
             Unsolicited::Valid(login) => {
-                return self.record_rejection(context, connection, &login.account, rejection).await;
+                return Connections::of(self.tenant)
+                    .record_rejection_v1(context, connection, &login.account, rejection)
+                    .await;
             }
         };
-        self.record_failure(context, connection, reason.as_str(), message).await;
+        Connections::of(self.tenant)
+            .record_failure(context, connection.id, reason.as_str(), message)
+            .await;
     }
 
     /// Validates a response and prepares its command. The command's secret is the URL to which the browser continues.

@@ -115,8 +115,9 @@ pub async fn account(
         found = upstream.documents.newer_than(tenant, &found, provider, &upstream.outbound).await?;
         verified = found.keys.verify(&token);
     }
-    let VerifiedToken { claims, algorithm } = verified
-        .map_err(|error| invalid_response(provider, format!("invalid ID token: {error}")))?;
+    let VerifiedToken { claims, algorithm } = verified.map_err(|error| {
+        invalid_response(provider, format!("invalid ID token: {error}")).into_fault()
+    })?;
     let claims = Claims::new(&provider.name, claims);
     let expected = ExpectedToken {
         issuer: issuer_of(provider, &found, &claims)?,
@@ -125,9 +126,12 @@ pub async fn account(
         algorithm,
         now: upstream.clock.now(),
     };
-    expected
-        .check(provider, &claims)
-        .map_err(|reason| invalid_response(provider, format!("invalid ID token: {reason}")))?;
+    expected.check(provider, &claims).map_err(|reason| {
+        let error = invalid_response(provider, format!("invalid ID token: {reason}"));
+        // A stranger can bring the code of another login, whose token has another nonce.
+        let is_of_flow = claims.text("nonce").as_deref() == Some(callback.nonce);
+        if is_of_flow { error.into_fault() } else { error }
+    })?;
     if callback.demand.is_some_and(|demand| demand.is_ignored(claims.time("auth_time"))) {
         return Err(invalid_response(provider, "auth_time is before the demand for a new login"));
     }

@@ -107,6 +107,7 @@ fn stage(transaction: &mut Transaction<'_>, proposal: Proposal) -> Result<Outcom
         Err(ApplyError::Rejected(rejection)) => {
             context.discard();
             context.record_refused_login(&rejection)?;
+            usage = Usage::count(&mut context)?;
             CommandResult::Rejected(rejection)
         }
         Err(ApplyError::Storage(error)) => {

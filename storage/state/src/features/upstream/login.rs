@@ -63,6 +63,10 @@ impl Command for CompleteProviderLogin {
         if context.version()? < 2 {
             return login_v1::apply(self, context);
         }
+        if let Some(id) = self.account.connection() {
+            context.login_connection = Some((id, self.account.email.clone()));
+            Connection::clear_fault(context, id)?;
+        }
         let was_linked = IdentityOwner::exists(&context.view(), &self.account)?;
         let (savepoint, mut account) = (context.savepoint(), self.account.clone());
         let (connection, found) = identify(context, &mut account, self.needs_verified_email)?;

@@ -2,6 +2,7 @@
 //! was verified.
 
 mod continuation;
+mod failure;
 mod flow;
 mod link;
 mod login;
@@ -11,13 +12,13 @@ mod saml_responses;
 mod test_login;
 
 pub use continuation::{CompletedLogin, FlowOutcome, LoginCode, NextStep, RedeemCode};
+pub use failure::RecordFailure;
 pub use flow::{Begin, Claim, Flow, Purpose, Release};
 pub(crate) use link::unlink;
 pub use link::{CompleteLink, LinkIdentity, LinkedIdentity, OfferLink, PendingLink, Unlink};
 pub use login::CompleteProviderLogin;
 pub use saml_responses::{
-    AcceptResponse, AssertionId, LogInUnsolicited, ReceivedResponse, RecordFailure, UsedAssertion,
-    VerifiedLogin,
+    AcceptResponse, AssertionId, LogInUnsolicited, ReceivedResponse, UsedAssertion, VerifiedLogin,
 };
 pub use test_login::RecordTestLogin;
 

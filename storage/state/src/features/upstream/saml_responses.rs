@@ -75,13 +75,6 @@ pub struct LogInUnsolicited {
     pub login: CompleteProviderLogin,
 }
 
-/// Stores the last failure of a SAML connection. A rejected command cannot, because it changes nothing.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RecordFailure {
-    pub connection: ConnectionId,
-    pub failure: Failure,
-}
-
 impl Flow {
     /// True if the flow belongs to this connection and its present issuer, and has no response yet.
     pub fn awaits_response(&self, connection: &Connection) -> bool {
@@ -166,22 +159,6 @@ impl Command for LogInUnsolicited {
             return Err(Rejection::InvalidToken.into());
         }
         self.login.apply(context)
-    }
-}
-
-impl Command for RecordFailure {
-    const NAME: &'static str = "single_sign_on.record_failure";
-    const CLASS: Class = Class::Login;
-    type Reply = ();
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let mut connection =
-            context.view().connection(self.connection)?.ok_or(Rejection::NotFound)?;
-        let Protocol::Saml(saml) = &mut connection.protocol else {
-            return Err(Rejection::NotFound.into());
-        };
-        saml.last_failure = Some(self.failure);
-        Ok(connection.put(context)?)
     }
 }
 

@@ -11,7 +11,7 @@ use crate::frame::record::Record;
 use crate::frame::subject_index;
 use crate::frame::subject_index::Subject;
 use crate::identity::single_sign_on::saml::ReceivedAttributes;
-use crate::identity::single_sign_on::{TestLogin, TestResult};
+use crate::identity::single_sign_on::{Connection, TestLogin, TestResult};
 
 /// The number of test logins that are kept for each connection.
 const KEPT: usize = 10;
@@ -35,6 +35,7 @@ impl Command for RecordTestLogin {
         let (organization, id) = (connection.organization, connection.id);
         let (email, result) = match self.login {
             Ok(mut account) => {
+                Connection::clear_fault(context, id)?;
                 connection.check_address(context, &mut account)?;
                 let result = if account.email_verified {
                     TestResult::Accepted(connection.role(context, &account.groups)?)

@@ -119,6 +119,7 @@ pub const LOGIN_FAILED: EventType = EventType::new("user.login_failed", "Login a
         SUCCESS,
         REASON,
         DetailType::text("rule", "Rule that has refused the login", "lockout"),
+        PROVIDER,
     ]);
 /// A user has logged out.
 pub const LOGGED_OUT: EventType = EventType::new("user.logout", "User logged out")

@@ -82,13 +82,37 @@ pub fn refusal(user: Option<UserId>, method: &str, rejection: &Rejection) -> Opt
     Some(failure(user, method, reason).with("rule", rule))
 }
 
+/// Creates the event of a refused single sign-on; `None` if the login continues, or has ended earlier.
+fn connection_refusal(
+    user: Option<UserId>,
+    method: &str,
+    rejection: &Rejection,
+) -> Option<PendingEvent> {
+    let (reason, rule) = match rejection {
+        Rejection::DecisionRequired(_) | Rejection::InvalidToken | Rejection::NotFound => {
+            return None;
+        }
+        Rejection::MemberLimitReached => ("member_limit_reached", "maxMembers"),
+        Rejection::MembershipRequired => ("insufficient_permissions", "jitProvisioning"),
+        Rejection::AddressNotManaged | Rejection::DomainNotAllowed => {
+            ("email_domain_not_allowed", "connection")
+        }
+        Rejection::EmailRequired => ("email_required", "connection"),
+        Rejection::IdentityAlreadyLinked => ("identity_already_linked", "connection"),
+        Rejection::QuotaExceeded => ("quota_exceeded", "connection"),
+        _ => ("access_denied", "connection"),
+    };
+    refusal(user, method, rejection)
+        .or_else(|| Some(failure(user, method, reason).with("rule", rule)))
+}
+
 impl ApplyContext<'_, '_> {
     /// Marks the command as a login. If a rule rejects it from now on, an event remains.
     pub(crate) fn attempt_login(&mut self, method: Method, user: Option<UserId>) {
         self.login_attempt = Some((method.name(), user));
     }
 
-    /// Writes the event of a refused login, if the command is a login.
+    /// Writes the event of a refused login, if the command is a login, and the last failure of its connection.
     pub(crate) fn record_refused_login(
         &mut self,
         rejection: &Rejection,
@@ -96,8 +120,24 @@ impl ApplyContext<'_, '_> {
         let Some((method, user)) = self.login_attempt else { return Ok(()) };
         // The rejection may have discarded a new account.
         let exists = user.map_or(Ok(false), |user| self.contains::<User>(user))?;
-        if let Some(event) = refusal(user.filter(|_| exists), method, rejection) {
-            self.record(event);
+        let user = user.filter(|_| exists);
+        // Data version 1 treats a connection like any other provider.
+        let version = self.version()?;
+        let Some((id, email)) = self.login_connection.clone().filter(|_| version >= 2) else {
+            if let Some(event) = refusal(user, method, rejection) {
+                self.record(event);
+            }
+            return Ok(());
+        };
+        let Some(mut event) = connection_refusal(user, method, rejection) else { return Ok(()) };
+        if let (None, Some(email)) = (user, &email) {
+            event = event.with_login_name(email);
+        }
+        self.record(event.with("provider", id.to_string().as_str()));
+        if let Some(connection) = self.view().connection(id)?.filter(|_| self.has_space()) {
+            let failure =
+                connection.describe_refusal(&self.view(), email.as_deref(), rejection, self.now)?;
+            connection.record_failure(self, failure)?;
         }
         Ok(())
     }

@@ -138,6 +138,7 @@ pub fn start(
     new: NewSession,
 ) -> Result<LoginOutcome, ApplyError> {
     context.attempt_login(login.first_factor, Some(login.user));
+    context.login_connection = login.connection().map(|id| (id, user.profile.email.clone()));
     // The rules read the address of the account, which may be new.
     user.save(context)?;
     let policy = context.view().login_policy()?;

@@ -3,6 +3,7 @@
 mod connections;
 mod discovery;
 mod domains;
+mod failures;
 mod login;
 mod protocol;
 pub(super) mod records;
@@ -15,7 +16,7 @@ pub use domains::{AddDomain, RemoveDomain, VerifyDomain};
 pub(crate) use login::{enabled_connection, remap};
 pub use protocol::ConnectionChanges;
 pub use records::{
-    Connection, ConnectionOwner, Domain, DomainOwner, OidcSettings, Protocol, domain_of,
+    Connection, ConnectionOwner, Domain, DomainOwner, Failure, OidcSettings, Protocol, domain_of,
 };
 pub use test_logins::{TestLogin, TestResult};
 

@@ -164,6 +164,9 @@ pub struct OidcSettings {
     pub trusted_audiences: Vec<String>,
     /// The claim with the groups, instead of the usual ones.
     pub groups_claim: Option<String>,
+    /// The last failed login.
+    #[serde(with = "Since::<2>")]
+    pub last_failure: Option<Failure>,
 }
 
 /// The service provider of a connection, and its identity provider.
@@ -246,12 +249,12 @@ pub struct AttributeMapping {
     pub groups: Option<String>,
 }
 
-/// A rejected response.
+/// A failed login through a connection.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
     /// Name of the violated rule, such as `audience`.
     pub reason: String,
-    /// The expected and the received value. It contains text of an anonymous sender.
+    /// The cause, such as the expected and the received value. It may contain text of an anonymous sender.
     pub message: String,
     pub at: Timestamp,
 }

@@ -4,6 +4,7 @@ mod address_subjects;
 mod authority;
 mod disabled;
 mod escapes;
+mod failures;
 mod former_members;
 mod guests;
 mod invitations;

@@ -234,6 +234,12 @@ fn a_renewal_moves_the_reminders_and_a_deletion_ends_all_timers() {
 fn a_failure_is_recorded_without_a_flow() {
     let mut world = World::with_saml();
     let failure = Failure { reason: "account".into(), message: "suspended".into(), at: START };
-    world.propose(RecordFailure { connection: connection(1), failure: failure.clone() }).unwrap();
+    world
+        .propose(RecordFailure {
+            connection: connection(1),
+            failure: failure.clone(),
+            is_fault: false,
+        })
+        .unwrap();
     assert_eq!(world.saml().last_failure, Some(failure));
 }

@@ -1,0 +1,126 @@
+//! The failures of a connection that no command of its login stores.
+//!
+//! Invariant: a request records at most one failure, which replaces the previous one and writes no event.
+
+use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
+use janua_base::ids::ConnectionId;
+use janua_base::upstream_account::Account;
+use janua_services::upstream::{Provider, UpstreamError};
+use janua_state::features::upstream::RecordFailure;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::single_sign_on::{Connection, Failure};
+
+use super::Connections;
+
+/// Maximum length of the cause of a failed call to a provider, in characters.
+const MAX_CAUSE_LENGTH: usize = 300;
+
+/// Maximum length of the `error` of a callback, in characters.
+const MAX_ERROR_LENGTH: usize = 40;
+
+impl Connections<'_> {
+    /// Converts the result of a call to a provider. If that is a connection, an error becomes its last failure.
+    pub(crate) async fn record_result<T>(
+        self,
+        context: &Context,
+        provider: &Provider,
+        result: Result<T, UpstreamError>,
+    ) -> Result<T, RequestError> {
+        let (error, is_fault) = match result {
+            Ok(value) => return Ok(value),
+            Err(UpstreamError::Fault(error)) => (*error, true),
+            Err(error) => (error, false),
+        };
+        Box::pin(self.record_error(context, provider, &error, is_fault)).await;
+        match error {
+            // Only the person who tests a connection receives the reason.
+            UpstreamError::LoginRejected(_) if !provider.is_test() => {
+                Err(Rejection::InvalidCredentials.into())
+            }
+            error => Err(error.into()),
+        }
+    }
+
+    async fn record_error(
+        self,
+        context: &Context,
+        provider: &Provider,
+        error: &UpstreamError,
+        is_fault: bool,
+    ) {
+        let Some(connection) = self.recording_connection(provider) else { return };
+        let (reason, cause, is_fault) = match error {
+            UpstreamError::LoginRejected(Some(cause)) => ("token", cause, is_fault),
+            // A stranger's code can cause a server error too, so a second request decides.
+            UpstreamError::Unavailable(cause) => {
+                let payer = self.tenant.payer(provider.organization());
+                let upstream = &self.tenant.node().upstream;
+                ("provider", cause, is_fault || upstream.is_down(payer, provider).await)
+            }
+            _ => return,
+        };
+        let cause = cause.replace(&format!("provider {connection}"), "provider");
+        let letters = cause.chars().filter(|letter| !letter.is_control());
+        let failure = self.failure(reason, letters.take(MAX_CAUSE_LENGTH).collect());
+        self.store(context, RecordFailure { connection, failure, is_fault }).await;
+    }
+
+    /// Stores the `error` of a callback. Anybody can send one, so only its first word remains.
+    pub(crate) async fn record_denial(self, context: &Context, provider: &Provider, error: &str) {
+        let Some(connection) = self.recording_connection(provider) else { return };
+        let word = error.chars().take_while(|one| one.is_ascii_alphanumeric() || *one == '_');
+        let word: String = word.take(MAX_ERROR_LENGTH).collect();
+        let message = format!("the provider returned the error \"{word}\"");
+        self.record_failure(context, connection, "status", message).await;
+    }
+
+    /// Stores a failure that a stranger may have caused.
+    pub(super) async fn record_failure(
+        self,
+        context: &Context,
+        connection: ConnectionId,
+        reason: &str,
+        message: String,
+    ) {
+        let failure = self.failure(reason, message);
+        self.store(context, RecordFailure { connection, failure, is_fault: false }).await;
+    }
+
+    /// Stores the rule that has rejected a valid SAML assertion. From data version 2, the login's own entry does.
+    pub(crate) async fn record_rejection_v1(
+        self,
+        context: &Context,
+        connection: &Connection,
+        account: &Account,
+        rejection: &Rejection,
+    ) {
+        if self.tenant.node().agreed_version() >= 2 {
+            return;
+        }
+        let (email, now) = (account.email.as_deref(), self.tenant.node().clock.now());
+        let failure = self.tenant.read().await.ok().and_then(|records| {
+            connection.describe_refusal(&self.tenant.view(&records), email, rejection, now).ok()
+        });
+        if let Some(Failure { reason, message, .. }) = failure {
+            self.record_failure(context, connection.id, &reason, message).await;
+        }
+    }
+
+    /// The connection of an OpenID provider. Data version 1 stores no failure of one.
+    fn recording_connection(self, provider: &Provider) -> Option<ConnectionId> {
+        provider.name.parse().ok().filter(|_| self.tenant.node().agreed_version() >= 2)
+    }
+
+    fn failure(self, reason: &str, message: String) -> Failure {
+        Failure { reason: reason.into(), message, at: self.tenant.node().clock.now() }
+    }
+
+    /// Proposes a failure. This is best effort: the login fails with its own error in any case.
+    async fn store(self, context: &Context, record: RecordFailure) {
+        let connection = record.connection;
+        if let Err(error) = self.tenant.propose(&context.for_step(), record).await {
+            tracing::debug!(%connection, %error, "a failed login was not recorded");
+        }
+    }
+}
