@@ -25,7 +25,7 @@ use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 use crate::browser::host_redirect::RecentRedirects;
-use crate::capability::{AccountPage, Capability, ExportedList, SetupLinkSource};
+use crate::capability::{AccountPage, Capability, ExportField, ExportedList, SetupLinkSource};
 use crate::checks::Checks;
 use crate::configuration::SectionType;
 use crate::endpoint::{Access, Endpoint};
@@ -73,6 +73,9 @@ pub enum Listener {
     Metrics,
 }
 
+/// A certificate that ends within this time causes a warning.
+const CERTIFICATE_WARNING: Duration = Duration::from_secs(14 * 24 * 3600);
+
 /// The problems of `bootstrap.configuration` at the start of this node.
 #[derive(Debug, Default)]
 pub struct DocumentProblems {
@@ -101,8 +104,7 @@ pub struct App {
     pub document_problems: OnceLock<DocumentProblems>,
     /// The certificate from `http.tls_certificate`.
     pub file_certificate: FileCertificate,
-    pub(crate) grant_exports: Vec<ExportedList>,
-    pub(crate) credential_exports: Vec<ExportedList>,
+    pub(crate) exports: Vec<(ExportField, ExportedList)>,
     pub(crate) checks: Checks,
     pub(crate) redirects: RecentRedirects,
     request_ids: RequestIds,
@@ -142,9 +144,7 @@ impl App {
         let mut sections: Vec<_> =
             capabilities.iter().flat_map(|one| one.sections.clone()).collect();
         sections.sort_by_key(|section| section.outline.order);
-        let grant_exports = capabilities.iter().filter_map(|one| one.grant_export).collect();
-        let credential_exports =
-            capabilities.iter().filter_map(|one| one.credential_export).collect();
+        let exports = capabilities.iter().filter_map(|one| one.export).collect();
         let endpoints: Vec<_> =
             capabilities.into_iter().flat_map(|capability| capability.endpoints).collect();
         let protocols = Protocols::of(&endpoints);
@@ -165,8 +165,7 @@ impl App {
             configuration_schema: OnceLock::new(),
             document_problems: OnceLock::new(),
             file_certificate: FileCertificate::default(),
-            grant_exports,
-            credential_exports,
+            exports,
             protocols,
             tags,
             path_examples,
@@ -381,6 +380,13 @@ impl App {
         let of_actors = self.runtime.get().map(Runtime::warnings);
         let of_document = self.document_problems.get().map(|problems| problems.warnings.clone());
         of_cluster.into_iter().chain(of_actors).chain(of_document).flatten().collect()
+    }
+
+    /// Returns the warning about an `http.tls_certificate` that ends soon, or has ended.
+    pub fn certificate_warning(&self) -> Option<String> {
+        let end = self.certificate_expiry()?;
+        let is_near = end.since(self.services.clock.now()) < CERTIFICATE_WARNING;
+        is_near.then(|| format!("http.tls_certificate is valid only until {end}"))
     }
 
     /// Returns the end of the validity of the loaded `http.tls_certificate`, if there is one.

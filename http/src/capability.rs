@@ -4,6 +4,7 @@ use futures::future::BoxFuture;
 use janua_actors::request::context::Context;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
+use janua_base::ids::UserId;
 use janua_base::secret::Secret;
 use janua_services::texts::Texts;
 use janua_state::frame::permission::Permission;
@@ -26,18 +27,24 @@ pub struct Capability {
     pub path_examples: Vec<(&'static str, Value)>,
     /// Hosted pages that the capability adds to the navigation of the account.
     pub account_pages: Vec<AccountPage>,
-    /// The capability's part of `grants` in the export of an account.
-    pub grant_export: Option<ExportedList>,
-    /// Its part of `credentials` in that export.
-    pub credential_export: Option<ExportedList>,
+    /// The capability's part of the export of an account.
+    pub export: Option<(ExportField, ExportedList)>,
     /// The source of setup links for the hosted settings of an organization.
     pub setup_links: Option<SetupLinkSource>,
     /// Its sections of the configuration document.
     pub sections: Vec<SectionType>,
 }
 
-/// Lists things of the current user for the export of the account.
-pub type ExportedList = fn(&Call) -> BoxFuture<'_, Result<Vec<Value>, Error>>;
+/// A list in the export of an account that extensions fill.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ExportField {
+    Grants,
+    Credentials,
+    Directories,
+}
+
+/// Lists things of a user for the export of the account.
+pub type ExportedList = fn(&Call, UserId) -> BoxFuture<'_, Result<Vec<Value>, Error>>;
 
 /// Creates a setup link for the organization of a request, and returns its URL.
 pub type SetupLinkSource = fn(&TenantRef, Context) -> BoxFuture<'_, Result<Secret, Error>>;
@@ -71,8 +78,7 @@ impl Capability {
             tag: None,
             path_examples: Vec::new(),
             account_pages: Vec::new(),
-            grant_export: None,
-            credential_export: None,
+            export: None,
             setup_links: None,
             sections: Vec::new(),
         }
@@ -101,14 +107,9 @@ impl Capability {
         self
     }
 
-    /// Adds grants to the export of an account.
-    pub fn with_grant_export(self, export: ExportedList) -> Self {
-        Self { grant_export: Some(export), ..self }
-    }
-
-    /// Adds credentials to the export of an account.
-    pub fn with_credential_export(self, export: ExportedList) -> Self {
-        Self { credential_export: Some(export), ..self }
+    /// Adds entries to a list in the export of an account.
+    pub fn with_export(self, field: ExportField, list: ExportedList) -> Self {
+        Self { export: Some((field, list)), ..self }
     }
 
     /// Lets the hosted settings of an organization create setup links.

@@ -1,5 +1,6 @@
 //! Use cases of groups, SCIM and setup links.
 
+pub mod export;
 pub mod groups;
 pub mod scim;
 pub mod setup_links;

@@ -5,7 +5,7 @@ mod pages;
 mod types;
 mod verification;
 
-use janua_http::capability::Capability;
+use janua_http::capability::{Capability, ExportField};
 use janua_http::openapi::Tag;
 
 pub use self::verification::BUCKET;
@@ -23,6 +23,6 @@ pub fn capabilities() -> [Capability; 2] {
     let api = Capability::new(endpoints)
         .with_tag(TAG)
         .with_path_example("accessKeyId", "ak_01jhmz5ajs9p9tbgc0n4d5x9xq")
-        .with_credential_export(management::export);
+        .with_export(ExportField::Credentials, management::export);
     [api, pages::capability()]
 }

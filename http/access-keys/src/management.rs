@@ -4,6 +4,7 @@ use futures::future::BoxFuture;
 use janua_access_keys_actors::AccessKeys;
 use janua_access_keys_state::{Authority, Owner, READ, Revoke, WRITE};
 use janua_actors::error::RequestError;
+use janua_base::ids::UserId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
@@ -135,10 +136,10 @@ async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
     Ok(Done("Access key revoked successfully"))
 }
 
-/// Lists the keys of the current user for the export of the account.
-pub(crate) fn export(call: &Call) -> BoxFuture<'_, Result<Vec<Value>, Error>> {
+/// Lists the keys of a user for the export of the account.
+pub(crate) fn export(call: &Call, user: UserId) -> BoxFuture<'_, Result<Vec<Value>, Error>> {
     Box::pin(async move {
-        let keys = AccessKeys::of(call.tenant()?).list(Owner::User(call.session()?.user())).await?;
+        let keys = AccessKeys::of(call.tenant()?).list(Owner::User(user)).await?;
         Ok(keys.into_iter().map(|key| json!(AccessKey::from(key))).collect())
     })
 }

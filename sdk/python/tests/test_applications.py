@@ -40,6 +40,7 @@ def test_the_diagnosis_names_the_application_that_refuses_a_user(janua: JanuaCli
     user = janua.users.create(email=new_address(), password=PASSWORD).id
     closed = janua.clients.create(name="Admin", sdk={"origin": f"https://{uuid4().hex}.example"}, access={"allow": {}})
     assert janua.users.check_login(user).blockers == []
+    assert janua.users.export(user).user.id == user
     blockers = janua.users.check_login(user, client_id=closed.id).blockers
     assert [blocker.code for blocker in blockers] == ["access_denied"]
     assert [one.blockers for one in janua.users.applications(user) if one.id == closed.id] == [blockers]

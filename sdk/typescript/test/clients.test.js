@@ -44,6 +44,7 @@ test('the diagnosis names the application that refuses a user', async () => {
   const { clientId } = await createApplication(tenant, 'https://admin.example.com', { access: { allow: {} } });
   const codesOf = ({ blockers }) => blockers.map(({ code }) => code);
   assert.deepEqual(codesOf(await server.users.checkLogin(id)), []);
+  assert.equal((await server.users.export(id)).user.id, id);
   assert.deepEqual(codesOf(await server.users.checkLogin(id, { clientId })), ['access_denied']);
   assert.deepEqual((await server.users.applications(id)).applications.map(codesOf), [[], ['access_denied']]);
 });

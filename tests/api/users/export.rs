@@ -21,6 +21,13 @@ async fn a_user_exports_all_personal_data() {
         export.data(),
         &[
             "user",
+            "formerLoginNames",
+            "acceptedTerms",
+            "groups",
+            "organizations",
+            "suspendedIn",
+            "invitations",
+            "directories",
             "sessions",
             "devices",
             "identities",

@@ -100,3 +100,62 @@ async fn support_sends_mails_within_the_limits_and_sees_no_link() {
     product.must(&format!("POST {path}/suspend"), json!({})).await;
     mail("magic_link").await.expect_error(400, "validation_error");
 }
+
+/// Sends the resource of Bob from the directory of Acme.
+async fn provision_bob(product: &Product, is_active: bool) {
+    let request = http::Request::put(format!("/scim/v2/Users/{}", product.bob.id))
+        .header("x-api-key", &product.server.secret)
+        .header("x-organization-id", &product.acme);
+    let resource = json!({ "userName": "bob@example.com", "title": "Buyer", "active": is_active });
+    let response = product.server.send(request, &resource).await;
+    assert_eq!(response.status, 200, "{response:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_login_check_names_the_directory_that_has_deactivated_a_guest_or_an_employee() {
+    let product = Product::new().await;
+    let check = format!("/users/{}/login-check", product.bob.id);
+    for (code, object) in [("membership_suspended", "membership"), ("account_suspended", "user")] {
+        if object == "user" {
+            product
+                .must("POST ~/domains", json!({ "domain": "example.com", "verified": true }))
+                .await;
+        }
+        provision_bob(&product, false).await;
+        let blocker = json!({
+            "code": code, "organizationId": product.acme, "directory": "scim",
+            "message": format!("The SCIM directory of Acme has deactivated the {object}"),
+        });
+        assert_eq!(product.get(&check).await["blockers"], json!([blocker]));
+        provision_bob(&product, true).await;
+        assert_eq!(product.get(&check).await["blockers"], json!([]));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn support_exports_the_same_data_as_the_user() {
+    let product = Product::new().await;
+    let bob = &product.bob;
+    provision_bob(&product, true).await;
+    let group = product.must("POST /groups", json!({ "name": "Beta" })).await;
+    product
+        .must(&format!("PUT /groups/{}/members/{}", text(&group["id"]), bob.id), json!({}))
+        .await;
+
+    let mut own = data(product.server.get("/users/me/export", &bob.token).await);
+    let membership = &own["organizations"][0];
+    assert_eq!((&membership["name"], &membership["roles"]), (&json!("Acme"), &json!(["member"])));
+    assert_eq!(own["directories"][0]["attributes"]["title"], "Buyer");
+    assert_eq!(own["groups"], json!(["Beta"]));
+    assert!(!own.to_string().contains("alice@"));
+
+    let key = product.key_with(&["users:support"]).await;
+    let line = format!("GET /users/{}/export", bob.id);
+    let mut by_support = data(product.send(&key, &line, Value::Null).await);
+    // Only the user's own request has a current session.
+    assert_eq!(by_support["sessions"].take()[0]["id"], own["sessions"].take()[0]["id"]);
+    assert_eq!(by_support, own);
+    assert_eq!(product.send(&product.alice.token, &line, Value::Null).await.status, 403);
+    let unknown = "GET /users/usr_01jhmz5ajs9p9tbgc0n4d5x9xq/export";
+    product.call(unknown, Value::Null).await.expect_error(404, "resource_not_found");
+}

@@ -65,6 +65,12 @@ test('an administrator impersonates a user', async () => {
   assert.match(await act('Impersonate', { Reason: 'Ticket 4711' }), /within 60 seconds/);
 });
 
+test('support exports the data of a user', async () => {
+  await open(`users/${user.id}`);
+  const exported = JSON.parse(await download('Export data'));
+  assert.deepEqual([exported.user.id, exported.eventsComplete], [user.id, true]);
+});
+
 test('group', async () => {
   const provider = { clientId: 'janua', issuer: 'https://login.example' };
   await api('PATCH /tenant', { settings: { oauth: { corp: provider } } });

@@ -302,3 +302,29 @@ test('give a role to a team, see why a user has it, and limit scopes to it', asy
   const { scopes } = await api(`GET /resource-servers/${server.id}`);
   assert.deepEqual(scopes.map(({ groupIds }) => groupIds), [undefined, [role.id]]);
 });
+
+test('"Reactivate" warns about the directory that has deactivated the user', async () => {
+  const { id, api } = await start('leavers');
+  const { key } = await api('POST /api-keys', { name: 'Directory', type: 'secret', scopes: ['scim:write'] });
+  const created = await fetch(`${node.url}/scim/v2/Users`, {
+    method: 'POST',
+    headers: { 'X-API-Key': key, 'Content-Type': 'application/json' },
+    body: JSON.stringify({ userName: 'ada@example.com', active: false }),
+  });
+  const user = await created.json();
+  await visitor.open(`${id}/users/${user.id}`);
+  await visitor.button('Reactivate').click();
+  await dialog.getByText('The SCIM directory of the tenant has deactivated the user. The person may have left').waitFor();
+  await confirm();
+  await visitor.see('Nothing keeps this user from signing in.');
+  assert.equal((await api(`GET /users/${user.id}`)).status, 'active');
+});
+
+test('the checklist notices an application that was connected elsewhere', async () => {
+  const { api, register } = await start('checklist');
+  await register('ada@example.com');
+  assert.equal((await api('GET /tenant/stats')).hasApplication, false);
+  await api('POST /clients', { name: 'Shop', sdk: { origin: 'https://shop.example.com' } });
+  await page.reload();
+  await page.locator('.checklist > .complete', { hasText: 'Connect your application' }).waitFor();
+});

@@ -3,45 +3,42 @@
 use std::ops::ControlFlow;
 
 use janua_actors::error::RequestError;
-use janua_actors::runtime::SessionCaller;
+use janua_base::ids::UserId;
 use janua_base::payer::Payer;
 use janua_state::features::personal_data::Export;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::{ACTOR, Event};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::identity::audit;
-use janua_state::identity::users::{ManagedUser, User};
+use janua_state::identity::users::User;
 use serde_json::Value;
 
 use super::Users;
-use crate::mfa::Mfa;
 use crate::sessions::Sessions;
 
 /// Maximum number of events in one response.
 pub const MAX_EVENTS: u32 = 1000;
 
 impl Users<'_> {
-    /// Exports all data about the caller, with at most `limit` events after a sequence number.
-    pub async fn export_own(
+    /// Exports all data about a user, with at most `limit` events after a sequence number.
+    ///
+    /// # Errors
+    /// `NotFound` for an unknown user.
+    pub async fn export_personal_data(
         self,
-        caller: &SessionCaller,
+        id: UserId,
         after: u64,
         limit: u32,
     ) -> Result<Export, RequestError> {
-        let (tenant, id) = (self.tenant.clone(), caller.user());
+        let (tenant, now) = (self.tenant.clone(), self.tenant.node().clock.now());
         let sessions = Sessions::of(self.tenant).list(id, &PageRequest::all()).await?.items;
-        let factors = Mfa::of(self.tenant).factors(caller).await?;
         let records = self.tenant.read().await?;
-        let view = self.tenant.view(&records);
-        let user = view.get::<User>(id)?.ok_or(Rejection::SessionRevoked)?;
-        let devices = user.devices.clone();
-        let user = ManagedUser::new(&view, user, self.tenant.node().clock.now())?;
-        let (passkeys, identities) = (view.list(id)?, view.list(id)?);
-        let (events, next) = self
-            .tenant
+        let user = self.tenant.view(&records).get::<User>(id)?.ok_or(Rejection::NotFound)?;
+        self.tenant
             .scan(Payer::of_user(self.tenant.number(), id), move || {
+                let view = tenant.view(&records);
                 let (mut found, mut next) = (Vec::new(), None);
-                tenant.view(&records).events_of(id, after, |event| {
+                view.events_of(id, after, |event| {
                     if found.len() == limit as usize {
                         next = found.last().map(|last: &Event| last.sequence);
                         return ControlFlow::Break(());
@@ -49,10 +46,10 @@ impl Users<'_> {
                     found.push(event);
                     ControlFlow::Continue(())
                 })?;
-                Ok((found.into_iter().map(as_its_user_sees).collect(), next))
+                let events = found.into_iter().map(as_its_user_sees).collect();
+                Ok(Export { sessions, events, next, ..Export::of(&view, user, now)? })
             })
-            .await?;
-        Ok(Export { user, devices, factors, passkeys, identities, sessions, events, next })
+            .await
     }
 }
 

@@ -15,6 +15,7 @@ use janua_state::identity::applications::ApplicationBlocker;
 use janua_state::identity::email_verification::MailRequested;
 use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::sessions::LOGIN_FAILED;
+use janua_state::identity::single_sign_on::Connection;
 use janua_state::identity::users::{Passkey, Status, User};
 
 use super::Users;
@@ -37,6 +38,8 @@ pub struct LoginMethods {
 pub struct LoginFailures {
     /// The event of the last one.
     pub last: Option<Event>,
+    /// The connection of the user with the latest failure, which may be that of another person.
+    pub connection: Option<Connection>,
     /// End of the lock after too many wrong codes.
     pub codes_locked_until: Option<Timestamp>,
 }
@@ -83,7 +86,10 @@ impl Users<'_> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let types = vec![LOGIN_FAILED];
+        let account = view.get::<User>(user)?.ok_or(Rejection::NotFound)?;
+        let connections = view.connections_of_user(&account)?.into_iter();
         Ok(LoginFailures {
+            connection: connections.max_by_key(|one| one.last_failure().map(|last| last.at)),
             last: view.last_event(&EventFilter {
                 user: Some(user),
                 types,

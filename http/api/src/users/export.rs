@@ -1,6 +1,7 @@
-//! Export of all personal data that is stored about the current user.
+//! Export of all personal data that is stored about a user.
 
 use garde::Validate;
+use janua_base::ids::UserId;
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::request::query::Query;
@@ -26,8 +27,21 @@ pub struct ExportQuery {
 
 /// Handles `GET /users/me/export`.
 pub async fn export(call: Call, Query(query): Query<ExportQuery>) -> Result<Data<Exported>, Error> {
+    let user = call.session()?.user();
+    read(&call, user, query).await
+}
+
+/// Handles `GET /users/{userId}/export`.
+pub async fn export_user(
+    call: Call,
+    Query(query): Query<ExportQuery>,
+) -> Result<Data<Exported>, Error> {
+    let user = call.parameter("userId")?;
+    read(&call, user, query).await
+}
+
+async fn read(call: &Call, user: UserId, query: ExportQuery) -> Result<Data<Exported>, Error> {
     let (after, limit) = (query.after.unwrap_or_default(), query.limit.unwrap_or(MAX_EVENTS));
-    let caller = call.session()?;
-    let export = Users::of(&caller.tenant).export_own(caller, after, limit).await?;
-    Ok(Data(Exported::of(&call, export).await?))
+    let export = Users::of(call.tenant()?).export_personal_data(user, after, limit).await?;
+    Ok(Data(Exported::of(call, export).await?))
 }

@@ -21,6 +21,7 @@ use janua_identity::users::{SupportMail, Users};
 use janua_state::features::accounts::{Credential, RemoveCredential};
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::single_sign_on::Connection;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -37,6 +38,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         ),
         get("/users/{userId}/login-check", READ, Limit::Api, check_login)
             .describes("List the rules that refuse a login of a user"),
+        get("/users/{userId}/export", SUPPORT, Limit::Api, super::export::export_user)
+            .describes("Export all data about a user"),
         get("/users/{userId}/mfa", READ, Limit::Api, second_factors)
             .describes("Get the second factors of a user"),
         get("/users/{userId}/passkeys", READ, Limit::Api, passkeys)
@@ -80,6 +83,7 @@ async fn overview(call: Call, _: Empty) -> Result<Data<UserOverview>, Error> {
         organizations: organizations.items.into_iter().map(Into::into).collect(),
         codes_locked_until: failures.codes_locked_until,
         last_failed_login: failures.last.map(FailedLogin::from),
+        last_connection_failure: failures.connection.as_ref().and_then(FailedConnectionLogin::of),
     }))
 }
 
@@ -224,6 +228,32 @@ pub struct UserOverview {
     codes_locked_until: Option<Timestamp>,
     /// The last failed login; `null` if the user's recent events contain none.
     last_failed_login: Option<FailedLogin>,
+    /// The last failed login of anybody through a connection of the user. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    last_connection_failure: Option<FailedConnectionLogin>,
+}
+
+/// A failed login through a connection. Most happen before the provider has identified a user.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct FailedConnectionLogin {
+    /// Id of the organization that has the connection.
+    #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    organization_id: String,
+    /// The cause, as readable text. It may contain text of an anonymous sender: escape it.
+    #[schema(example = "the provider rejects this client: invalid_client")]
+    message: String,
+    /// Time at which the login failed.
+    at: Timestamp,
+}
+
+impl FailedConnectionLogin {
+    fn of(connection: &Connection) -> Option<Self> {
+        let failure = connection.last_failure()?;
+        let organization_id = connection.organization.to_string();
+        Some(Self { organization_id, message: failure.message.clone(), at: failure.at })
+    }
 }
 
 /// A failed login.

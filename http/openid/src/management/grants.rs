@@ -112,10 +112,10 @@ async fn list_of_user(call: Call, Query(page): Query<PageQuery>) -> Result<Data<
     Ok(Data(Grants { grants, page }))
 }
 
-/// Lists all grants of the current user, for the export of the account.
-pub(super) fn export(call: &Call) -> BoxFuture<'_, Result<Vec<Value>, Error>> {
+/// Lists all grants of a user, for the export of the account.
+pub(super) fn export(call: &Call, user: UserId) -> BoxFuture<'_, Result<Vec<Value>, Error>> {
     Box::pin(async move {
-        let all = provider(call)?.grants_of_user(user_of(call)?, &PageRequest::all()).await?;
+        let all = provider(call)?.grants_of_user(user, &PageRequest::all()).await?;
         Ok(all.items.into_iter().map(|one| json!(Grant { user_id: None, ..one.into() })).collect())
     })
 }

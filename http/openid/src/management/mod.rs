@@ -16,7 +16,7 @@ mod saml_certificates;
 mod trusted_issuers;
 mod user_applications;
 
-use janua_http::capability::Capability;
+use janua_http::capability::{Capability, ExportField};
 use janua_http::endpoint::Access;
 use janua_http::openapi::Tag;
 use janua_state::frame::permission::Permission;
@@ -46,7 +46,7 @@ pub(crate) fn capability() -> Capability {
         .with_section::<resource_servers::ResourceServerSection>()
         .with_section::<trusted_issuers::TrustedIssuerSection>()
         .with_section::<clients::ClientSection>()
-        .with_grant_export(grants::export)
+        .with_export(ExportField::Grants, grants::export)
         .with_path_example("clientId", "cli_01jhmz5ajs9p9tbgc0n4d5x9xq")
         .with_path_example("resourceServerId", "res_01jhmz5ajs9p9tbgc0n4d5x9xq")
         .with_path_example("issuerId", "iss_01jhmz5ajs9p9tbgc0n4d5x9xq")

@@ -59,11 +59,13 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn export(call: Call, _: Empty) -> Result<Raw, Error> {
     let caller = call.session()?;
     let users = Users::of(&caller.tenant);
-    let mut export = Exported::of(&call, users.export_own(caller, 0, MAX_EVENTS).await?).await?;
+    let mut export =
+        Exported::of(&call, users.export_personal_data(caller.user(), 0, MAX_EVENTS).await?)
+            .await?;
     for _ in 1..MAX_PARTS {
         let Some(after) = export.next() else { break };
-        export
-            .append(Exported::of(&call, users.export_own(caller, after, MAX_EVENTS).await?).await?);
+        let next = users.export_personal_data(caller.user(), after, MAX_EVENTS).await?;
+        export.append(Exported::of(&call, next).await?);
     }
     let mut response = json(&export)?;
     let file = HeaderValue::from_static("attachment; filename=\"account.json\"");

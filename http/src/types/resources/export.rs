@@ -1,16 +1,22 @@
 //! Export of all personal data that is stored about a user.
 
+use std::collections::BTreeMap;
+
 use janua_base::ids::DeviceId;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::personal_data::Export;
+use janua_state::features::personal_data::{Export, MembershipData};
+use janua_state::frame::permission::Permissions;
+use janua_state::identity::device_tokens::DeviceToken;
 use janua_state::identity::linked_accounts::Identity;
-use janua_state::identity::users::Device;
+use janua_state::identity::organizations::Invitation;
+use janua_state::identity::users::{Device, LdapIdentity};
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::{ManagedUser, Passkey, SecondFactorStatus, Session};
 use crate::call::Call;
+use crate::capability::ExportField;
 use crate::error::Error;
 
 /// All data that is stored about a user. Secrets (password hashes, tokens, codes) are excluded,
@@ -21,6 +27,25 @@ pub struct Exported {
     /// The account with its profile and custom data.
     #[schema(value_type = ManagedUser)]
     user: ManagedUser,
+    /// Email addresses and usernames that the account has had before.
+    #[schema(example = json!(["alice@example.org"]))]
+    former_login_names: Vec<String>,
+    /// Last version of the terms that the user has accepted; `null` if there is none.
+    #[schema(example = "2025-01")]
+    accepted_terms: Option<String>,
+    /// Names of the tenant's groups of which the user is a direct member.
+    #[schema(example = json!(["Sales"]))]
+    groups: Vec<String>,
+    /// Memberships of the user, with their roles.
+    organizations: Vec<ExportedMembership>,
+    /// Names of the organizations that the user has left while suspended. The suspension applies after a return.
+    #[schema(example = json!(["Globex"]))]
+    suspended_in: Vec<String>,
+    /// Open invitations to the user's verified email address.
+    invitations: Vec<ExportedInvitation>,
+    /// Entries of the user in directories. With the `type` `scim`, `attributes` has everything that the directory has sent.
+    #[schema(value_type = Vec<Object>)]
+    directories: Vec<Value>,
     /// Active sessions of the user.
     sessions: Vec<Session>,
     /// Devices that the user has signed in from.
@@ -50,23 +75,33 @@ pub struct Exported {
 }
 
 impl Exported {
-    /// Converts the data about the current user, and adds that of the extensions.
+    /// Converts the data about a user, and adds that of the extensions.
     pub async fn of(call: &Call, export: Export) -> Result<Self, Error> {
-        let caller = call.session()?;
-        let mut grants = Vec::new();
-        for list in &call.app.grant_exports {
-            grants.extend(list(call).await?);
+        let (mut grants, mut credentials) = (Vec::new(), Vec::new());
+        let mut directories = Vec::from_iter(export.ldap.as_ref().map(ldap_entry));
+        for (field, list) in &call.app.exports {
+            let entries = list(call, export.user.profile.id).await?;
+            match field {
+                ExportField::Grants => grants.extend(entries),
+                ExportField::Credentials => credentials.extend(entries),
+                ExportField::Directories => directories.extend(entries),
+            }
         }
-        let mut credentials = Vec::new();
-        for list in &call.app.credential_exports {
-            credentials.extend(list(call).await?);
-        }
-        let sessions = export.sessions.into_iter();
-        let sessions = sessions.map(|session| Session::of(call, session, Some(caller.session())));
+        let current = call.session().ok().map(|caller| caller.session());
+        let sessions = export.sessions.into_iter().map(|one| Session::of(call, one, current));
+        let devices =
+            export.devices.iter().map(|one| ExportedDevice::of(one, &export.device_tokens));
         Ok(Self {
             user: ManagedUser(export.user),
+            former_login_names: export.former_names,
+            accepted_terms: export.accepted_terms,
+            groups: export.groups,
+            organizations: export.memberships.into_iter().map(Into::into).collect(),
+            suspended_in: export.retained_suspensions,
+            invitations: export.invitations.into_iter().map(Into::into).collect(),
+            directories,
             sessions: sessions.collect::<Result<_, _>>()?,
-            devices: export.devices.iter().map(ExportedDevice::from).collect(),
+            devices: devices.collect(),
             identities: export.identities.into_iter().map(ExportedIdentity::from).collect(),
             passkeys: export.passkeys.into_iter().map(Passkey::from).collect(),
             mfa: export.factors.into(),
@@ -99,6 +134,9 @@ pub struct ExportedDevice {
     id: DeviceId,
     /// Time of the last login on this device.
     last_seen_at: Timestamp,
+    /// Beginning of the device's user agent; `null` if none is stored.
+    #[schema(example = "Mozilla/5.0")]
+    user_agent: Option<String>,
 }
 
 /// An account at an identity provider that is a login method, with the profile data from the
@@ -145,8 +183,90 @@ impl From<Identity> for ExportedIdentity {
     }
 }
 
-impl From<&Device> for ExportedDevice {
-    fn from(device: &Device) -> Self {
-        Self { id: device.id, last_seen_at: device.last_seen }
+impl ExportedDevice {
+    fn of(device: &Device, tokens: &[DeviceToken]) -> Self {
+        let token = tokens.iter().find(|token| token.device == device.id);
+        let user_agent = token.and_then(|token| token.user_agent.clone());
+        Self { id: device.id, last_seen_at: device.last_seen, user_agent }
     }
+}
+
+/// A membership of a user.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ExportedMembership {
+    /// Id of the organization.
+    #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: String,
+    /// Name of the organization.
+    #[schema(example = "Acme")]
+    name: String,
+    /// Roles of the member, the main one first.
+    #[schema(example = json!(["member"]))]
+    roles: Vec<String>,
+    /// Display names of these roles, in the same order.
+    #[schema(example = json!(["member"]))]
+    role_names: Vec<String>,
+    /// Permissions that the member has without a role.
+    #[schema(example = json!(["audit:read"]))]
+    permissions: Vec<String>,
+    /// Permissions for single resources, by the id of the resource.
+    #[schema(example = json!({ "doc_42": ["documents:read"] }))]
+    resources: BTreeMap<String, Vec<String>>,
+    /// Names of the member's groups in the organization's directory or identity provider.
+    #[schema(example = json!(["Sales"]))]
+    groups: Vec<String>,
+    /// True if the organization's directory has deactivated the membership of a guest.
+    suspended: bool,
+    /// Time at which the user joined.
+    joined_at: Timestamp,
+}
+
+impl From<MembershipData> for ExportedMembership {
+    fn from(data: MembershipData) -> Self {
+        let MembershipData { organization_name, member, role_names, groups, resources } = data;
+        let names = |all: &Permissions| Vec::from_iter(all.iter().map(ToString::to_string));
+        let resources = resources.into_iter().map(|one| (one.resource, names(&one.permissions)));
+        Self {
+            id: member.organization.to_string(),
+            name: organization_name,
+            roles: member.roles().map(|role| role.name()).collect(),
+            role_names,
+            permissions: names(&member.permissions),
+            resources: resources.collect(),
+            groups,
+            suspended: member.is_suspended,
+            joined_at: member.joined,
+        }
+    }
+}
+
+/// An open invitation of a user.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ExportedInvitation {
+    /// Name of the inviting organization.
+    #[schema(example = "Acme")]
+    organization_name: String,
+    /// Role that the invitation gives.
+    #[schema(example = "member")]
+    role: String,
+    /// Message of the inviting person; `null` if there is none.
+    #[schema(example = "Welcome to the team")]
+    message: Option<String>,
+    /// Time at which the invitation was created.
+    created_at: Timestamp,
+}
+
+impl From<(String, Invitation)> for ExportedInvitation {
+    fn from((organization_name, invitation): (String, Invitation)) -> Self {
+        let Invitation { role, message, created, .. } = invitation;
+        Self { organization_name, role: role.name(), message, created_at: created }
+    }
+}
+
+/// The link of an account to its LDAP entry. The profile and the groups have the entry's attributes.
+fn ldap_entry(identity: &LdapIdentity) -> Value {
+    let entry: String = identity.entry.iter().map(|byte| format!("{byte:02x}")).collect();
+    json!({ "type": "ldap", "connectionId": identity.connection.to_string(), "entryId": entry })
 }

@@ -1,6 +1,7 @@
 //! Representation of a rule that refuses a login.
 
-use janua_state::features::login_check::Blocker;
+use janua_base::ids::OrganizationId;
+use janua_state::features::login_check::{Blocker, NamedOrganization};
 use janua_state::identity::applications::ApplicationBlocker;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -11,20 +12,38 @@ use crate::error::Code;
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LoginBlocker {
-    /// The error code of the login, or `client_disabled`.
+    /// The error code of the login, `client_disabled`, `connection_failing` or `membership_suspended`.
     #[schema(example = "account_suspended")]
     pub code: &'static str,
     /// Explanation of the rule, as readable text.
     #[schema(example = "The account is suspended")]
-    message: &'static str,
-    /// Id of the organization that has set the rule; `null` for any other rule.
+    message: String,
+    /// Id of the organization with the rule, the connection or the directory; otherwise `null`.
     #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
+    /// Id of the failing connection. Absent for any other code.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "conn_01jhmz5ajs9p9tbgc0n4d5x9xq", nullable = false)]
+    connection_id: Option<String>,
+    /// `scim` or `ldap`, if a directory has deactivated the user. Otherwise absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "scim", nullable = false)]
+    directory: Option<&'static str>,
 }
 
-impl From<Blocker> for LoginBlocker {
-    fn from(blocker: Blocker) -> Self {
-        let code = Code::from(&blocker.rejection);
+impl LoginBlocker {
+    fn new(code: &'static str, message: &str, organization: Option<OrganizationId>) -> Self {
+        let organization_id = organization.map(|id| id.to_string());
+        Self {
+            code,
+            message: message.into(),
+            organization_id,
+            connection_id: None,
+            directory: None,
+        }
+    }
+
+    fn of_rule(code: Code, organization: Option<OrganizationId>) -> Self {
         let message = match code {
             Code::AccountLocked => "The account is locked after too many failed attempts",
             Code::AccountSuspended => "The account is suspended",
@@ -37,10 +56,38 @@ impl From<Blocker> for LoginBlocker {
             Code::SsoRequired => "The user's organization accepts only single sign-on",
             _ => code.message(),
         };
-        Self {
-            code: code.as_str(),
-            message,
-            organization_id: blocker.organization.map(|id| id.to_string()),
+        Self::new(code.as_str(), message, organization)
+    }
+}
+
+impl From<Blocker> for LoginBlocker {
+    fn from(blocker: Blocker) -> Self {
+        let suspended = Code::AccountSuspended.as_str();
+        match blocker {
+            Blocker::Rule(rejection, id) => Self::of_rule(Code::from(&rejection), id),
+            Blocker::ScimDeactivation(organization) => {
+                let name = organization.as_ref().map_or("the tenant", |one| one.name.as_str());
+                let message = format!("The SCIM directory of {name} has deactivated the user");
+                let id = organization.map(|one| one.id);
+                Self { directory: Some("scim"), ..Self::new(suspended, &message, id) }
+            }
+            Blocker::LdapDeactivation => {
+                let message = "The LDAP directory has deactivated the user";
+                Self { directory: Some("ldap"), ..Self::new(suspended, message, None) }
+            }
+            Blocker::GuestDeactivation(NamedOrganization { id, name }) => {
+                let message =
+                    format!("The SCIM directory of {name} has deactivated the membership");
+                Self {
+                    directory: Some("scim"),
+                    ..Self::new("membership_suspended", &message, Some(id))
+                }
+            }
+            Blocker::FailingConnection(NamedOrganization { id, name }, connection, fault) => {
+                let message = format!("The single sign-on of {name} is failing: {}", fault.message);
+                let connection_id = Some(connection.to_string());
+                Self { connection_id, ..Self::new("connection_failing", &message, Some(id)) }
+            }
         }
     }
 }
@@ -63,6 +110,6 @@ impl From<ApplicationBlocker> for LoginBlocker {
                 "The application requires a factor that the user has not set up",
             ),
         };
-        Self { code, message, organization_id: None }
+        Self::new(code, message, None)
     }
 }

@@ -195,6 +195,16 @@ export class Users extends Resource {
   }
 
   /**
+   * Returns everything that the server stores about the user.
+   *
+   * `GET /users/{userId}/export` needs the permission `users:support`.
+   * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
+   */
+  export(userId: string, query: Query<'GET /users/{userId}/export'> = {}, options?: CallOptions) {
+    return this.request('GET /users/{userId}/export', { path: { userId }, query }, options);
+  }
+
+  /**
    * Lists the applications, each with the rules by which it refuses the user.
    *
    * `GET /users/{userId}/applications` needs the permission `users:read`.

@@ -8,26 +8,43 @@ use janua_base::timestamp::Timestamp;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::view::View;
 use crate::identity::applications::ApplicationBlocker;
+use crate::identity::groups::Scope;
 use crate::identity::hooks::application_rules;
 use crate::identity::login_policy::{LoginMethod, LoginPolicy};
+use crate::identity::organizations::Organization;
 use crate::identity::organizations::access::Authentication;
 use crate::identity::sessions;
 use crate::identity::sessions::{LoginKind, Method};
-use crate::identity::users::{Passkey, User};
+use crate::identity::single_sign_on::{Connection, Failure};
+use crate::identity::users::{Passkey, SuspendedBy, User};
 
-/// A rule that refuses a login of a user.
+/// A cause that keeps a user from signing in.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Blocker {
-    pub rejection: Rejection,
-    /// The organization that has set the rule.
-    pub organization: Option<OrganizationId>,
+pub enum Blocker {
+    /// A rule, with the organization that has set it.
+    Rule(Rejection, Option<OrganizationId>),
+    /// The SCIM directory of an organization, or else of the tenant, has deactivated the account.
+    ScimDeactivation(Option<NamedOrganization>),
+    /// The account's entry in its LDAP directory is disabled, expired or missing.
+    LdapDeactivation,
+    /// The SCIM directory of an organization has deactivated the membership of a guest.
+    GuestDeactivation(NamedOrganization),
+    /// A connection of the user is failing.
+    FailingConnection(NamedOrganization, ConnectionId, Failure),
+}
+
+/// The organization of a blocker.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NamedOrganization {
+    pub id: OrganizationId,
+    pub name: String,
 }
 
 /// A first factor, with its connection if it is a single sign-on.
 type FirstFactor = (Method, Option<(OrganizationId, ConnectionId)>);
 
 impl View<'_> {
-    /// Lists the rules that refuse a login of the user. An open step is no blocker, and no hook is called.
+    /// Lists the causes that keep the user from signing in. An open step is no blocker, and no hook is called.
     pub fn login_blockers(&self, id: UserId, now: Timestamp) -> Result<Vec<Blocker>, ApplyError> {
         let (user, policy) =
             (self.get::<User>(id)?.ok_or(Rejection::NotFound)?, self.login_policy()?);
@@ -53,11 +70,61 @@ impl View<'_> {
                 }
             }
         }
-        let blocker = |rejection| Blocker {
-            organization: manager.filter(|_| rejection == Rejection::SsoRequired),
-            rejection,
-        };
-        Ok(rejections.into_iter().map(blocker).collect())
+        let mut blockers = self.deactivations(&user)?;
+        if !blockers.is_empty() {
+            rejections.retain(|rejection| *rejection != Rejection::AccountSuspended);
+        }
+        for rejection in rejections {
+            let organization = manager.filter(|_| rejection == Rejection::SsoRequired);
+            blockers.push(Blocker::Rule(rejection, organization));
+        }
+        for (_, member) in self.rules_of(id)?.iter().filter(|(_, member)| member.is_suspended) {
+            let organization = self.named_organization(member.organization)?;
+            blockers.extend(organization.map(Blocker::GuestDeactivation));
+        }
+        for connection in self.connections_of_user(&user)? {
+            if let Some(fault) = connection.fault
+                && let Some(organization) = self.named_organization(connection.organization)?
+            {
+                blockers.push(Blocker::FailingConnection(organization, connection.id, fault));
+            }
+        }
+        Ok(blockers)
+    }
+
+    /// The enabled connections of a user: those of the organization that manages the account, and the linked ones.
+    pub fn connections_of_user(&self, user: &User) -> Result<Vec<Connection>, StorageError> {
+        let manager = self.organization_by_address(user.profile.email())?;
+        let mut found = manager.map_or(Ok(Vec::new()), |id| self.enabled_connections(id))?;
+        for identity in self.identities_of(user.profile.id)? {
+            let Some(id) = identity.account.connection() else { continue };
+            let linked = self.connection(id)?;
+            found.extend(linked.filter(|one| one.is_enabled && Some(one.organization) != manager));
+        }
+        Ok(found)
+    }
+
+    /// The suspensions of an account by directories.
+    fn deactivations(&self, user: &User) -> Result<Vec<Blocker>, StorageError> {
+        let mut found = Vec::new();
+        for author in &user.suspended_by {
+            found.extend(match *author {
+                SuspendedBy::Directory(Scope::Organization(id)) => {
+                    self.named_organization(id)?.map(|named| Blocker::ScimDeactivation(Some(named)))
+                }
+                SuspendedBy::Directory(Scope::Tenant) => Some(Blocker::ScimDeactivation(None)),
+                SuspendedBy::Ldap => Some(Blocker::LdapDeactivation),
+                SuspendedBy::Server | SuspendedBy::Import => None,
+            });
+        }
+        Ok(found)
+    }
+
+    fn named_organization(
+        &self,
+        id: OrganizationId,
+    ) -> Result<Option<NamedOrganization>, StorageError> {
+        Ok(self.get::<Organization>(id)?.map(|found| NamedOrganization { id, name: found.name }))
     }
 
     /// Lists the rules by which the client with this id or `clientId` refuses the user.

@@ -37,6 +37,7 @@ export function SingleSignOn({ organization: { id: orgId }, tenant, params }) {
   const aboutDomains = t('The organization manages the accounts in its verified domains.');
   const description = t('A setup link lets the IT administrator of the organization connect its identity provider.');
   return html`
+    ${connections.data?.connections.flatMap(({ warnings }) => warnings.filter(isFault)).map(faultNotice)}
     <${Card} title=${t('Connections')} description=${description} actions=${actions}>
       ${table({
         query: connections,
@@ -55,6 +56,7 @@ export function SingleSignOn({ organization: { id: orgId }, tenant, params }) {
             label: t('Status'),
             cell: ({ enabled, warnings }) => {
               if (!enabled) return status('neutral', t('Disabled'));
+              if (warnings.some(isFault)) return status('bad', t('Failing'));
               return warnings.length > 0 ? status('warn', t('Warning'), 'alert') : status('good', t('Enabled'));
             },
           },
@@ -92,6 +94,26 @@ export function SingleSignOn({ organization: { id: orgId }, tenant, params }) {
     <//>`;
 }
 
+/** @param {Api.ConnectionWarning} warning */
+const isFault = ({ code }) => code === 'connection_failing';
+
+/** @param {Api.ConnectionWarning} warning */
+function faultNotice({ message }) {
+  return html`
+    <${Notice} tone="bad">
+      <p>${message}</p>
+      <p class="hint">${t('Send a new setup link to the IT administrator. The next successful login ends this warning.')}</p>
+    <//>`;
+}
+
+/**
+ * The message of a failed login. A stranger may have chosen the received value, so it is shortened and quoted.
+ * @param {string} message
+ */
+export function failureText(message) {
+  return message.replace(/, received (.*)/s, (_, value) => `, received "${value.replaceAll('"', "'").slice(0, 120)}"`);
+}
+
 /** @param {{ orgId: string, role: string }} props */
 function RoleName({ orgId, role }) {
   const isCustom = roleName(role) === role;
@@ -110,7 +132,7 @@ function connectionDetails(connection) {
         html`
           <${Notice} tone="bad">
             <p>${t('Last error')}: <code>${lastFailure.reason}</code> · ${time(lastFailure.at)}</p>
-            <p>${lastFailure.message}</p>
+            <p>${failureText(lastFailure.message)}</p>
           <//>`
       }
       <${Id} value=${id} />

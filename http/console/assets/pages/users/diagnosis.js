@@ -5,33 +5,63 @@ import { useState } from 'preact/hooks';
 import { actionButton, Card, Notice, Pending, time } from '../../components/index.js';
 import { fill, html, link, request, t, useQuery } from '../../lib/index.js';
 import { methodName } from '../audit/events.js';
+import { failureText } from '../organizations/single-sign-on.js';
 import { approveUser } from './list.js';
 
 /** @type {Record<string, string>} The page with the rule behind a code. */
 const RULES = { login_method_disabled: 'sign-in/methods' };
 
+/** @type {(page: string, label: string) => Markup} */
+const open = (page, label) => html`<a class="button plain small" href=${link(page)}>${label}</a>`;
+
+/** @param {string} organizationId */
+const openConnection = (organizationId) => open(`organizations/${organizationId}/single-sign-on`, t('View connection'));
+
 /**
- * @param {Output<'GET /users/{userId}/login-check'>['blockers']} blockers
+ * The link to the page with the cause of a blocker.
+ * @param {Api.LoginBlocker} blocker
+ */
+function openCause({ code, organizationId, connectionId, directory }) {
+  if (organizationId && connectionId) return openConnection(organizationId);
+  if (organizationId && directory) return open(`organizations/${organizationId}/directory`, t('View directory'));
+  const page = organizationId ? `organizations/${organizationId}/settings` : RULES[code];
+  return page && open(page, t('View rule'));
+}
+
+/**
+ * Adds a warning to "Reactivate" if a directory has deactivated the account.
+ * @type {(reactivate: Action, blockers: Api.LoginBlocker[]) => Action}
+ */
+function withWarning(reactivate, blockers) {
+  const causes = blockers.filter(({ code, directory }) => code === 'account_suspended' && directory);
+  if (causes.length === 0) return reactivate;
+  const warning = t(
+    'The person may have left, and the directory can deactivate them again. Ask its administrator first.',
+  );
+  return { ...reactivate, description: [...causes.map(({ message }) => `${message}.`), warning].join(' ') };
+}
+
+/**
+ * @param {Api.LoginBlocker[]} blockers
  * @param {import('./user.js').Account} account
  * @param {import('./user.js').UserActions} actions
  */
-export function diagnosis(blockers, { user, organizations, codesLockedUntil, lastFailedLogin }, actions) {
+export function diagnosis(blockers, account, actions) {
+  const { user, organizations, codesLockedUntil, lastFailedLogin, lastConnectionFailure } = account;
   /** @type {Record<string, Action>} */
   const remedies = {
     // A disabled LDAP connection has this code too.
-    ...(user.status === 'suspended' && { account_suspended: actions.reactivate }),
+    ...(user.status === 'suspended' && { account_suspended: withWarning(actions.reactivate, blockers) }),
     approval_required: approveUser(user),
     account_locked: actions.unlock,
     invalid_credentials: actions.sendMail,
     email_not_verified: actions.sendMail,
     ...(!user.email && !user.hasPassword && { login_method_disabled: actions.createPasswordLink }),
   };
-  const findings = blockers.map(({ code, message, organizationId }) => {
-    const page = organizationId ? `organizations/${organizationId}/settings` : RULES[code];
+  const findings = blockers.map((blocker) => {
+    const { code, message, organizationId } = blocker;
     const remedy = remedies[code];
-    const button = remedy
-      ? actionButton(remedy, 'plain small')
-      : page && html`<a class="button plain small" href=${link(page)}>${t('View rule')}</a>`;
+    const button = remedy ? actionButton(remedy, 'plain small') : openCause(blocker);
     const organization = organizations.find(({ id }) => id === organizationId)?.name;
     const until = code === 'account_locked' && (user.lockedUntil ?? codesLockedUntil);
     return html`
@@ -56,7 +86,17 @@ export function diagnosis(blockers, { user, organizations, codesLockedUntil, las
       ${findings}
       ${user.status === 'active' && html`<${Refusals} user=${user} canSignIn=${findings.length === 0} actions=${actions} />`}
       ${failure && html`<${Notice} tone="neutral">${failure}<//>`}
+      ${lastConnectionFailure && !blockers.some(({ connectionId }) => connectionId) && connectionNotice(lastConnectionFailure)}
     </div>`;
+}
+
+/** @param {Api.FailedConnectionLogin} failure */
+function connectionNotice({ organizationId, message, at }) {
+  return html`
+    <${Notice} tone="neutral" action=${openConnection(organizationId)}>
+      <p>${fill(t('Last failed single sign-on in the organization: {time}.'), { time: time(at) })}</p>
+      <p class="hint">${failureText(message)}</p>
+    <//>`;
 }
 
 /**

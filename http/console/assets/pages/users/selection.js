@@ -74,7 +74,7 @@ export function selectionActions(users) {
       operation: 'POST /users/{userId}/reactivate',
       role: 'support',
       label: t('Reactivate'),
-      description: t('The users can then sign in.'),
+      description: t('The users can then sign in, even those whom a directory has deactivated.'),
     }),
     button(
       users.filter(({ lockedUntil }) => lockedUntil),

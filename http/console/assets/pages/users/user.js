@@ -39,6 +39,7 @@ import { UserKeys } from '../access-keys.js';
 import { eventTable } from '../audit/events.js';
 import { roleName } from '../organizations/roles.js';
 import { diagnosis } from './diagnosis.js';
+import { exportUser } from './export.js';
 import { impersonate } from './impersonation.js';
 import { REQUIRED_ACTIONS, userStatus } from './list.js';
 
@@ -120,6 +121,7 @@ function Overview({ id, tenant }) {
       <//>
       <${LatestEvents} userId=${id} />
       ${user.status === 'active' && actionCard(t('Impersonation'), [impersonate(tenant, user)])}
+      ${actionCard(t('Personal data'), [exportUser(id)])}
       ${actionCard(t('Danger zone'), [user.status !== 'suspended' && actions.suspend, actions.reset, actions.remove])}
     <//>`;
 }

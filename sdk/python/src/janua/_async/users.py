@@ -155,6 +155,15 @@ class AsyncUsers(AsyncResource):
         path = f"/users/{segment(user_id)}/login-check"
         return await self._call(models.LoginCheck, "GET", path, query=encode(params.LoginCheckQuery, query))
 
+    async def export(self, user_id: str, **query: Unpack[params.ExportQuery]) -> models.Exported:
+        """Export all data about a user.
+
+        `GET /users/{userId}/export` needs the permission `users:support`.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found` or a common code.
+        """
+        path = f"/users/{segment(user_id)}/export"
+        return await self._call(models.Exported, "GET", path, query=encode(params.ExportQuery, query))
+
     def applications(
         self, user_id: str, **query: Unpack[params.ApplicationsQuery]
     ) -> AsyncList[models.UserApplications, models.UserApplication]:

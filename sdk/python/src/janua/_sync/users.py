@@ -151,6 +151,15 @@ class Users(Resource):
         path = f"/users/{segment(user_id)}/login-check"
         return self._call(models.LoginCheck, "GET", path, query=encode(params.LoginCheckQuery, query))
 
+    def export(self, user_id: str, **query: Unpack[params.ExportQuery]) -> models.Exported:
+        """Export all data about a user.
+
+        `GET /users/{userId}/export` needs the permission `users:support`.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found` or a common code.
+        """
+        path = f"/users/{segment(user_id)}/export"
+        return self._call(models.Exported, "GET", path, query=encode(params.ExportQuery, query))
+
     def applications(
         self, user_id: str, **query: Unpack[params.ApplicationsQuery]
     ) -> List[models.UserApplications, models.UserApplication]:

@@ -16,7 +16,7 @@ use crate::identity::users::{SuspendedBy, User};
 
 /// The suspension of a former member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RetainedSuspension(OrganizationId);
+pub struct RetainedSuspension(pub(crate) OrganizationId);
 
 impl Record for RetainedSuspension {
     const KIND: u16 = 150;

@@ -154,6 +154,15 @@ impl View<'_> {
         Ok(found)
     }
 
+    /// All grants of a member.
+    pub(crate) fn all_resource_grants(
+        &self,
+        member: &Member,
+    ) -> Result<Vec<ResourceGrant>, StorageError> {
+        let list = self.get::<ResourceList>((member.organization, member.user))?;
+        list.map_or(Ok(Vec::new()), |list| self.list((member.organization, list.number)))
+    }
+
     /// One page of the grants of a member, in the order of their resources.
     pub fn resource_grants(
         &self,

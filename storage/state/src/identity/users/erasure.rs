@@ -56,7 +56,7 @@ impl Job for Erasure {
 /// An email address or username that an account has given up. Invitations and failed logins are recorded only under it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FormerAddress {
-    email: String,
+    pub(crate) email: String,
     was_verified: bool,
     /// Sequence of the last event while the account had the address.
     held_until: u64,
