@@ -273,7 +273,7 @@ impl<'a> Directory<'a> {
 async fn the_organizations_of_one_creator_divide_a_budget_which_ends_no_deactivation() {
     let node = start("4/day").await;
     node.configure(json!({ "organizations": { "storageQuota": 30_000 } })).await;
-    let owner = node.register("alice").await.session;
+    let owner = node.register_verified("alice").await.session;
     let ids =
         [owner.creates_organization("Acme").await, owner.creates_organization("Globex").await];
     node.verifies_domain(&ids[0], "acme.example").await;
@@ -299,7 +299,7 @@ async fn the_organizations_of_one_creator_divide_a_budget_which_ends_no_deactiva
 async fn a_first_synchronization_meets_no_budget() {
     let node = start("20/day").await;
     node.configure(json!({ "organizations": { "storageQuota": (32 << 20) / 100 } })).await;
-    let owner = node.register("alice").await.session;
+    let owner = node.register_verified("alice").await.session;
     let id = owner.creates_organization("Acme").await;
     node.verifies_domain(&id, "acme.example").await;
     let directory = Directory::of(&node, &owner, &id).await;

@@ -36,7 +36,8 @@ async fn passwords_of_a_directory_cause_no_rejection_of_logins() {
 async fn silent_issuers_of_many_organizations_leave_calls_for_others() {
     let (dns, silent) = (DnsServer::start().await, SilentServer::start().await);
     let (node, issuer) = (prepare(&dns).start().await, Issuer::start().await);
-    let (hostile, honest) = (node.register("hostile").await, Customer::create(&node, "acme").await);
+    let (hostile, honest) =
+        (node.register_verified("hostile").await, Customer::create(&node, "acme").await);
     let mut organizations = Vec::new();
     for number in 0..10 {
         organizations.push(hostile.session.creates_organization(&format!("Silent {number}")).await);

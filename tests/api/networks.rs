@@ -99,7 +99,7 @@ async fn only_connections_and_clients_of_servers_reach_an_allowed_network() {
         "organizations": { "selfService": ["sso"] },
     }))
     .await;
-    let owner = node.register("alice").await.session;
+    let owner = node.register_verified("alice").await.session;
     let path = format!("/organizations/{}/connections", owner.creates_organization("Acme").await);
     let oidc = json!({ "type": "oidc", "issuer": issuer.base(), "clientId": "acme" });
     send(&node, Method::POST, &path, oidc.clone()).await.expect_ok(201);

@@ -208,6 +208,7 @@ async fn a_member_with_every_permission_manages_no_domain_connection_or_director
     let team = team_with_wildcard().await;
     let alice = &team.alice.session;
     let at = |path: &str| format!("/organizations/{}/{path}", team.organization);
+    team.node.set_verified(&team.alice, true).await;
     team.node.verifies_domain(&team.organization, "acme.example").await;
     let draft = json!({ "type": "oidc", "enabled": false });
     let connection = alice.post(&at("connections"), draft.clone()).await.expect_ok(201);

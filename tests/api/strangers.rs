@@ -49,7 +49,7 @@ async fn request_address(node: &Node, user: &User, email: &str) -> String {
 #[tokio::test]
 async fn a_removed_administrator_does_not_return_by_an_earlier_credential() {
     let node = Node::start().await;
-    let (alice, mallory) = (node.register("alice").await, node.register("mallory").await);
+    let (alice, mallory) = (node.register("alice").await, node.register_verified("mallory").await);
     let id = alice.session.creates_organization("Acme").await;
     node.adds_member(&id, &mallory, "owner").await;
     let double = node.register("double").await;

@@ -278,7 +278,7 @@ async fn an_owner_transfers_and_deletes_an_organization() {
 #[tokio::test]
 async fn an_owner_changes_roles_and_settings() {
     let node = Node::start().await;
-    let alice = node.register("alice").await;
+    let alice = node.register_verified("alice").await;
     let acme = alice.session.creates_organization("Acme").await;
 
     let mut visitor = sign_in(&node, &alice.email).await;

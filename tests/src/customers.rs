@@ -10,7 +10,7 @@ use crate::response::Response;
 use crate::saml;
 use crate::users::User;
 
-/// An organization with its owner.
+/// An organization with its owner, whose email address is verified.
 pub struct Customer {
     /// Id, `org_…`.
     pub id: String,
@@ -27,6 +27,7 @@ impl Customer {
     /// Creates the organization `NAME` with the domain `NAME.example`, which is not verified yet.
     pub async fn create(node: &Node, name: &str) -> Self {
         let owner = node.register(&format!("owner-of-{name}")).await;
+        node.set_verified(&owner, true).await;
         let created = owner.session.post("/organizations", json!({ "name": name })).await;
         let id = created.expect_ok(201).text_of("id");
         Self { id, domain: format!("{name}.example"), owner }

@@ -99,6 +99,12 @@ impl Node {
         user
     }
 
+    /// Sets the flag `emailVerified` of a user, as the backend.
+    pub async fn set_verified(&self, user: &User, is_verified: bool) {
+        let (path, body) = (format!("/users/{}", user.id), json!({ "emailVerified": is_verified }));
+        self.manage(Method::PATCH, &path, body).await.expect_ok(200);
+    }
+
     /// Returns the newest mails, newest first.
     pub async fn mails(&self) -> Vec<Mail> {
         self.api.mails_shown_to(&self.keys().operator).await

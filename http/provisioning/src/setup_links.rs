@@ -33,7 +33,7 @@ pub fn capability() -> Capability {
             .describes(
                 "Create a link by which a customer verifies a domain and connects an identity provider",
             )
-            .errors(&[Code::FeatureNotEnabled]),
+            .errors(&[Code::FeatureNotEnabled, Code::EmailNotVerified]),
         delete(PATH, WRITE, Limit::Revocation, revoke)
             .describes("Revoke all setup links of an organization"),
     ])

@@ -94,9 +94,9 @@ catalogue! {
         S::FORBIDDEN, "reauthentication_required",
         "This action requires a recent login; send the password, or sign in again")
         .form(None);
-    /// The tenant requires a verified address for a login.
+    /// A login, or the setup of single sign-on or SCIM, requires a verified address.
     EmailNotVerified(EmailNotVerified) = row(S::FORBIDDEN, "email_not_verified",
-        "The email address is not verified; open the link that was sent to it, then sign in again")
+        "The email address is not verified; open the link that was sent to it, then try again")
         .form(None);
     /// An administrator has suspended the account.
     AccountSuspended(AccountSuspended) = row(S::FORBIDDEN, "account_suspended",

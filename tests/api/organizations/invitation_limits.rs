@@ -19,7 +19,7 @@ fn expect_limit(response: Response, bucket: &str) {
 #[tokio::test]
 async fn invitations_count_for_the_organization_and_for_the_user() {
     let node = Node::with("limits.invitations", "3/hour").start().await;
-    let (alice, bob) = (node.register("alice").await.session, node.register("bob").await);
+    let (alice, bob) = (node.register_verified("alice").await.session, node.register("bob").await);
     let acme = alice.creates_organization("Acme").await;
     node.adds_member(&acme, &bob, "admin").await;
 

@@ -67,6 +67,7 @@ async fn the_first_single_sign_on_of_a_founder_spares_only_its_connection() {
     let acme = Company::start().await;
     let founder = &acme.customer.owner;
     let other = acme.customer.connect(&Issuer::start().await, json!({})).await.text_of("id");
+    acme.node.set_verified(founder, false).await;
     acme.sign_in(&acme.connection, "founder", &founder.email).await.expect_ok(200);
 
     replace(&acme.directory, &founder.id, "password", NEW_PASSWORD).await.expect_status(401);
@@ -78,6 +79,7 @@ async fn the_first_single_sign_on_of_a_founder_spares_only_its_connection() {
 async fn a_directory_that_resets_a_founder_spares_only_its_token() {
     let acme = Company::start().await;
     let second = issue_token(&acme.node, &acme.customer).await;
+    acme.node.set_verified(&acme.customer.owner, false).await;
     acme.directory.get("/Users").await.expect_status(200);
     replace(&second, &acme.customer.owner.id, "password", NEW_PASSWORD).await.expect_status(200);
 

@@ -234,6 +234,7 @@ async fn found_company(node: &Node) -> (Customer, ScimClient) {
     let company = Customer::create(node, "acme").await;
     node.verifies_domain(&company.id, "example.com").await;
     let issued = company.send(Method::POST, "/scim/token", json!({})).await.expect_ok(201);
+    node.set_verified(&company.owner, false).await;
     (company, ScimClient { api: node.api.clone(), token: issued.text_of("token") })
 }
 

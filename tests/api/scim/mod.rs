@@ -44,6 +44,7 @@ impl Acme {
     /// Creates an organization that has only guests.
     async fn without_domain(node: &Node, owner: &str) -> Self {
         let owner = node.register(owner).await;
+        node.set_verified(&owner, true).await;
         let body = json!({ "name": format!("Acme of {}", owner.email) });
         let id = owner.session.post("/organizations", body).await.expect_ok(201).text_of("id");
         let path = format!("/organizations/{id}/scim/token");

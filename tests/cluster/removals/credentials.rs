@@ -26,6 +26,7 @@ pub struct Holder {
     /// The client with `sdk`, as its creation has returned it. It has the same rule.
     pub shop: Value,
     undo_link: Value,
+    is_verified: bool,
 }
 
 /// The request that uses a credential.
@@ -170,7 +171,7 @@ impl Holder {
         let sdk = json!({ "origin": format!("https://{name}.example") });
         let shop = json!({ "name": "Shop", "sdk": sdk, "access": { "allow": allow } });
         let shop = create("/clients", shop).await.data().clone();
-        Self { user, group, organization, connection, client, shop, undo_link }
+        Self { user, group, organization, connection, client, shop, undo_link, is_verified }
     }
 
     /// Issues the credentials. Those whose use ends others come last.
@@ -362,8 +363,10 @@ impl Holder {
         issue("invites", json!({ "email": invitee, "role": "member" })).await;
         let invitation =
             json!({ "token": node.mail_to(&invitee).await.token(), "password": PASSWORD });
+        node.set_verified(&self.user, true).await;
         let scim = issue("scim/token", json!({})).await.text_of("token");
         let link = issue("setup-links", json!({})).await.text_of("url");
+        node.set_verified(&self.user, self.is_verified).await;
         let link = link[link.find("/ui/").expect("a page")..].to_owned();
         let stranger = Box::new(Visitor::open(node, "/ui/sign-in").await);
         let key = json!({ "name": "Backend", "type": "secret", "scopes": ["users:read"] });

@@ -84,6 +84,9 @@ impl<'a> Connections<'a> {
         let created = self.tenant.propose_with(context, async {
             self.tenant.check_authority(context, |context| context.require_owner()).await?;
             Organizations::of(self.tenant).features(context).await?.require(Feature::Sso)?;
+            self.tenant
+                .check_authority(context, |context| context.require_verified_email())
+                .await?;
             let kind = update.kind.unwrap_or(ConnectionKind::Oidc);
             update.require_kind(kind)?;
             let mut before = Connection::new(id, organization, self.tenant.node().clock.now());
@@ -115,6 +118,11 @@ impl<'a> Connections<'a> {
                 || update.changes.issuer.as_ref().is_some_and(|issuer| issuer != before.issuer());
             if calls_provider || update.changes.is_enabled != Some(false) {
                 Organizations::of(self.tenant).features(context).await?.require(Feature::Sso)?;
+            }
+            if calls_provider {
+                self.tenant
+                    .check_authority(context, |context| context.require_verified_email())
+                    .await?;
             }
             update.require_kind(ConnectionKind::of(&before))?;
             let changes = self.check_update(context, &before, update).await?;

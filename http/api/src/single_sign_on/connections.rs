@@ -39,12 +39,12 @@ pub fn endpoints() -> Vec<Endpoint> {
         post(LIST, WRITE, Limit::Api, create).describes(
             "Connect an identity provider; register redirectUri (OIDC) or spMetadataUrl (SAML) there",
         )
-        .errors(&[Code::FeatureNotEnabled]),
+        .errors(&[Code::FeatureNotEnabled, Code::EmailNotVerified]),
         get(ONE, READ, Limit::Api, show)
             .describes("Get a connection"),
         patch(ONE, WRITE, Limit::Api, update)
             .describes("Change a connection; absent fields stay unchanged")
-            .errors(&[Code::FeatureNotEnabled]),
+            .errors(&[Code::FeatureNotEnabled, Code::EmailNotVerified]),
         delete(ONE, WRITE, Limit::Api, remove)
             .describes("Delete a connection; users can no longer sign in with it"),
     ]

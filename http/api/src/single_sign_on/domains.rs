@@ -25,7 +25,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(LIST, READ, Limit::Api, list).describes("List the domains of an organization"),
         post(LIST, WRITE, Limit::Api, create)
             .describes("Add a domain; create the TXT record of the response, then verify it")
-            .errors(&[Code::FeatureNotEnabled, Code::DomainTaken]),
+            .errors(&[Code::FeatureNotEnabled, Code::EmailNotVerified, Code::DomainTaken]),
         post("/organizations/{orgId}/domains/{domain}/verify", WRITE, Limit::Api, verify)
             .describes(
                 "Look up the TXT record of a domain, which proves that the organization owns it",

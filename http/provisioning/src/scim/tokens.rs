@@ -27,7 +27,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         post("/organizations/{orgId}/scim/token", access, Limit::Api, issue).describes(
             "Issue a SCIM token, which is returned only once; the present one remains valid for a day",
         )
-        .errors(&[Code::FeatureNotEnabled]),
+        .errors(&[Code::FeatureNotEnabled, Code::EmailNotVerified]),
         delete("/organizations/{orgId}/scim/token", access, Limit::Revocation, revoke)
             .describes("Revoke the SCIM tokens of an organization"),
     ]

@@ -138,6 +138,7 @@ impl Command for IssueToken {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<IssuedToken, ApplyError> {
         context.require_owner()?;
         context.require_feature(Feature::Scim)?;
+        context.require_verified_email()?;
         let organization = context.organization()?.id;
         let present = context.get::<CurrentScimToken>(organization)?;
         let mut replaced_until = None;

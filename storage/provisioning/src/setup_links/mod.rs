@@ -184,6 +184,7 @@ impl Command for CreateSetupLink {
         require_no_link(context)?;
         context.require_owner()?;
         context.require_feature(Features::WITH_DOMAINS)?;
+        context.require_verified_email()?;
         let organization = context.organization()?.id;
         for link in context.list::<SetupLink>(organization)? {
             if link.key.is_some() && !link.is_backed(&context.view(), context.now)? {

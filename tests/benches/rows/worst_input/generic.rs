@@ -26,6 +26,7 @@ impl Owner {
     /// Registers a user, who creates an organization.
     pub async fn new(node: &Node, name: &str) -> Self {
         let user = node.register(name).await;
+        node.set_verified(&user, true).await;
         let organization = user.session.creates_organization(name).await;
         let browser = node.signed_in(&user).await;
         let mut ids = BTreeMap::from([

@@ -186,7 +186,7 @@ async fn backend(table: &mut Table) {
 /// Measures a directory that replaces one large user, and so never reaches the quota.
 async fn directory(table: &mut Table) {
     let node = start().await;
-    let session = node.register("owner").await.session;
+    let session = node.register_verified("owner").await.session;
     let id = session.creates_organization("Acme").await;
     node.verifies_domain(&id, DOMAIN).await;
     let token =

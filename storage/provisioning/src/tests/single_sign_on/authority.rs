@@ -147,3 +147,13 @@ fn only_the_setup_link_of_a_member_needs_the_feature_at_each_use() {
         assert_eq!(results, [is_allowed; 3]);
     }
 }
+
+#[test]
+fn an_unverified_owner_changes_a_connection_but_not_its_issuer() {
+    let mut world = extended(World::with_connections);
+    world.register(1).expect("a session");
+    world.add(1, OWNER).expect("a member");
+    assert_eq!(world.act_in(acting(1), 1, new_issuer()).err(), Some(Rejection::EmailNotVerified));
+    let changes = ConnectionChanges { is_enabled: Some(false), ..Default::default() };
+    world.act_in(acting(1), 1, UpdateConnection { id: connection(1), changes }).expect("a change");
+}

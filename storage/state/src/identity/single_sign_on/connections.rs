@@ -227,6 +227,7 @@ impl Command for CreateConnection {
         if self.connection.trusts_mfa || alias.is_some() {
             context.require_server()?;
         }
+        context.require_verified_email()?;
         let organization = context.organization()?.id;
         if context.contains::<ConnectionOwner>(self.connection.id)? {
             return Err(Rejection::AlreadyExists.into());
@@ -266,6 +267,7 @@ impl Command for UpdateConnection {
         let has_other_issuer = connection.issuer() != before.issuer();
         // Anybody can write metadata with a known entity id. Its keys decide who can sign in.
         if has_other_issuer || connection.metadata() != before.metadata() {
+            context.require_verified_email()?;
             connection.author = organizations::authors::current(context)?;
         }
         if connection.called_url() != before.called_url() {

@@ -89,6 +89,7 @@ impl Command for AddDomain {
             context.require_server()?;
         }
         context.require_feature(Features::WITH_DOMAINS)?;
+        context.require_verified_email()?;
         let (organization, created) = (context.organization()?.id, context.now);
         let domain = match context.get::<Domain>((organization, &domain))? {
             Some(known) => known,

@@ -107,6 +107,16 @@ impl State {
         self.send(by, command).map(drop)
     }
 
+    /// Sends a command that needs a verified email address. The search thus also covers an unverified founder's setup.
+    fn set_up<C: Command>(&mut self, by: Authorization, command: C) -> Option<()> {
+        let (principal, command) =
+            (by.principal, EncodedCommand::new(&command).expect("a command"));
+        let send = |world: &mut World| world.outcome_of(TENANT, by, command);
+        self.world.while_verified(principal, send).result.ok()?;
+        self.has_changed = true;
+        Some(())
+    }
+
     pub fn create_organization(&mut self, party: Party, number: u8) -> Option<()> {
         let (by, organization) = (self.principal(party)?, new_organization(org(number), number));
         self.send(by, Create { organization, has_derived_slug: false, owner: None }).map(drop)
@@ -120,7 +130,8 @@ impl State {
             is_enabled: true,
             ..Connection::new(connection(1), org(1), START)
         };
-        self.act(party, "settings:write", CreateConnection { connection })?;
+        let by = inside(self.principal(party)?, "settings:write");
+        self.set_up(by, CreateConnection { connection })?;
         self.model.give(party, Kind::Connection, self.number);
         Some(())
     }
@@ -130,7 +141,8 @@ impl State {
         let (domain, txt_value) = (address.domain().to_owned(), String::new());
         let add =
             AddDomain { domain: domain.clone(), txt_value: String::new(), is_verified: false };
-        self.act(party, "settings:write", add)?;
+        let by = inside(self.principal(party)?, "settings:write");
+        self.set_up(by, add)?;
         self.act(party, "settings:write", VerifyDomain { domain, txt_value })?;
         self.model.domains.insert(address);
         Some(())
@@ -168,7 +180,7 @@ impl State {
             None => self.principal(party)?,
         };
         let token = token_of(Kind::ScimToken, self.number);
-        self.send(inside(by, "scim:write"), IssueToken { token, grace_ms: 0 })?;
+        self.set_up(inside(by, "scim:write"), IssueToken { token, grace_ms: 0 })?;
         self.model.end(|one| one.kind == Kind::ScimToken);
         self.model.give(party, Kind::ScimToken, self.number);
         Some(())
@@ -183,13 +195,15 @@ impl State {
             mail: None,
             limit: Default::default(),
         };
-        self.act(party, "settings:write", create)?;
+        let by = inside(self.principal(party)?, "settings:write");
+        self.set_up(by, create)?;
         self.model.give(party, Kind::SetupLink, self.number);
         Some(())
     }
 
     pub fn change_issuer(&mut self, party: Party) -> Option<()> {
-        self.act(party, "settings:write", new_issuer())
+        let by = inside(self.principal(party)?, "settings:write");
+        self.set_up(by, new_issuer())
     }
 
     pub fn invite_owner(&mut self, party: Party) -> Option<()> {

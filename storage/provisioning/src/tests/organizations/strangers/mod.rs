@@ -29,8 +29,10 @@ impl StrangersSteps for World {
         let limit = InvitationLimits::default();
         let connection = janua_base::ids::ConnectionId::new(1, 1);
         let link = CreateSetupLink { token: LINK, connection, ttl_ms: WEEK_MS, mail: None, limit };
-        self.act(acting(by), link).expect("a link");
-        self.act(acting(by), IssueToken { token: SCIM, grace_ms: 0 }).expect("a token");
+        self.while_verified(acting(by), |world| {
+            world.act(acting(by), link).expect("a link");
+            world.act(acting(by), IssueToken { token: SCIM, grace_ms: 0 }).expect("a token");
+        });
     }
 
     fn credentials(&self) -> [usize; 3] {
