@@ -34,14 +34,14 @@ async fn nobody_joins_a_full_organization() {
         let request = node.server(Method::PUT, &path).json(&json!({ "maxMembers": max }));
         answer(request).await.expect_ok(200);
     };
+    let of_bob = node.invites(&acme.id, &bob.email, "member").await;
+    let of_carol = node.invites(&acme.id, "carol@example.com", "member").await;
     limit(json!(1)).await;
 
     let add = node.server(Method::POST, &format!("{path}/members"));
     answer(add.json(&json!({ "userId": bob.id }))).await.expect_error(409, CODE);
 
     let accept = "/organizations/invites/accept";
-    let of_bob = node.invites(&acme.id, &bob.email, "member").await;
-    let of_carol = node.invites(&acme.id, "carol@example.com", "member").await;
     bob.session.post(accept, json!({ "token": of_bob })).await.expect_error(409, CODE);
     let register = json!({ "token": of_carol, "password": PASSWORD });
     node.api.post(accept, register.clone()).await.expect_error(409, CODE);

@@ -92,6 +92,8 @@ const BEYOND: &[(&str, &str)] = &[
     (".data.maxMembers", "a server sets it for an organization"),
     (".data.organizations[0].externalId", "as for one organization"),
     (".data.organizations[0].metadata", "as for one organization"),
+    (".data.seatsUsed", "the members that count for maxMembers"),
+    (".data.organizations[0].seatsUsed", "as for one organization"),
     (".data.organizations[0].maxMembers", "as for one organization"),
 ];
 

@@ -24,6 +24,9 @@ pub enum Field {
     Slug,
     OrganizationExternalId,
     Plan,
+    SubscriptionStatus,
+    Features,
+    OrganizationMetadata,
     Roles,
     Permissions,
     Amr,
@@ -52,9 +55,12 @@ const USER: Fields = &[
 
 const ORGANIZATION: Fields = &[
     ("externalId", Field::OrganizationExternalId),
+    ("features", Field::Features),
     ("id", Field::OrganizationId),
+    ("metadata", Field::OrganizationMetadata),
     ("plan", Field::Plan),
     ("slug", Field::Slug),
+    ("subscriptionStatus", Field::SubscriptionStatus),
 ];
 
 /// Finds a variable that has fields.
@@ -82,13 +88,17 @@ impl Field {
             | Self::ExternalId
             | Self::FormerId
             | Self::OrganizationExternalId => Shape::text(255),
-            Self::FirstName | Self::LastName | Self::Plan => Shape::text(400),
-            Self::AppMetadata | Self::Metadata => Shape::json(16 * 1024),
+            Self::FirstName | Self::LastName | Self::Plan | Self::SubscriptionStatus => {
+                Shape::text(400)
+            }
+            Self::AppMetadata | Self::Metadata | Self::OrganizationMetadata => {
+                Shape::json(16 * 1024)
+            }
             // Inherited groups may exceed this number. Such a list works until the evaluation has used its steps.
             Self::Groups | Self::DirectGroups => texts(200, 256),
             Self::Roles => texts(21, 32),
             Self::Permissions => texts(600, 81),
-            Self::Amr => texts(8, 8),
+            Self::Amr | Self::Features => texts(8, 8),
             Self::Scopes => texts(207, 128),
         }
     }

@@ -26,6 +26,9 @@ pub struct Branding {
     pub terms_url: String,
     /// URL of the privacy policy.
     pub privacy_url: String,
+    /// URL of the page at which an organization gets more seats. Its default is null, so that a cluster of data
+    /// version 1 accepts the settings that it has returned.
+    pub upgrade_url: Option<String>,
 }
 
 impl Branding {
@@ -49,6 +52,10 @@ impl Branding {
         check_image("settings.branding.faviconUrl", &self.favicon_url)?;
         check_link("settings.branding.termsUrl", &self.terms_url)?;
         check_link("settings.branding.privacyUrl", &self.privacy_url)?;
+        check_link(
+            "settings.branding.upgradeUrl",
+            self.upgrade_url.as_deref().unwrap_or_default(),
+        )?;
         if !self.primary_color.is_empty() && self.colour().is_none() {
             let rule = "must be a colour such as #2f5bd8";
             return Err(RequestError::field("settings.branding.primaryColor", rule));

@@ -22,7 +22,7 @@ const MAX_SCOPES_LENGTH: usize = 2048;
 const YEAR: u64 = 366 * 24 * 3600;
 
 /// Section, name, minimum and maximum of the numeric settings of the core.
-const BOUNDS: [(&str, &str, u64, u64); 10] = [
+const BOUNDS: [(&str, &str, u64, u64); 11] = [
     ("tokens", "accessTtl", 10, MAX_ACCESS_TTL),
     ("tokens", "sessionTtl", 10, YEAR),
     ("tokens", "idleTtl", 10, YEAR),
@@ -30,6 +30,7 @@ const BOUNDS: [(&str, &str, u64, u64); 10] = [
     ("passwords", "minLength", 8, 256),
     ("passwords", "minScore", 0, 4),
     ("organizations", "storageQuota", 0, MAX_QUOTA),
+    ("organizations", "maxMembers", 1, 1_000_000_000),
     ("lockout", "attempts", 0, 1000),
     ("lockout", "window", 1, YEAR),
     ("lockout", "duration", 1, YEAR),

@@ -45,6 +45,8 @@ pub const MAX_ACCESS_TTL: u64 = 24 * 3600;
 pub struct Organizations {
     /// Maximum size of the records of an organization without a quota of its own, in bytes.
     pub storage_quota: u64,
+    /// The first `maxMembers` of a new organization.
+    pub max_members: Option<u32>,
     /// The parties that may create an organization.
     pub creation: Creation,
     /// The features that members of every organization may set up.
@@ -55,6 +57,7 @@ impl Default for Organizations {
     fn default() -> Self {
         Self {
             storage_quota: DEFAULT_QUOTA,
+            max_members: None,
             creation: Creation::Anyone,
             self_service: vec![Feature::EventDelivery],
         }

@@ -72,6 +72,8 @@ fn unknown_keys_and_invalid_values_are_rejected() {
         json!({ "branding": { "faviconUrl": "data:image/png,x" } }),
         json!({ "branding": { "termsUrl": "javascript://a.example/%0aalert(1)" } }),
         json!({ "branding": { "privacyUrl": "/privacy" } }),
+        json!({ "branding": { "upgradeUrl": "javascript:alert(1)" } }),
+        json!({ "organizations": { "maxMembers": 0 } }),
         json!({ "applicationUrl": "app.example.com" }),
         json!({ "oauth": { "acme": { "clientId": "a", "issuer": "javascript://a.example" } } }),
         json!({ "branding": { "primaryColor": "red" } }),

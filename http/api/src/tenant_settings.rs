@@ -142,6 +142,7 @@ fn example(at: &str) -> Option<&'static str> {
         "branding.faviconUrl" => "https://example.com/favicon.png",
         "branding.termsUrl" => "https://example.com/terms",
         "branding.privacyUrl" => "https://example.com/privacy",
+        "branding.upgradeUrl" => "https://app.example.com/billing",
         "branding.primaryColor" => "#1a56db",
         "sms.webhookUrl" => "https://api.example.com/sms",
         _ => return None,
@@ -189,6 +190,7 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
         "branding.termsUrl",
         "URL of your terms of service, to which the hosted pages link; empty for none.",
     ),
+    ("branding.upgradeUrl", "URL at which an organization gets more seats; `null` for none."),
     (
         "defaultGroupIds",
         "Ids of up to 20 groups that a new account joins, unless an import or an organization \
@@ -319,6 +321,7 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
         "Callers who may create organizations: `anyone` (the default), or only your backend \
          (`servers`).",
     ),
+    ("organizations.maxMembers", "First `maxMembers` of a new organization; `null` for no limit."),
     ("organizations.selfService", "Features that members of every organization may set up."),
     (
         "organizations.storageQuota",
@@ -468,6 +471,9 @@ impl Shape {
                 self.object(at, &fields(&json!({ "allow": [], "deny": [] })))
             }
             Value::Null if at == "tokens.idleTtl" => Self { is_patch: true }.of(at, &json!(1800)),
+            Value::Null if at == "organizations.maxMembers" => {
+                Self { is_patch: true }.of(at, &json!(5))
+            }
             Value::Null => Self { is_patch: true }.of(at, &json!("")),
             Value::Object(fields) => self.object(at, fields),
             Value::Array(_) => {

@@ -31,7 +31,7 @@ async function blocksOf(guide) {
 }
 
 test('the code of the guides is that of the examples', async () => {
-  for (const guide of [...Object.keys(LOGINS), 'protect-an-api', 'organizations', 'webhooks', 'hooks', 'testing']) {
+  for (const guide of [...Object.keys(LOGINS), 'protect-an-api', 'organizations', 'seats-and-plans', 'webhooks', 'hooks', 'testing']) {
     const blocks = (await blocksOf(guide)).filter(({ language }) => !['sh', 'yaml'].includes(language));
     assert.ok(blocks.length > 0);
     for (const { code, file } of blocks) assert.ok((await readFile(file, 'utf8')).includes(code), `${guide}: ${code}`);
@@ -118,6 +118,28 @@ test('the steps of the guide about organizations work', async () => {
   await member.janua.organizations.switch(id);
   assert.deepEqual(await guide.projectActions(member.janua), { canRead: true, canDelete: true });
   assert.match(await guide.offerSingleSignOn(id), /\/ui\/setup/);
+});
+
+test('the steps of the guide about seats and plans work', async () => {
+  const [tenant, program] = [await createTenant(), process.env.JANUA_PROGRAM ?? '../../target/debug/janua'];
+  for (const { language, code } of await blocksOf('seats-and-plans')) {
+    const command = code.replace('janua tenant set default', `"$0" tenant set ${tenant.id}`);
+    if (language === 'sh') execFileSync('sh', ['-c', command, program]);
+  }
+  process.env.JANUA_SECRET_KEY = tenant.secretKey;
+  const guide = await import('../examples/plans.js');
+  const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
+  const { janua } = await signUp({ apiKey: tenant.publishableKey });
+  const { id } = await janua.organizations.create({ name: 'Acme' });
+  await server.organizations.members.add(id, { userId: (await server.users.create({ email: 'b@example.com' })).id });
+  assert.match(await guide.invite(janua, id, 'c@example.com'), /2 of 2 seats/);
+
+  await guide.applySubscription(id, 'enterprise', 'trialing');
+  assert.equal(await guide.invite(janua, id, 'c@example.com'), 'Invitation created.');
+  await janua.organizations.switch(id);
+  const [, payload] = (await janua.session.accessToken()).split('.');
+  const { subscription, features, limits } = JSON.parse(Buffer.from(payload, 'base64url'));
+  assert.deepEqual([subscription, features, limits], ['trialing', ['sso', 'scim'], { projects: 10000 }]);
 });
 
 test('the hooks of the guide deny a registration and move a user', async (context) => {

@@ -36,7 +36,7 @@ async fn a_user_owns_the_organization_that_they_create() {
         "settings": { "allowedDomains": ["example.com"], "ssoRequired": false },
     });
     let created = alice.session.post("/organizations", body).await.expect_ok(201);
-    let of_servers = ["externalId", "metadata", "features", "maxMembers"];
+    let of_servers = ["externalId", "metadata", "features", "maxMembers", "seatsUsed"];
     let of_reference = ["id", "name", "slug", "domain", "userRole", "createdAt"];
     has_exactly(created.data(), &[&of_reference[..], &of_servers].concat());
     assert_eq!(

@@ -26,6 +26,7 @@ settings~:
   organizations~:
     storageQuota~: {min: 10000000, max: 50000000}
     creation~: {oneOf: [anyone, servers]}
+    maxMembers~: {oneOf: [5, 50]}
     selfService~: {oneOf: [[], [webhooks, sso]]}
   impersonation~: {enabled~: BOOLEAN}
   hideExistingAccounts~: BOOLEAN
@@ -71,6 +72,7 @@ settings~:
     primaryColor~: "#2F5bd%"
     termsUrl: *url
     privacyUrl~: *url
+    upgradeUrl~: *url
   accessKeys~: {enabled~: BOOLEAN, maxTtl~: {min: 86400, max: 900000}}
   openidProvider~: {dynamicRegistration~: BOOLEAN, clientMetadataDocuments~: BOOLEAN, offlineTtl~: {min: 86400, max: 900000}}
   defaultGroups~groups: *groups

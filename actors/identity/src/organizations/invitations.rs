@@ -90,6 +90,7 @@ pub struct NewMember {
 #[derive(Debug, Clone)]
 pub struct AcceptedInvitation {
     pub organization: Organization,
+    pub seats_used: u32,
     /// The main role of the new member.
     pub role: RoleId,
     /// The account.
@@ -332,6 +333,7 @@ impl<'a> Invitations<'a> {
         let accept = AcceptInvitation { token: token.hash() };
         let accepted = self.tenant.propose(&context.by(caller), accept).await?;
         Ok(AcceptedInvitation {
+            seats_used: self.seats_used(accepted.organization.id).await?,
             organization: accepted.organization,
             role: accepted.member.role,
             profile: accepted.profile,
@@ -358,7 +360,20 @@ impl<'a> Invitations<'a> {
             }
             None => None,
         };
-        Ok(AcceptedInvitation { organization, role: member.role, profile, status, login })
+        let seats_used = self.seats_used(organization.id).await?;
+        Ok(AcceptedInvitation {
+            organization,
+            seats_used,
+            role: member.role,
+            profile,
+            status,
+            login,
+        })
+    }
+
+    async fn seats_used(self, id: OrganizationId) -> Result<u32, RequestError> {
+        let records = self.tenant.read().await?;
+        Ok(self.tenant.view(&records).seats_used(id, self.tenant.node().agreed_version())?)
     }
 
     async fn new_member(

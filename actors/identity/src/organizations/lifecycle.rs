@@ -30,9 +30,9 @@ impl Organizations<'_> {
         mut new: Changes,
         owner: Option<UserId>,
     ) -> Result<OrganizationInfo, RequestError> {
-        let creation = self.tenant.settings().await?.organizations.creation;
+        let settings = self.tenant.settings().await?;
         let is_server = context.authorization.principal.is_server();
-        if creation == Creation::Servers && !is_server {
+        if settings.organizations.creation == Creation::Servers && !is_server {
             return Err(Rejection::ServerRequired.into());
         }
         if !is_server {
@@ -53,7 +53,7 @@ impl Organizations<'_> {
             external_id: new.external_id.flatten(),
             metadata: new.metadata.unwrap_or_else(|| "{}".into()),
             features: new.features.unwrap_or_default(),
-            max_members: new.max_members.flatten(),
+            max_members: new.max_members.unwrap_or(settings.organizations.max_members),
             settings: new.settings.merge_into(Settings::default()),
             // The time of the entry replaces it.
             created: Timestamp::from_unix_ms(ms),
@@ -63,12 +63,18 @@ impl Organizations<'_> {
         self.with_member_count(organization).await
     }
 
+    /// True if a session may create an organization.
+    pub async fn allows_creation(self, caller: &SessionCaller) -> Result<bool, RequestError> {
+        let creation = self.tenant.settings().await?.organizations.creation;
+        Ok(creation == Creation::Anyone && !caller.active.session.is_impersonated())
+    }
+
     /// Reads an organization in which the caller may act.
     pub async fn get(self, id: OrganizationId) -> Result<OrganizationInfo, RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let organization = view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
-        Ok(OrganizationInfo::new(&view, organization, None)?)
+        Ok(OrganizationInfo::new(&view, self.tenant.node().agreed_version(), organization, None)?)
     }
 
     /// Changes the organization of the request.
@@ -113,7 +119,8 @@ impl Organizations<'_> {
         organization: Organization,
     ) -> Result<OrganizationInfo, RequestError> {
         let records = self.tenant.read().await?;
-        Ok(OrganizationInfo::new(&self.tenant.view(&records), organization, None)?)
+        let version = self.tenant.node().agreed_version();
+        Ok(OrganizationInfo::new(&self.tenant.view(&records), version, organization, None)?)
     }
 }
 

@@ -44,6 +44,8 @@ pub struct OrganizationInfo {
     pub organization: Organization,
     /// The number of its members.
     pub member_count: u32,
+    /// The number of members that count for `max_members`.
+    pub seats_used: u32,
     pub storage: StorageLevel,
     /// The membership of the caller; `None` for a server.
     pub membership: Option<MembershipInfo>,
@@ -63,12 +65,14 @@ pub struct MembershipInfo {
 impl OrganizationInfo {
     pub(crate) fn new(
         view: &View<'_>,
+        version: u16,
         organization: Organization,
         membership: Option<MembershipInfo>,
     ) -> Result<Self, StorageError> {
         let member_count = view.member_counts(organization.id)?.total;
+        let seats_used = view.seats_used(organization.id, version)?;
         let storage = view.storage_of(organization.id)?.unwrap_or_default();
-        Ok(Self { organization, member_count, storage, membership })
+        Ok(Self { organization, member_count, seats_used, storage, membership })
     }
 }
 

@@ -4,6 +4,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_expressions::{Field, FieldSet, Value, Variables};
+use janua_state::frame::feature_set::Feature;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::is_in_claims;
 use janua_state::identity::organizations::Organization;
@@ -92,6 +93,13 @@ impl ClaimInputs<'_> {
                 organization.map(|it| it.external_id.as_deref().into())
             }
             Field::Plan => organization.map(|it| it.plan.as_str().into()),
+            Field::SubscriptionStatus => {
+                organization.map(|it| it.subscription_status.as_str().into())
+            }
+            Field::Features => {
+                organization.map(|it| Value::texts(it.features.iter().map(Feature::name)))
+            }
+            Field::OrganizationMetadata => organization.map(|it| parse_metadata(&it.metadata)),
             Field::Roles => grants.map(|it| Value::texts(it.roles().map(RoleId::name))),
             Field::Permissions => {
                 let Some(grants) = grants else { return Ok(None) };

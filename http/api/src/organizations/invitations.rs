@@ -42,7 +42,11 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
             .describes(
                 "Invite an email address to an organization; replaces its earlier invitation",
             )
-            .errors(&[Code::MemberAlreadyExists, Code::EmailDomainNotAllowed]),
+            .errors(&[
+                Code::MemberAlreadyExists,
+                Code::MemberLimitReached,
+                Code::EmailDomainNotAllowed,
+            ]),
         post("/organizations/{orgId}/invites/{inviteId}/resend", WRITE, Limit::Api, resend)
             .describes("Send an invitation again, with another link"),
         delete("/organizations/{orgId}/invites/{inviteId}", WRITE, Limit::Revocation, revoke)
@@ -388,10 +392,11 @@ impl From<ReceivedInvitation> for OwnInvitation {
 
 impl From<AcceptedInvitation> for JoinedOrganization {
     fn from(accepted: AcceptedInvitation) -> Self {
-        let AcceptedInvitation { organization, role, profile, status, login } = accepted;
+        let AcceptedInvitation { organization, seats_used, role, profile, status, login } =
+            accepted;
         let (session, progress) = LoginProgress::of_new_account(login);
         Self {
-            organization: CreatedOrganization::new(organization, Some(role)),
+            organization: CreatedOrganization::new(organization, seats_used, Some(role)),
             user: NewUser::new(profile, status),
             session,
             progress,

@@ -101,7 +101,11 @@ async fn list(
         .list(caller, query.try_into()?, list.request(page)?)
         .await?;
     let (organizations, page) = list.split(page);
-    Ok(Data(OrganizationList { organizations, page }))
+    let is_allowed = match caller {
+        Some(caller) => Organizations::of(&caller.tenant).allows_creation(caller).await?,
+        None => true,
+    };
+    Ok(Data(OrganizationList { organizations, can_create: (!is_allowed).then_some(false), page }))
 }
 
 async fn create(
@@ -111,7 +115,7 @@ async fn create(
     let (owner, new) = (body.owner_id.value()?, body.try_into()?);
     let created = Organizations::of(call.tenant()?).create(&call.context(), new, owner).await?;
     let role = (created.member_count > 0).then_some(RoleId::OWNER);
-    Ok(Created(CreatedOrganization::new(created.organization, role)))
+    Ok(Created(CreatedOrganization::new(created.organization, created.seats_used, role)))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Organization>, Error> {
@@ -173,6 +177,10 @@ pub struct TransferRequest {
 pub struct OrganizationList {
     /// Organizations on this page.
     pub organizations: Vec<OrganizationSummary>,
+    /// False if the current user may not create an organization. Absent otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = false)]
+    pub can_create: Option<bool>,
     #[serde(flatten)]
     pub page: PageInfo,
 }
@@ -216,12 +224,12 @@ pub struct OrganizationSummary {
 
 impl From<OrganizationInfo> for OrganizationSummary {
     fn from(info: OrganizationInfo) -> Self {
-        let OrganizationInfo { organization, member_count, membership, .. } = info;
+        let OrganizationInfo { organization, member_count, seats_used, membership, .. } = info;
         let roles =
             membership.as_ref().map(|one| one.roles.iter().map(|role| role.name()).collect());
         let (role, permissions) = membership.map(|one| (one.role.name(), one.permissions)).unzip();
         Self {
-            server_fields: ServerFields::of(&organization),
+            server_fields: ServerFields::of(&organization, seats_used),
             id: organization.id,
             name: organization.name,
             slug: organization.slug,
@@ -262,9 +270,9 @@ pub struct CreatedOrganization {
 }
 
 impl CreatedOrganization {
-    fn new(organization: storage::Organization, role: Option<RoleId>) -> Self {
+    fn new(organization: storage::Organization, seats_used: u32, role: Option<RoleId>) -> Self {
         Self {
-            server_fields: ServerFields::of(&organization),
+            server_fields: ServerFields::of(&organization, seats_used),
             id: organization.id,
             name: organization.name,
             slug: organization.slug,
@@ -334,15 +342,19 @@ pub struct ServerFields {
     /// Maximum number of members; `null` for no limit.
     #[schema(example = 50)]
     max_members: Option<u32>,
+    /// Number of members that count for `maxMembers`: all but those whom the organization's directory has deactivated.
+    #[schema(example = 24)]
+    seats_used: u32,
 }
 
 impl ServerFields {
-    fn of(organization: &storage::Organization) -> Self {
+    fn of(organization: &storage::Organization, seats_used: u32) -> Self {
         Self {
             external_id: organization.external_id.clone(),
             metadata: organization.metadata.clone(),
             features: organization.features.iter().collect(),
             max_members: organization.max_members,
+            seats_used,
         }
     }
 }
@@ -372,10 +384,10 @@ pub struct OrganizationSettings {
 
 impl From<OrganizationInfo> for Organization {
     fn from(info: OrganizationInfo) -> Self {
-        let OrganizationInfo { organization, member_count, storage, .. } = info;
+        let OrganizationInfo { organization, member_count, seats_used, storage, .. } = info;
         let settings = organization.settings.clone();
         Self {
-            server_fields: ServerFields::of(&organization),
+            server_fields: ServerFields::of(&organization, seats_used),
             id: organization.id,
             name: organization.name,
             slug: organization.slug,

@@ -67,10 +67,12 @@ pub struct CreateOrganizationRequest {
     #[garde(skip)]
     #[schema(value_type = Option<Vec<OrganizationFeature>>)]
     features: Option<Vec<Feature>>,
-    /// Maximum number of members. Only a server sets it.
-    #[garde(inner(range(min = 1)))]
-    #[schema(example = 50, minimum = 1, maximum = 4294967295_u32, format = Int64)]
-    max_members: Option<u32>,
+    /// Maximum number of members; `null` for no limit. The default is the tenant setting `organizations.maxMembers`.
+    /// Only a server sets it.
+    #[serde(default, deserialize_with = "json::nullable")]
+    #[garde(inner(inner(range(min = 1))))]
+    #[schema(example = 50, value_type = Option<u32>, minimum = 1, maximum = 4294967295_u32, format = Int64)]
+    max_members: Option<Option<u32>>,
 }
 
 /// Changes to an organization: absent fields stay unchanged, `null` clears a field.
@@ -196,7 +198,7 @@ impl TryFrom<CreateOrganizationRequest> for Changes {
             external_id: Some(body.external_id.value()?),
             metadata: body.metadata.value()?,
             features: body.features.map(Features::from_iter),
-            max_members: Some(body.max_members),
+            max_members: body.max_members,
             settings: body.settings.unwrap_or_default().try_into()?,
         })
     }

@@ -63,7 +63,7 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
         post("/users/{userId}/suspend", SUPPORT, Limit::Api, suspend)
             .describes("Suspend a user and end all sessions"),
         post("/users/{userId}/reactivate", SUPPORT, Limit::Api, reactivate)
-            .describes("Reactivate a suspended user"),
+            .describes("Reactivate a suspended user").errors(&[Code::MemberLimitReached]),
         post("/users/{userId}/unlock", SUPPORT, Limit::Api, unlock)
             .describes("Unlock a user after failed logins"),
         post("/users/{userId}/reset", WRITE, Limit::Api, reset)

@@ -143,7 +143,7 @@ async fn organizations(
     let list = ListId::new(&call, "organizations", &user);
     let (organizations, page) =
         list.split(organizations_of(&call, user, list.request(page)?).await?);
-    Ok(Data(OrganizationList { organizations, page }))
+    Ok(Data(OrganizationList { organizations, can_create: None, page }))
 }
 
 async fn organizations_of(

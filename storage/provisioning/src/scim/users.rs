@@ -165,8 +165,12 @@ pub(super) fn create(
     } else if let Scope::Organization(organization) = scope {
         let default = newcomer_role(context, organization, profile.id)?;
         let sources = RoleSources { default, ..RoleSources::default() };
-        Member::from_sources(organization, profile.id, sources, context.now)
-            .add(context, &profile)?;
+        let mut member = Member::from_sources(organization, profile.id, sources, context.now);
+        if data.is_active == Some(false) {
+            member.add_inactive(context, &profile)?;
+        } else {
+            member.add(context, &profile)?;
+        }
     }
     if changes_account && accounts::keep_directory_id(context, scope, profile.id, &data)? && joins {
         context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));

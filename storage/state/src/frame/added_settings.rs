@@ -9,7 +9,8 @@ use serde::Serializer;
 use serde_json::Value;
 
 /// Each key with its data version, such as `("oauth.*.prompt", 2)`. A `*` stands for any name or list item.
-pub const ADDED_SETTINGS: &[(&str, u16)] = &[];
+pub const ADDED_SETTINGS: &[(&str, u16)] =
+    &[("branding.upgradeUrl", 2), ("organizations.maxMembers", 2)];
 
 /// Serializes the JSON text of settings, and reports the data version that they need.
 pub(crate) fn serialize<S: Serializer>(settings: &str, serializer: S) -> Result<S::Ok, S::Error> {

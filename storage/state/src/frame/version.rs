@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{self, Bound, Record};
+use crate::frame::view::View;
 
 /// The newest version of the applied entries. A shard of the oldest version has no record.
 #[derive(Debug, Serialize, Deserialize)]
@@ -41,6 +42,14 @@ impl ApplyContext<'_, '_> {
     /// The data version of the entry. A rule that changes after a release keeps its behaviour for earlier versions.
     pub fn version(&self) -> Result<u16, StorageError> {
         load(self.transaction)
+    }
+}
+
+impl View<'_> {
+    /// The data version of the shard, for the snapshot of an event.
+    pub(crate) fn version(&self) -> Result<u16, StorageError> {
+        let stored = View::new(self.records, TenantNumber::CLUSTER).get::<ShardVersion>(())?;
+        Ok(stored.map_or(OLDEST, |ShardVersion(version)| version))
     }
 }
 

@@ -110,11 +110,12 @@ export function Organization({ tenant, id, tab, params }) {
   const query = useQuery(request('GET /organizations/{orgId}', { path: { orgId: id } }));
   const shown = query.data;
   const members = shown && plural(shown.memberCount, '{count} member', '{count} members');
+  const seats = shown?.maxMembers && t('Seats used: {used} of {max}', { used: shown.seatsUsed, max: shown.maxMembers });
   const href = (/** @type {string} */ tab) => link(`organizations/${id}/${tab}`);
   return html`
     <${Page}
       title=${shown?.name ?? t('Organization')}
-      lead=${shown && html`<div class="actions">${members}<${Id} value=${id} /></div>`}
+      lead=${shown && html`<div class="actions">${members}${seats && ` · ${seats}`}<${Id} value=${id} /></div>`}
       picture=${shown && html`<${Avatar} name=${shown.name} kind="large" />`}
       parent=${{ href: link('organizations'), label: t('Organizations') }}
       actions=${html`<a class="button plain" href=${link('audit', { organization: id })}>${t('View events')}</a>`}

@@ -53,6 +53,12 @@ const SELF_SERVICE = {
         { value: 'servers', label: t('Only your servers') },
       ],
     },
+    {
+      name: 'settings.organizations.maxMembers',
+      label: t('Seats of a new organization'),
+      type: 'number',
+      placeholder: t('Unlimited'),
+    },
     { name: 'settings.organizations.storageQuota', label: t('Storage quota of each organization'), type: 'bytes' },
     {
       name: 'settings.organizations.selfService',

@@ -3,6 +3,7 @@
 mod authority;
 mod events;
 mod quota;
+mod seats;
 mod tenant_groups;
 
 use janua_base::ids::OrganizationId;
@@ -94,7 +95,9 @@ impl ScimSteps for World {
         let verify = AddDomain { domain, txt_value, is_verified: true };
         world.propose_in(Principal::Operator, 1, verify).expect("a domain");
         let issue = IssueToken { token: TOKEN, grace_ms: 0 };
-        world.propose_in(acting(1), 1, issue).expect("a token");
+        world
+            .while_verified(acting(1), |world| world.propose_in(acting(1), 1, issue))
+            .expect("a token");
         world
     }
 
@@ -256,7 +259,9 @@ fn a_token_is_valid_until_it_is_replaced_or_revoked() {
     let mut world = World::with_directory();
     let next = SecretHash([201; 32]);
     let issue = IssueToken { token: next, grace_ms: HOUR.as_millis() as u64 };
-    world.propose_in(acting(1), 1, issue).expect("a token");
+    world
+        .while_verified(acting(1), |world| world.propose_in(acting(1), 1, issue))
+        .expect("a token");
     let works = |world: &mut World, token| {
         world.propose_in(ScimToken::holder(token), 1, Write { changes: Vec::new() }).is_ok()
     };

@@ -153,7 +153,9 @@ fn organization(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
         .with("features", organization.features.iter().collect::<Vec<_>>())
         .with_json("metadata", organization.metadata)
         .with("maxMembers", organization.max_members);
-    Ok(Some(snapshot))
+    let version = view.version()?;
+    let seats_used = (version >= 2).then(|| view.seats_used(id, version)).transpose()?;
+    Ok(Some(snapshot.with_optional("seatsUsed", seats_used)))
 }
 
 fn role(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {

@@ -12,7 +12,7 @@ use super::records::AuthoredInvitation;
 use super::{
     INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, Invitation, InvitationId, InvitationLimits,
     Invitee, Member, MemberCounts, Organization, RoleSources, authors, credential_withdrawal,
-    event, find, invitees,
+    event, find, invitees, seats,
 };
 use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -240,6 +240,9 @@ impl Command for Invite {
             && account.profile.has_email(&invitation.email)
         {
             return Err(Rejection::MemberAlreadyExists.into());
+        }
+        if context.version()? >= 2 {
+            seats::require_free(context, organization.id)?;
         }
         invitees::revoke(context, &invitation.email, organization.id)?;
         let entry = Invitee(organization.id, invitation.id);

@@ -7,7 +7,7 @@ use super::ip_ranges::IpRanges;
 use super::membership_summary::{Rules, SummaryUpdate};
 use super::{
     CREATED, DELETED, ExternalIdOwner, Member, MemberCounts, Organization, Removal, Settings,
-    SlugOwner, UPDATED, event,
+    SlugOwner, UPDATED, event, seats, seats_v1,
 };
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
@@ -117,11 +117,13 @@ impl Command for Create {
         }
         space::organizations::set_quota(context, id, organization.storage_quota)?;
         organization.created = context.now;
-        organization.set_server_fields(context, (None, "{}", Features::default(), None))?;
+        let defaults = (None, "{}", Features::default(), seats::initial_max(context)?);
+        organization.set_server_fields(context, defaults)?;
         context.put::<SlugOwner>(&organization.slug, &SlugOwner(id))?;
         context.put::<Organization>(id, &organization)?;
         IpRanges::update(context, &organization, &[])?;
-        context.put::<MemberCounts>(id, &MemberCounts::default())?;
+        let has_seat_index = context.version()? >= 2;
+        context.put::<MemberCounts>(id, &MemberCounts { has_seat_index, ..Default::default() })?;
         context.record(event(CREATED, owner, id));
         if let Some(owner) = owner {
             let user = context.get::<User>(owner)?.ok_or(Rejection::NotFound)?;
@@ -181,6 +183,7 @@ impl Command for Update {
                 .record(updated.with("fields", changed(&before, &organization).join(",").as_str()));
             context.put::<Organization>(organization.id, &organization)?;
             IpRanges::update(context, &organization, &before.settings.allowed_ip_ranges)?;
+            seats_v1::queue_indexing(context, organization.id)?;
         }
         let summarized = |settings: &Settings| (settings.session_timeout, Rules::of(settings));
         if summarized(&organization.settings) != summarized(&before.settings) {

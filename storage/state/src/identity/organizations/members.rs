@@ -15,7 +15,7 @@ use super::lifecycle::MAX_PER_USER;
 use super::{
     Admission, MEMBER_ADDED, MEMBER_REMOVED, Member, MemberCounts, Memberships, Organization,
     ROLE_CHANGED, RoleSources, authors, credential_withdrawal, demotions, earlier_memberships,
-    event, invitees, search,
+    event, invitees, search, seats, seats_v1,
 };
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
@@ -42,11 +42,32 @@ impl Member {
         context: &mut ApplyContext<'_, '_>,
         profile: &Profile,
     ) -> Result<(), ApplyError> {
+        self.join(context, profile, true)
+    }
+
+    /// Adds a user whom the directory deactivates in the same command. Only version 1 requires a free seat for that.
+    pub fn add_inactive(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        profile: &Profile,
+    ) -> Result<(), ApplyError> {
+        let needs_seat = context.version()? < 2;
+        self.join(context, profile, needs_seat)
+    }
+
+    fn join(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        profile: &Profile,
+        needs_seat: bool,
+    ) -> Result<(), ApplyError> {
         let key = (self.organization, self.user);
         if context.contains::<Self>(key)? {
             return Err(Rejection::MemberAlreadyExists.into());
         }
-        MemberCounts::require_seat(context, self.organization)?;
+        if needs_seat {
+            seats::require_free(context, self.organization)?;
+        }
         let present = context.view().organization_ids(self.user)?.len();
         require_room(&context.view(), self.user, present)?;
         search::add(context, self.organization, profile)?;
@@ -61,10 +82,10 @@ impl Member {
         self.save(context, None)?;
         let added = event(MEMBER_ADDED, self.user, self.organization);
         context.record(added.with("role", self.role.name().as_str()));
-        if self.is_suspended || self.has_suspended_account(context)? {
-            self.record_suspension(context, true);
+        if self.is_deactivated(&context.view())? {
+            self.record_suspension(context, true)?;
         }
-        Ok(())
+        Ok(seats_v1::queue_indexing(context, self.organization)?)
     }
 
     /// Writes the record, the index of its roles and their counts. Ends the credentials that the member can no longer
@@ -99,6 +120,7 @@ impl Member {
         Memberships::remove(context, self)?;
         earlier_memberships::forget_account(context, self)?;
         self.count(context, Some(self), None)?;
+        self.index_seat(context, false)?;
         authors::report_remaining(context, self)?;
         Ok(credential_withdrawal::after_member_change(context, self, None)?)
     }

@@ -20,6 +20,8 @@ mod membership_summary;
 pub(super) mod records;
 mod role_sources;
 pub(crate) mod search;
+mod seats;
+mod seats_v1;
 pub(crate) mod suspensions;
 mod timeouts;
 
@@ -95,6 +97,7 @@ pub const CAPABILITY: Capability = Capability {
         // Behind the records that it counts: the removal of an organization follows this order.
         RecordType::of::<MemberCounts>(),
         RecordType::of::<suspensions::RetainedSuspension>(),
+        RecordType::of::<seats::ReleasedSeat>(),
     ],
     jobs: &[
         JobType::of::<SummaryUpdate>(),
@@ -102,6 +105,7 @@ pub const CAPABILITY: Capability = Capability {
         JobType::of::<credential_withdrawal::Withdrawal>(),
         JobType::of::<Removal>(),
         JobType::of::<deleted_accounts::Departure>(),
+        JobType::of::<seats_v1::SeatIndexing>(),
     ],
     tokens: &[TokenType::of::<InvitationToken>()],
     events: &[

@@ -50,7 +50,7 @@ pub struct Organization<Text = String> {
     pub features: Features,
     /// Maximum size of its records in bytes; `None` for the default of the tenant.
     pub storage_quota: Option<u64>,
-    /// The number of members at which nobody else can join.
+    /// The number of its seats; `None` for no limit.
     pub max_members: Option<u32>,
     /// The rules for its members.
     pub settings: Settings<Text>,
@@ -288,6 +288,12 @@ pub struct MemberCounts {
     pub by_role: BTreeMap<RoleId, u32>,
     /// The invitations that were not accepted yet.
     pub invitations: u32,
+    /// The entries in the index of deactivated members.
+    #[serde(with = "Since::<2>")]
+    pub released_seats: u32,
+    /// True if that index is complete.
+    #[serde(with = "Since::<2>")]
+    pub has_seat_index: bool,
 }
 
 impl Record for MemberCounts {
@@ -301,16 +307,6 @@ impl MemberCounts {
     /// The number of members with a role.
     pub fn with_role(&self, role: RoleId) -> u32 {
         self.by_role.get(&role).copied().unwrap_or_default()
-    }
-
-    /// Rejects another member of an organization that has its maximum number.
-    pub(super) fn require_seat(
-        context: &ApplyContext<'_, '_>,
-        id: OrganizationId,
-    ) -> Result<(), ApplyError> {
-        let Some(max) = find(context, id)?.max_members else { return Ok(()) };
-        let has_seat = context.view().member_counts(id)?.total < max;
-        if has_seat { Ok(()) } else { Err(Rejection::MemberLimitReached.into()) }
     }
 }
 

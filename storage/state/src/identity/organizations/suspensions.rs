@@ -11,6 +11,7 @@ use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
 use crate::identity::groups::Scope;
 use crate::identity::users::{SuspendedBy, User};
 
@@ -24,6 +25,13 @@ impl Record for RetainedSuspension {
     type Key<'a> = (UserId, OrganizationId);
 }
 
+impl User {
+    /// True if the directory of this organization has suspended the account.
+    pub fn is_deactivated_by(&self, organization: OrganizationId) -> bool {
+        self.suspended_by.contains(&SuspendedBy::Directory(Scope::Organization(organization)))
+    }
+}
+
 impl Member {
     /// Suspends the membership or ends its suspension. Returns true if this is a change.
     pub fn set_suspended(
@@ -34,30 +42,36 @@ impl Member {
         let is_change = self.is_suspended != is_suspended;
         if is_change {
             Self { is_suspended, ..self.clone() }.save(context, Some(self))?;
-            if !self.has_suspended_account(context)? {
-                self.record_suspension(context, is_suspended);
+            if !self.has_suspended_account(&context.view())? {
+                self.record_suspension(context, is_suspended)?;
             }
         }
         Ok(is_change)
     }
 
-    /// True if the directory of the organization has suspended the account.
-    pub(super) fn has_suspended_account(
-        &self,
-        context: &ApplyContext<'_, '_>,
-    ) -> Result<bool, StorageError> {
-        let directory = SuspendedBy::Directory(Scope::Organization(self.organization));
-        let account = context.get::<User>(self.user)?;
-        Ok(account.is_some_and(|account| account.suspended_by.contains(&directory)))
+    /// True if the directory of the organization has suspended the membership or the account.
+    pub(super) fn is_deactivated(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        Ok(self.is_suspended || self.has_suspended_account(view)?)
     }
 
-    /// Records the start or the end of a suspension. Only a request in the organization shows its origin there.
-    pub(super) fn record_suspension(&self, context: &mut ApplyContext<'_, '_>, is_suspended: bool) {
+    fn has_suspended_account(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        let account = view.get::<User>(self.user)?;
+        Ok(account.is_some_and(|account| account.is_deactivated_by(self.organization)))
+    }
+
+    /// Records the start or the end of a suspension, and releases or takes the seat. Only a request in the organization
+    /// shows its origin there.
+    pub(super) fn record_suspension(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        is_suspended: bool,
+    ) -> Result<(), ApplyError> {
         let event_type = if is_suspended { MEMBER_SUSPENDED } else { MEMBER_REACTIVATED };
         context.former_members.extend(is_suspended.then_some((context.tenant, self.user)));
         let has_origin = context.organization_id() == Some(self.organization);
         context
             .record(PendingEvent { has_origin, ..event(event_type, self.user, self.organization) });
+        self.update_seat(context, is_suspended)
     }
 
     /// Keeps the suspension of a membership that ends.
@@ -92,12 +106,12 @@ pub(crate) fn record_for_account(
     user: UserId,
     author: SuspendedBy,
     is_suspended: bool,
-) -> Result<(), StorageError> {
+) -> Result<(), ApplyError> {
     if let SuspendedBy::Directory(Scope::Organization(organization)) = author
         && let Some(member) = context.get::<Member>((organization, user))?
         && !member.is_suspended
     {
-        member.record_suspension(context, is_suspended);
+        member.record_suspension(context, is_suspended)?;
     }
     Ok(())
 }
