@@ -28,8 +28,8 @@ use crate::hosted_flow::{HostedFlow, checked_organization};
 use crate::notice::Anchor;
 use crate::page::{Page, see_other};
 use crate::requirement::{Button, Requirement, Visitor};
-use crate::sign_in;
 use crate::texts::fill;
+use crate::{first_organization, sign_in};
 
 /// Path of the page.
 pub const PATH: &str = "/ui/continue";
@@ -53,9 +53,13 @@ pub fn endpoints() -> Vec<Endpoint> {
 pub struct ContinueForm {
     pub(crate) form_token: String,
     /// Id of the selected organization, or `none`.
-    organization: String,
-    /// Action: `continue`, or `verify` to send a verification mail.
-    action: String,
+    pub(crate) organization: String,
+    /// Action: `continue`, `verify` to send a verification mail, `create` an organization, or `accept` an invitation.
+    pub(crate) action: String,
+    /// Name of a new organization.
+    pub(crate) name: String,
+    /// Id of the invitation.
+    pub(crate) invitation: String,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -99,6 +103,9 @@ async fn render(page: &Page, call: &Call) -> Result<Raw, Error> {
     let mut status = StatusCode::OK;
     match selection {
         Selection::NeedsLogin => return see_other(&frame.sign_in_again()).map(Raw),
+        Selection::Needs(OrganizationStep::Select(choices)) if choices.is_empty() => {
+            return first_organization::render(page, call, status, "").await;
+        }
         Selection::Needs(step) => template.show_step(step, &host),
         // Any site can send the browser here, so the application receives its code only through a form.
         Selection::Done(_) => {
@@ -153,6 +160,9 @@ async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error>
             }
             sent => sent,
         };
+    }
+    if matches!(&*form.action, "create" | "accept") {
+        return Box::pin(first_organization::submit(page, &call, &form)).await;
     }
     if let Some(chosen) = checked_organization(form.organization)? {
         page.frame.flow.organization = Some(chosen);
@@ -223,6 +233,20 @@ impl Page {
         let named = application.map(|application| fill(&t.leaving_lead, "host", &application.name));
         let lead = named.as_deref().unwrap_or(&t.leaving_lead);
         self.redirect_to_site(&t.leaving_title, lead, redirect.as_str(), end)
+    }
+
+    /// Returns the label "Continue as …". It names the organization, if the login needs no further step.
+    pub(crate) async fn continue_label(&self, call: &Call, caller: &SessionCaller) -> String {
+        let (t, name) = (&self.frame.t, caller.active.user.profile.login_name());
+        // The submitted form explains a rejection.
+        if self.redirect_target().is_some()
+            && let Ok(Selection::Done(Some(organization))) =
+                self.select_organization(call, caller.user(), caller.session()).await
+        {
+            let label = fill(&t.sign_in_continue_in, "email", name);
+            return fill(&label, "organization", &organization.name);
+        }
+        fill(&t.sign_in_continue, "email", name)
     }
 
     fn go_to_step(&self) -> Result<Raw, Error> {

@@ -35,6 +35,8 @@ pub struct PageBranding {
     pub terms: Option<String>,
     /// URL of the privacy policy.
     pub privacy: Option<String>,
+    /// URL at which an organization gets more seats.
+    pub upgrade: Option<String>,
     /// URL and name of the tenant's default application.
     pub application: Option<(String, String)>,
     /// Path of the style sheet with the tenant's colour.
@@ -143,6 +145,8 @@ pub struct Frame {
     pub visitor: Option<Person>,
     /// Text of the banner, if the browser has an impersonated session.
     pub impersonation: Option<String>,
+    /// Id of the page's organization, if the visitor owns it and has an unverified email address.
+    pub unverified_owner_of: Option<String>,
     /// Side navigation of the account pages.
     pub navigation: Vec<Entry>,
     /// URLs of further images that the page may load.
@@ -171,6 +175,7 @@ impl PageBranding {
             favicon: given(&branding.favicon_url),
             terms: given(&branding.terms_url),
             privacy: given(&branding.privacy_url),
+            upgrade: branding.upgrade_url.as_ref().and_then(given),
             application: default_application(settings),
             theme: branding.colour().map(assets::theme),
             ..Self::plain(settings.brand().into())
@@ -198,6 +203,7 @@ impl Frame {
             is_email_optional: false,
             passkey_origins: String::new(),
             visitor: None,
+            unverified_owner_of: None,
             impersonation: None,
             navigation: Vec::new(),
             images: Vec::new(),

@@ -22,6 +22,7 @@ pub mod connection;
 pub mod cookies;
 mod email_code;
 pub mod error_page;
+mod first_organization;
 pub mod form;
 pub mod form_errors;
 pub mod frame;

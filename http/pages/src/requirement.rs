@@ -162,7 +162,8 @@ impl<'a> Requirement<'a> {
     }
 }
 
-fn is_sent(query: &str) -> bool {
+/// True if the page follows a verification mail.
+pub(crate) fn is_sent(query: &str) -> bool {
     parameter(query, "sent").is_some()
 }
 

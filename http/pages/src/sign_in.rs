@@ -187,9 +187,10 @@ pub async fn render(
     let has_target = page.frame.flow.redirect.is_some() || page.frame.flow.return_to.is_some();
     let signed_in =
         if has_target && !is_repeated { page.session_at_login(call).await? } else { None };
-    let signed_in = signed_in.map(|caller| {
-        fill(&page.frame.t.sign_in_continue, "email", caller.active.user.profile.login_name())
-    });
+    let signed_in = match signed_in {
+        Some(caller) => Some(page.continue_label(call, &caller).await),
+        None => None,
+    };
     let (frame, t) = (&page.frame, &page.frame.t);
     let client = WaitingClient::of(&page.owner, frame.flow.pending.as_deref()).await?;
     let lead = match client.and_then(|client| client.name) {

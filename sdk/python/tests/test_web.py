@@ -57,6 +57,13 @@ def signed_in(address: str | None = None) -> tuple[str, dict[str, str]]:
     return registered.user.id, {"Cookie": updated("", cookies.changes())}
 
 
+def signed_in_viewer() -> tuple[str, dict[str, str]]:
+    """Does the same for a viewer of a new organization."""
+    user, headers = signed_in()
+    SERVER.organizations.members.add(SERVER.organizations.create(name="Acme").id, user_id=user, role="viewer")
+    return user, headers
+
+
 def updated(header: str, changes: list[Cookie]) -> str:
     """Returns the header `Cookie` after a response."""
     values = dict(pair.split("=") for pair in header.split("; ") if pair) | {one.name: one.value for one in changes}
@@ -216,7 +223,7 @@ def test_a_member_keeps_a_right_at_most_for_the_check_interval(monkeypatch: pyte
 
 @pytest.mark.parametrize("new_browser", [Client, lambda: TestClient(app)])
 def test_the_403_of_a_page_leads_home(new_browser: Callable[[], Any]) -> None:
-    _, headers = signed_in()
+    _, headers = signed_in_viewer()
     response = new_browser().get("/articles", headers={**headers, "Accept": "text/html"})
     assert (response.status_code, response.headers["Content-Type"]) == (403, "text/html; charset=utf-8")
     assert b'<a href="/">' in response.content
@@ -224,7 +231,7 @@ def test_the_403_of_a_page_leads_home(new_browser: Callable[[], Any]) -> None:
 
 
 def test_the_application_replaces_the_page_for_403() -> None:
-    user, headers = signed_in()
+    user, headers = signed_in_viewer()
     options: AuthOptions = {**OPTIONS, "forbidden_page": lambda visitor: f"<p>{visitor.user.id}"}
     request = RequestHead("GET", "/", "", {"cookie": headers["Cookie"], "accept": "text/html"})
     reply = WebAuth(**options).authenticate(request).guard("billing:read")

@@ -46,7 +46,7 @@ async function signedInAdmin(options) {
   const headers = new Headers({ Cookie: [...agent.cookies].map((pair) => pair.join('=')).join('; ') });
   const visit = (clientAddress) => auth.authenticate(headers, { clientAddress });
   assert.deepEqual((await visit()).organization, { id, name, slug });
-  return { auth, agent, headers, visit, organizations, id, userId };
+  return { auth, agent, open, headers, visit, organizations, id, userId };
 }
 
 test('a demoted or removed member keeps a right at most for the check interval', async (context) => {
@@ -111,7 +111,7 @@ test('the 403 of a page leads home, and the application can replace it', async (
     [undefined, /&#60;b&#62;.*<a href="\/">/],
     [async ({ user }) => `<p>${user.id}`, /^<p>usr_/],
   ]) {
-    const { auth, agent, open } = await signedIn({ forbiddenPage });
+    const { auth, agent, open } = await signedInAdmin({ forbiddenPage });
     agent.send = auth.middleware((_, visitor) => visitor.guard('<b>'));
     const { status, headers, text } = await open();
     assert.deepEqual([status, headers.get('Content-Type')], [403, 'text/html; charset=utf-8']);
@@ -376,4 +376,10 @@ test('a restricted session needs the consent of the application', async () => {
     () => undefined,
   );
   assert.notEqual(late?.status, 200);
+});
+
+test('the session tells the switcher if the user may not create an organization', async () => {
+  const closed = { redirectUrls: [`${appUrl}/auth/callback`], organizations: { creation: 'servers' } };
+  const { agent } = await signedIn({ apiKey: (await createTenant(closed)).secretKey });
+  assert.equal(JSON.parse((await agent.request(`${appUrl}/auth/session`)).text).canCreateOrganization, false);
 });

@@ -168,9 +168,10 @@ async function runCompany(context, url) {
   await founder.fill({ email: founder.email, firstName: founder.firstName, lastName: founder.lastName, password });
   await founder.sees('Create');
   await founder.click('button', 'Create account');
-  await founder.sees('Bring your team');
-  await founder.click('link', 'Create or select an organization');
-  await founder.createOrganization(url, 'Northwind');
+  await founder.sees('Create your organization');
+  await founder.fill({ name: 'Northwind' });
+  await founder.click('button', 'Create organization');
+  await founder.isIn(url, 'Northwind');
   await founder.addProject('Website relaunch');
   const northwind = await founder.page.locator('input[name=organization]').first().inputValue();
   await founder.sees('Northwind Projects');
@@ -226,8 +227,8 @@ async function runCompany(context, url) {
   await founder.click('button', 'Remove', row);
   await founder.page.getByText('Member removed.').waitFor();
   await sleep(CHECK_INTERVAL);
-  assert.equal(await colleague.statusOf(`${url}/projects`), 403);
-  await colleague.sees('No access');
+  await colleague.page.goto(`${url}/projects`);
+  await colleague.sees('Create your organization');
   await until(async () => {
     await founder.page.goto(url);
     return founder.item('Mobile').getByText('No lead').isVisible();

@@ -47,11 +47,15 @@ pub fn find(view: &View<'_>, id_or_slug: &str) -> Result<Option<OrganizationId>,
     }
 }
 
-/// Lets a user choose one of their organizations.
-pub fn offer_choice(view: &View<'_>, user: UserId) -> Result<Selection, StorageError> {
+fn visible_organizations(view: &View<'_>, user: UserId) -> Result<Vec<Organization>, StorageError> {
     let memberships = view.organizations_of(user)?.into_iter();
     let visible = memberships.filter(|(_, member)| member.admission != Admission::Hidden);
-    let choices: Vec<_> = visible.map(|(organization, _)| organization).collect();
+    Ok(visible.map(|(organization, _)| organization).collect())
+}
+
+/// Lets a user choose one of their organizations.
+pub fn offer_choice(view: &View<'_>, user: UserId) -> Result<Selection, StorageError> {
+    let choices = visible_organizations(view, user)?;
     if choices.is_empty() {
         return Ok(Selection::Done(None));
     }
@@ -92,9 +96,10 @@ pub fn apply_rules(
 }
 
 impl Organizations<'_> {
-    /// Offers all organizations of a user, even the only one.
+    /// Offers all organizations of a user, even the only one. The choice is empty if the user needs a first one.
     pub async fn choices_of(self, user: UserId) -> Result<Selection, RequestError> {
-        Ok(offer_choice(&self.tenant.view(&self.tenant.read().await?), user)?)
+        let choices = visible_organizations(&self.tenant.view(&self.tenant.read().await?), user)?;
+        Ok(Selection::Needs(OrganizationStep::Select(choices)))
     }
 
     /// Selects the organization in which an application with an SDK receives the login of a browser.

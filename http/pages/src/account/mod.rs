@@ -6,7 +6,7 @@ pub mod navigation;
 mod authenticator;
 mod data;
 mod identities;
-mod invitations;
+pub(crate) mod invitations;
 mod profile;
 mod sessions;
 
@@ -172,7 +172,7 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
         is_verified: user.profile.email_verified,
         has_email: user.profile.email.is_some(),
         methods: methods(caller, t).await?,
-        invitations: invitations::list(page, call).await?,
+        invitations: invitations::list(page, call, PATH).await?,
         sessions: sessions::list(caller, t).await?,
         devices,
     };

@@ -43,6 +43,9 @@ struct MembersPage<'a> {
     name: &'a str,
     organization: String,
     done: Option<String>,
+    /// The used and the available seats, if the organization has a limit.
+    seats: Option<String>,
+    is_full: bool,
     roles: Vec<Choice>,
     /// Parameters of the flow, for the form of the search.
     flow: Vec<(String, String)>,
@@ -86,6 +89,8 @@ struct MemberRow {
     /// Address of the page that changes the member; `None` without the permission.
     edit: Option<String>,
     is_self: bool,
+    /// True if the member has no seat.
+    is_deactivated: bool,
 }
 
 /// Fields of the forms on the page.
@@ -170,7 +175,14 @@ impl OrganizationForm for MembersForm {
                 let edit = selected.address(member::PATH, &format!("&user={}", info.member.user));
                 let edit = selected.allows(WRITE).then_some(edit);
                 let person = Person::other(&info.user.profile);
-                MemberRow { is_self: info.member.user == user, member: info.member, person, edit }
+                let is_deactivated = info.member.is_suspended || info.user.is_deactivated_by(id);
+                MemberRow {
+                    is_self: info.member.user == user,
+                    is_deactivated,
+                    member: info.member,
+                    person,
+                    edit,
+                }
             };
             (found.items.into_iter().map(row).collect(), found.next)
         } else {
@@ -195,12 +207,16 @@ impl OrganizationForm for MembersForm {
         let next_invitations = next_invitations
             .map(|cursor| selected.address(PATH, &format!("&invitations={cursor}")));
         let done = confirmation(selected).await?;
+        let (used, max) = (selected.seats_used, selected.organization.max_members);
+        let seats = fill(&t.seats_used, "used", &used.to_string());
         let template = MembersPage {
             page: frame,
             tabs: selected.tabs(PATH),
             name: &selected.organization.name,
             organization: id.to_string(),
             done,
+            seats: max.map(|max| fill(&seats, "number", &max.to_string())),
+            is_full: max.is_some_and(|max| used >= max),
             roles: choices(&roles, t),
             invited_role: if self.action == "invite" { self.role.as_sent() } else { "member" },
             flow: form_urlencoded::parse(frame.flow.query().as_bytes()).into_owned().collect(),
@@ -222,6 +238,7 @@ async fn confirmation(selected: &Selected) -> Result<Option<String>, Error> {
     let (organization, query) = (&selected.organization, &selected.call.query);
     Ok(match selected.done().as_deref() {
         Some("created") => Some(fill(&t.organization_created, "name", &organization.name)),
+        Some("mailed") => Some(t.openid.verify_sent.clone()),
         Some("revoked") => Some(t.invitation_revoked.clone()),
         Some("removed") => Some(t.member_removed.clone()),
         Some("sent") if selected.allows(WRITE_INVITATIONS) => {

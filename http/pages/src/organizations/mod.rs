@@ -13,7 +13,6 @@ use askama::Template;
 use http::StatusCode;
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
-use janua_actors::settings::Creation;
 use janua_base::ids::OrganizationId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -21,6 +20,7 @@ use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{FieldValue, RequiredName};
+use janua_identity::email_verification::EmailVerification;
 use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organizations};
 use janua_identity::roles::Roles;
 use janua_state::frame::command::Rejection;
@@ -73,7 +73,7 @@ struct OrganizationsPage<'a> {
     page: &'a Frame,
     done: Option<&'a str>,
     organizations: Vec<OrganizationRow>,
-    /// True if the tenant lets users create organizations.
+    /// True if the visitor may create organizations.
     creates: bool,
     /// Name in the form for a new organization.
     new: &'a str,
@@ -97,7 +97,7 @@ pub struct OrganizationsForm {
     form_token: String,
     /// Id of the organization.
     organization: String,
-    /// Action: `create`, `switch` or `leave`.
+    /// Action: `create`, `switch`, `leave`, or `verify` to send a verification mail.
     action: String,
     /// Name of a new organization.
     name: String,
@@ -117,7 +117,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     match change(&mut page, &call, &form).await {
-        Err(error) if matches!(&*form.action, "create" | "leave") => {
+        Err(error) if matches!(&*form.action, "create" | "leave" | "verify") => {
             let status = add_error(&mut page, error)?;
             render(&page, &call, status, None, &form.name).await
         }
@@ -129,13 +129,16 @@ async fn change(page: &mut Page, call: &Call, form: &OrganizationsForm) -> Resul
     let (caller, context) = (call.session()?, call.context());
     let organizations = Organizations::of(&caller.tenant);
     if form.action == "create" {
-        let name = RequiredName::new(form.name.trim()).checked("name")?;
-        let new = Changes { name: Some(name), ..Changes::default() };
-        let id = organizations.create(&context, new, None).await?.organization.id;
+        let id = create(call, &form.name).await?;
         page.choose(id);
         return page.go_to_with(members::PATH, &format!("organization={id}&done=created"));
     }
     let organization = organization_id(&form.organization)?;
+    if form.action == "verify" {
+        let redirect = page.post_login_redirect();
+        EmailVerification::of(&page.owner).send(&context, caller, &redirect).await?;
+        return page.go_to_with(members::PATH, &format!("organization={organization}&done=mailed"));
+    }
     if form.action == "leave" {
         organizations.leave(&context, caller, organization).await?;
         return page.go_to_with(PATH, "done=left");
@@ -143,6 +146,14 @@ async fn change(page: &mut Page, call: &Call, form: &OrganizationsForm) -> Resul
     organizations.switch(&context, caller, organization).await?;
     page.choose(organization);
     page.go_to_with(PATH, "done=selected")
+}
+
+/// Creates an organization of the visitor, with the name from a form.
+pub(crate) async fn create(call: &Call, name: &str) -> Result<OrganizationId, Error> {
+    let name = RequiredName::new(name.trim()).checked("name")?;
+    let new = Changes { name: Some(name), ..Changes::default() };
+    let organizations = Organizations::of(&call.session()?.tenant);
+    Ok(organizations.create(&call.context(), new, None).await?.organization.id)
 }
 
 async fn render(
@@ -170,7 +181,7 @@ async fn render(
             is_selected: is_only || caller.active.session.organization == Some(id),
         });
     }
-    let creates = page.owner.settings().await?.organizations.creation == Creation::Anyone;
+    let creates = Organizations::of(&page.owner).allows_creation(caller).await?;
     page.show(status, &OrganizationsPage { page: &page.frame, done, organizations, creates, new })
 }
 
@@ -190,13 +201,16 @@ pub fn organization_id(text: &str) -> Result<OrganizationId, Error> {
     text.parse().map_err(|_| Code::OrganizationNotFound.into())
 }
 
-/// Adds an error to the page. A missing permission is shown above the form.
+/// Adds an error to the page. A missing permission, verification or seat is shown above the form.
 pub fn add_error(page: &mut Page, error: Error) -> Result<StatusCode, Error> {
-    if error.code() == Code::InsufficientPermissions {
-        page.frame.form_errors = FormErrors::general(&page.frame.t.not_allowed);
-        return Ok(error.code().status());
-    }
-    page.add_error(error)
+    let text = match error.code() {
+        Code::InsufficientPermissions => page.frame.t.not_allowed.clone(),
+        Code::EmailNotVerified => page.frame.t.owner_unverified_refusal.clone(),
+        Code::MemberLimitReached => page.frame.t.seats_refusal.clone(),
+        _ => return page.add_error(error),
+    };
+    page.frame.form_errors = FormErrors::general(text);
+    Ok(error.code().status())
 }
 
 /// Form on a page of one organization.
@@ -281,6 +295,7 @@ pub struct Selected {
     pub call: Call,
     pub page: Page,
     pub organization: Organization,
+    seats_used: u32,
     /// Permissions of the visitor.
     permissions: Vec<Permission>,
     /// True if the visitor owns the organization.
@@ -295,12 +310,16 @@ pub struct Tab {
 }
 
 impl Selected {
-    fn new(call: Call, page: Page, found: OrganizationInfo) -> Self {
+    fn new(call: Call, mut page: Page, found: OrganizationInfo) -> Self {
         let role = found.membership.as_ref().map(|membership| membership.role);
         let is_owner = role == Some(RoleId::System(SystemRole::Owner));
         let permissions = found.membership.map(|membership| membership.permissions);
         let permissions = permissions.unwrap_or_default();
-        Self { call, page, organization: found.organization, permissions, is_owner }
+        let (organization, seats_used) = (found.organization, found.seats_used);
+        if is_owner && call.session().is_ok_and(|caller| !caller.active.user.is_verified()) {
+            page.frame.unverified_owner_of = Some(organization.id.to_string());
+        }
+        Self { call, page, organization, seats_used, permissions, is_owner }
     }
 
     /// True if the visitor may see the page of a form.

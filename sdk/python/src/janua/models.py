@@ -3188,6 +3188,8 @@ class OrganizationSummary(ServerFields):
 class Organizations(PageInfo):
     """A page of organizations."""
 
+    can_create: bool | None = Field(None, alias="canCreate")
+    """False if the current user may not create an organization. Absent otherwise."""
     organizations: list[OrganizationSummary]
     """Organizations on this page."""
 

@@ -38,9 +38,6 @@ const message = (title, text, action = 'Back to start', url = '/') => layout(tit
 export const welcome = () =>
   message('Room for every project', 'See what your team works on, and who leads it.', 'Get started', '/auth/login?page=sign-up');
 
-export const noOrganization = (url) =>
-  message('Bring your team', 'Projects belong to an organization.', 'Create or select an organization', url);
-
 export const forbidden = ({ organization }) =>
   message('No access', organization
     ? `Your role in ${organization.name} does not include this page. An admin can change your role.`

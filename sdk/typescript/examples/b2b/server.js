@@ -15,9 +15,7 @@ app.use(januaMiddleware({ checkInterval: 5, forbiddenPage: pages.forbidden }));
 
 app.get('/', ({ visitor }, response) => {
   if (!visitor.user) return response.send(pages.welcome());
-  if (visitor.organization) return response.redirect('/projects');
-  const url = visitor.client.auth.pageUrl('organizations', { application: `${JANUA_APP_URL}/auth/callback` });
-  response.send(pages.noOrganization(url));
+  response.redirect('/projects');
 });
 
 // These pages are for signed-in users. A guard with a permission would also admit access keys.

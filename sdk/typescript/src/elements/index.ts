@@ -158,7 +158,10 @@ function organizationSwitcher(view: SessionView, host: HTMLElement): Node[] {
     items.push(link(`${view.accountUrl}#invitations`, icon('mail'), text(label('invitations')), badge));
   }
   button.append(icon('chevrons'));
-  items.push(link(`${pageUrl('organizations')}#name`, icon('plus'), label('create-organization')));
+  if (view.canCreateOrganization !== false) {
+    items.push(link(`${pageUrl('organizations')}#name`, icon('plus'), label('create-organization')));
+  }
+  if (items.length === 0) return [];
   return menu(button, organizations.length > 0 && element('div', { class: 'caption' }, label('organizations')), items);
 }
 

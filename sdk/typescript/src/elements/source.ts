@@ -14,6 +14,8 @@ export interface SignedInView {
   organization: OrganizationName | null;
   /** The user's organizations; `null` if the request for them has failed. */
   organizations: OrganizationName[] | null;
+  /** False if the user may not create an organization. Absent otherwise. */
+  canCreateOrganization?: boolean;
   /** The user's permissions in the organization of the session. */
   permissions: string[];
   /** Number of open invitations to the user; 0 if the request for them has failed. */
@@ -40,10 +42,11 @@ type Claims = Partial<AccessTokenClaims>;
 /** Returns the organizations of a client's user, or `null` if Janua does not list them. The user stays signed in. */
 export async function organizationsOf(client: JanuaClient, claims: Claims) {
   try {
-    // A restricted session can read only its own organization.
-    if (claims.restricted) return [{ ...(await client.organizations.get(claims.org!)), userPermissions: null }];
     // A user has at most 100 memberships.
-    return (await client.organizations.list({ limit: 100 })).organizations;
+    if (!claims.restricted) return await client.organizations.list({ limit: 100 });
+    // A restricted session can read only its own organization.
+    const own = await client.organizations.get(claims.org!);
+    return { organizations: [{ ...own, userPermissions: null }], canCreate: false };
   } catch {
     return null;
   }
@@ -61,8 +64,8 @@ export async function countInvitations(client: JanuaClient, claims: Claims): Pro
 type Organizations = Awaited<ReturnType<typeof organizationsOf>>;
 
 /** True if the user has joined a first organization since the token was issued, so the next token will name it. */
-export function lacksOrganization(claims: Claims, organizations: Organizations): boolean {
-  return !claims.org && organizations?.length === 1;
+export function lacksOrganization(claims: Claims, all: Organizations): boolean {
+  return !claims.org && all?.organizations.length === 1;
 }
 
 export function viewOf(
@@ -73,11 +76,12 @@ export function viewOf(
   accountUrl: string,
 ): SignedInView {
   const nameOf = ({ id, name, slug }: OrganizationName) => ({ id, name, slug });
-  const current = all?.find(({ id }) => id === claims.org);
+  const current = all?.organizations.find(({ id }) => id === claims.org);
   return {
     user,
     organization: current ? nameOf(current) : null,
-    organizations: all && all.map(nameOf),
+    organizations: all && all.organizations.map(nameOf),
+    canCreateOrganization: all?.canCreate,
     // A token omits a long list of permissions.
     permissions: claims.permissions ?? current?.userPermissions ?? [],
     invitationCount,

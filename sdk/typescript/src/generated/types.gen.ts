@@ -7262,6 +7262,10 @@ export type OrganizationSummary = ServerFields & {
  */
 export type Organizations = PageInfo & {
     /**
+     * False if the current user may not create an organization. Absent otherwise.
+     */
+    canCreate?: boolean;
+    /**
      * Organizations on this page.
      */
     organizations: Array<OrganizationSummary>;

@@ -40,7 +40,7 @@ export interface PageQuery {
   application?: string;
   /** Organization of the login: an id, a slug or `none`. By default a member of several chooses one. */
   organization?: string;
-  /** Shows the choice of the organization also to a member of only one. */
+  /** Shows the choice of the organization also to a member of only one. A user without one creates or joins one. */
   prompt?: 'select_organization';
   /** Initial value of the email field. */
   loginHint?: string;

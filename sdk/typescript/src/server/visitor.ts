@@ -207,7 +207,7 @@ export class Visitor {
     return reject(request, 403, 'insufficient_permissions', `The access key needs the permission ${missing}.`);
   }
 
-  /** Returns a response if the visitor has yet to choose an organization, or to meet its rules. */
+  /** Returns a response if the visitor has yet to create or choose an organization, or to meet its rules. */
   async #toOpenStep(userId: string, requiredId?: string): Promise<Response | undefined> {
     if (requiredId && requiredId !== this.organization?.id) return this.#toRule(userId, requiredId);
     if (this.organization) return undefined;
@@ -215,10 +215,12 @@ export class Visitor {
     const rule = chosenId && (await this.#toRule(userId, chosenId));
     if (rule || this.claims?.restricted) return rule || undefined;
     const { organizations } = await this.client.organizations.list({ limit: 2 });
+    const choice = { page: 'continue', prompt: 'select_organization' };
+    if (organizations.length === 0) return this.#toLogin(choice);
     const [first, second] = organizations.filter(({ id }) => id !== chosenId);
     if (!first) return undefined;
     // Without the prompt, the hosted page would select the only remaining organization by itself.
-    if (chosenId) return this.#toLogin({ page: 'continue', prompt: 'select_organization' });
+    if (chosenId) return this.#toLogin(choice);
     return second ? this.#toLogin({ page: 'continue' }) : this.#toRule(userId, first.id);
   }
 

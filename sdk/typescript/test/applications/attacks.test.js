@@ -34,6 +34,8 @@ async function attack(context, name) {
   // Two processes during the replacement of the secret.
   const [url, otherUrl] = [await start(`${secret},${nextSecret}`), await start(`${nextSecret},${secret}`)];
   const statusOf = async (agent, path = '/dashboard', at = url) => (await agent.request(at + path)).status;
+  const billingStatusOf = async (agent) =>
+    (await agent.request(`${url}/billing`, { headers: { Accept: 'application/json' } })).status;
   const signedIn = async () => {
     const agent = new Agent();
     await agent.signIn(url);
@@ -175,7 +177,7 @@ async function attack(context, name) {
   await context.test('rejected requests share one check, and a revoked session ends at it', async () => {
     const [agent, revoked] = [await signedIn(), await signedIn()];
     checks();
-    for (let count = 0; count < 3; count++) assert.equal(await statusOf(agent, '/billing'), 403);
+    for (let count = 0; count < 3; count++) assert.equal(await billingStatusOf(agent), 403);
     assert.equal(checks(), 1);
     await server.users.revokeSessions((await userOf(revoked)).id);
     assert.deepEqual([await statusOf(revoked, '/billing'), revoked.names('refresh')], [303, []]);
@@ -185,7 +187,7 @@ async function attack(context, name) {
     const [admitted, denied] = [await signedIn(), await signedIn()];
     await server.clients.update(application.id, { access: { allow: { userIds: [(await userOf(admitted)).id] } } });
     context.after(() => server.clients.update(application.id, { access: { allow: null } }));
-    assert.deepEqual([await statusOf(admitted, '/billing'), await statusOf(denied, '/billing')], [403, 303]);
+    assert.deepEqual([await billingStatusOf(admitted), await statusOf(denied, '/billing')], [403, 303]);
     assert.deepEqual(denied.names('refresh'), []);
   });
 
@@ -241,7 +243,7 @@ async function attack(context, name) {
 
   await context.test('a visitor has all permissions, also if the token omits them', async () => {
     const agent = await signedIn();
-    assert.equal(await statusOf(agent, '/billing'), 403);
+    assert.equal(await billingStatusOf(agent), 403);
     const organization = await server.organizations.create({ name: 'Acme', ownerId: (await userOf(agent)).id });
     let count = 0;
     const selectWith = async (further) => {

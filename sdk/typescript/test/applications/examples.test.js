@@ -130,7 +130,7 @@ test('the example applications', { concurrency: true }, async (context) => {
       // The new cookies belong to their visitors too.
       await Promise.all(visitors.map(visit));
       assert.notEqual((await new Agent().request(`${url}/dashboard`)).status, 200);
-      assert.equal((await visitors[0].request(`${url}/billing`)).status, 403);
+      assert.match((await visitors[0].request(`${url}/billing`)).location, /prompt=select_organization/);
     });
   }
 });

@@ -153,6 +153,16 @@ const SITUATIONS = [
     },
   },
   {
+    name: 'a page leads a user without an organization to the step that creates one',
+    async run({ url, origin, signIn }) {
+      const agent = await signIn();
+      assert.equal(await statusOf(agent, url + BILLING, POST), 403);
+      const { pathname, search, searchParams } = new URL((await agent.request(url + BILLING)).location, origin);
+      assert.match(searchParams.get('returnTo'), /^\/guarded/);
+      assert.match(await hostedPage(agent, url + pathname + search), /Create your organization/);
+    },
+  },
+  {
     name: 'a first organization needs no choice and no rotation, and then counts as chosen',
     async run({ url, cachingUrl, signIn, calls }) {
       const agent = await signIn();

@@ -176,7 +176,7 @@ class Visitor:
 
     def _view(self, account_url: str) -> dict[str, Any]:
         """Returns the session as the custom elements show it. It contains no token."""
-        found = self._organizations()
+        found, can_create = self._organizations()
         # The user may have joined a first organization since the last check.
         if self.organization is None and found and len(found) == 1:
             self._check_early()
@@ -188,6 +188,7 @@ class Visitor:
             "user": self.user.model_dump(by_alias=True, exclude=None if self.user.username else {"username"}),
             "organization": current.model_dump(include=fields) if current else None,
             "organizations": None if found is None else [one.model_dump(include=fields) for one in found],
+            **({} if can_create else {"canCreateOrganization": False}),
             "permissions": self._permissions,
             "invitationCount": 0 if self.claims.restricted else self._count_invitations(),
             "accountUrl": account_url,
@@ -200,18 +201,19 @@ class Visitor:
         except JanuaError:
             return 0
 
-    def _organizations(self) -> Sequence[Organization | OrganizationSummary] | None:
-        """Returns the organizations of the user, or `None` if Janua does not list them. The user stays signed in."""
+    def _organizations(self) -> tuple[Sequence[Organization | OrganizationSummary] | None, bool]:
+        """Returns the user's organizations (`None` if Janua does not list them), and true if creation is allowed."""
         if self.claims is None:
-            return None
+            return None, True
         try:
             # A restricted session can read only its own organization.
             if self.claims.restricted:
-                return [self._own_client().organizations.get(self.claims.organization_id or "")]
+                return [self._own_client().organizations.get(self.claims.organization_id or "")], False
             # A user has at most 100 memberships.
-            return (self._own_client().organizations.list(limit=100).page()).organizations
+            page = self._own_client().organizations.list(limit=100).page()
         except JanuaError:
-            return None
+            return None, True
+        return page.organizations, page.can_create is not False
 
     def _guard_key(self, permissions: Sequence[str]) -> Reply | None:
         """A browser adds no key by itself, so other origins are no risk."""
@@ -234,10 +236,12 @@ class Visitor:
         return None
 
     def _to_open_step(self, user_id: str, permission: str) -> Reply | None:
-        """Returns a response if a visitor without an organization has yet to choose one, or to meet its rules."""
+        """Returns a response if the visitor has yet to create or choose an organization, or to meet its rules."""
         client, chosen = self._own_client(), self._session.organization_id if self._session else None
         is_restricted = self.claims and self.claims.restricted
         found = [] if is_restricted else (client.organizations.list(limit=2).page()).organizations
+        if not found and not is_restricted:
+            return self._to_login(page="continue", prompt="select_organization")
         if chosen is None and len(found) != 1:
             return self._to_login(page="continue") if found else None
         organization = chosen or found[0].id

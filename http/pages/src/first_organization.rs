@@ -1,0 +1,87 @@
+//! The step of `/ui/continue` for a user without an organization, whose application needs one.
+
+use askama::Template;
+use http::StatusCode;
+use janua_base::ids::OrganizationId;
+use janua_http::call::Call;
+use janua_http::error::Error;
+use janua_http::response::output::Raw;
+use janua_identity::organizations::{Organizations, ReceivedInvitation};
+
+use crate::account::invitations::{self, InvitationList};
+use crate::application::{ContinueForm, PATH};
+use crate::frame::Frame;
+use crate::invitation::role_title;
+use crate::organizations;
+use crate::page::Page;
+use crate::requirement::{Visitor, is_sent};
+use crate::texts::fill;
+
+#[derive(Template)]
+#[template(path = "first_organization.html")]
+struct FirstOrganization<'a> {
+    page: &'a Frame,
+    title: &'a str,
+    lead: String,
+    done: Option<&'a str>,
+    visitor: Visitor,
+    invitations: InvitationList,
+    allows_creation: bool,
+    is_verified: bool,
+    /// Name in the form for a new organization.
+    name: &'a str,
+}
+
+impl FirstOrganization<'_> {
+    fn role_title(&self, received: &ReceivedInvitation) -> String {
+        role_title(&self.page.t, received.invitation.role, &received.role).into()
+    }
+}
+
+/// Shows the step, with this name in the form for a new organization.
+pub(crate) async fn render(
+    page: &Page,
+    call: &Call,
+    status: StatusCode,
+    name: &str,
+) -> Result<Raw, Error> {
+    let (frame, t, caller) = (&page.frame, &page.frame.t, call.session()?);
+    let invitations = invitations::list(page, call, PATH).await?;
+    let allows_creation = Organizations::of(&page.owner).allows_creation(caller).await?;
+    let is_founder = allows_creation && invitations.rows.is_empty();
+    let application = frame.flow.receiver().unwrap_or_default();
+    let template = FirstOrganization {
+        page: frame,
+        title: if is_founder { &t.first_organization_create } else { &t.first_organization_join },
+        lead: fill(&t.first_organization_lead, "client", &application),
+        done: is_sent(&call.query).then_some(t.openid.verify_sent.as_str()),
+        visitor: Visitor::of(frame, &caller.active.user.profile),
+        invitations,
+        allows_creation,
+        is_verified: caller.active.user.is_verified(),
+        name,
+    };
+    page.show(status, &template)
+}
+
+/// Creates an organization or accepts an invitation, and continues to the application in that organization.
+pub(crate) async fn submit(mut page: Page, call: &Call, form: &ContinueForm) -> Result<Raw, Error> {
+    page.frame.path = Some(PATH);
+    let status = match join(call, form).await {
+        Ok(id) => {
+            page.frame.flow.organization = Some(id.to_string());
+            return page.continue_flow(call, call.session()?).await;
+        }
+        Err(error) if form.action == "create" => organizations::add_error(&mut page, error)?,
+        Err(error) => invitations::add_error(&mut page, error)?,
+    };
+    render(&page, call, status, &form.name).await
+}
+
+async fn join(call: &Call, form: &ContinueForm) -> Result<OrganizationId, Error> {
+    if form.action == "create" {
+        organizations::create(call, &form.name).await
+    } else {
+        invitations::join(call, &form.organization, &form.invitation).await
+    }
+}
