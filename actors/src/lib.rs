@@ -9,6 +9,7 @@ pub mod cluster;
 pub mod error;
 pub mod events;
 pub mod extension;
+mod failures;
 #[cfg(test)]
 mod fixture;
 pub mod gateway;

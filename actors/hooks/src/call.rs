@@ -13,6 +13,7 @@ use janua_base::url_source::UrlSource;
 use janua_hooks_state::{Hook, Point};
 use janua_services::outbound::{self, OutboundError};
 use janua_state::frame::decision::Decider;
+use janua_state::identity::failures::Dependency;
 use tokio::time::{Instant, timeout};
 
 use crate::{Handler, Hooks, Request, Response, User};
@@ -42,6 +43,20 @@ pub struct CallResult {
     pub response: Result<Response, String>,
     pub duration: Duration,
     pub(crate) delivery: Delivery,
+}
+
+impl CallResult {
+    /// The cause, if the hook itself fails. A wrong path or secret denies every user, by a 4xx status without a message.
+    /// A former server may deny a wrong password in that way.
+    fn failure(&self, point: Point) -> Option<String> {
+        match (&self.response, self.delivery) {
+            (Err(cause), _) => Some(cause.clone()),
+            (Ok(Response::Deny { message }), Delivery::ClientError(status)) => {
+                (message.is_empty() && point != Point::Password).then(|| wrong_status(status))
+            }
+            _ => None,
+        }
+    }
 }
 
 /// The progress of the request of a call.
@@ -136,7 +151,12 @@ impl Hooks<'_> {
             }
         };
         metrics::counter!("janua_hook_calls_total", "outcome" => outcome).increment(1);
-        Ok(CallResult { response, duration: started.elapsed(), delivery })
+        let result = CallResult { response, duration: started.elapsed(), delivery };
+        if let Target::Url(hook) = target {
+            let cause = result.failure(hook.point);
+            self.tenant.report_result(Dependency::Hook, point, cause.as_deref()).await;
+        }
+        Ok(result)
     }
 
     async fn sign(self, hook: &Hook, request: &Request) -> Result<outbound::Request, RequestError> {

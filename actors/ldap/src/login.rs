@@ -8,12 +8,13 @@ use janua_actors::extension::{Directory, DirectoryLogin};
 use janua_actors::request::context::Context;
 use janua_actors::tenant::{Permit, TenantRef};
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
+use janua_base::ids::{LdapConnectionId, UserId};
 use janua_ldap_state::groups::GroupEntry;
 use janua_ldap_state::{AcceptEntry, AcceptedEntry, EntryAccount, LdapConnection, runs};
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
+use janua_state::identity::failures::Dependency;
 use janua_state::identity::users::LdapIdentity;
 
 use crate::bind::Candidate;
@@ -64,8 +65,9 @@ impl Directory for Directories {
                 let records = tenant.read().await?;
                 enabled(&tenant.view(&records))?
             };
-            let searches =
-                connections.iter().map(|one| in_time(ldap.find_by_name(one.clone(), name)));
+            let searches = connections
+                .iter()
+                .map(|one| ldap.observe(one.id, ldap.find_by_name(one.clone(), name)));
             let (mut matches, mut only) = (0, None);
             for search in join_all(searches).await {
                 let (count, candidate) = search?;
@@ -97,8 +99,8 @@ impl Directory for Directories {
         Box::pin(async move {
             let ldap = Ldap::of(tenant);
             let _slot = ldap.slot().await?;
-            let candidate =
-                in_time(ldap.find_by_id(identity)).await?.ok_or(Rejection::InvalidCredentials)?;
+            let found = ldap.observe(identity.connection, ldap.find_by_id(identity)).await?;
+            let candidate = found.ok_or(Rejection::InvalidCredentials)?;
             Ok(ldap.bind(context, &candidate, Some(counter), password).await?)
         })
     }
@@ -112,7 +114,7 @@ impl Directory for Directories {
             let ldap = Ldap::of(tenant);
             // A full pool is no outage: a disabled user could fill it.
             let _slot = ldap.slot().await?;
-            let result = match in_time(ldap.find_by_id(identity)).await {
+            let result = match ldap.observe(identity.connection, ldap.find_by_id(identity)).await {
                 Ok(Some(one)) if !one.found.entry.is_disabled => ldap.accept(one).await.map(drop),
                 Ok(_) => return Err(Rejection::AccountSuspended.into()),
                 Err(error) => Err(error),
@@ -132,6 +134,22 @@ fn enabled(view: &View<'_>) -> Result<Vec<LdapConnection>, StorageError> {
 }
 
 impl Ldap<'_> {
+    /// Limits the time of a step of the service account, and records whether the directory works.
+    pub(crate) async fn observe<T>(
+        self,
+        id: LdapConnectionId,
+        step: impl Future<Output = Result<T, impl Into<OpenError>>>,
+    ) -> Result<T, OpenError> {
+        let result = in_time(Box::pin(step)).await;
+        let cause = match &result {
+            Ok(_) => None,
+            Err(OpenError::Directory(error)) if *error != TOO_LARGE => Some(error.to_string()),
+            Err(_) => return result,
+        };
+        self.tenant.report_result(Dependency::Ldap, &id.to_string(), cause.as_deref()).await;
+        result
+    }
+
     /// Returns the number of entries with a name, and one of them if it is valid.
     async fn find_by_name(
         self,
@@ -209,7 +227,7 @@ impl Ldap<'_> {
 
     /// Reads the groups of an entry, and brings its account up to date.
     async fn accept(self, mut candidate: Candidate) -> Result<AcceptedEntry, OpenError> {
-        let groups = in_time(self.groups_of(&mut candidate)).await?;
+        let groups = self.observe(candidate.connection.id, self.groups_of(&mut candidate)).await?;
         let Candidate { connection, reader, found } = candidate;
         let accept = AcceptEntry {
             connection: connection.id,

@@ -78,12 +78,12 @@ impl Test<'_> {
         name: &str,
         password: &Plaintext,
     ) -> Result<(), Failure> {
-        let opened = in_time(self.ldap.open(&connection)).await;
+        let opened = self.ldap.observe(connection.id, self.ldap.open(&connection)).await;
         let mut reader = opened.map_err(|error| self.explain_opening(&connection, error))?;
         self.pass_transport(&reader.settings.urls[..1]);
         self.pass("bind", "The directory accepts the service account.");
 
-        let all = in_time(reader.find_by_name(name)).await;
+        let all = self.ldap.observe(connection.id, reader.find_by_name(name)).await;
         let mut all = all
             .map_err(|error| Failure::of("search", error, " See users.baseDn and users.filter."))?;
         let Some(found) = all.pop() else {

@@ -187,6 +187,18 @@ pub(crate) async fn answer(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec
 }
 
 impl TenantRef {
+    /// Reads the content of a mail of the outbox.
+    pub(crate) fn mail_content(
+        &self,
+        cached: &CachedTenant,
+        mail: &Message,
+    ) -> Result<MailContent, RequestError> {
+        match &mail.content {
+            Content::Notice(notice) => Ok(self.notice_content(notice)),
+            Content::Encrypted(_) => outbox::decrypt(&cached.key, mail),
+        }
+    }
+
     /// Renders a mail of the outbox.
     pub(crate) async fn rendered(&self, mail: &Message) -> Result<Rendered, RequestError> {
         let cached = self.cached().await?;
@@ -199,10 +211,7 @@ impl TenantRef {
         cached: &CachedTenant,
         mail: &Message,
     ) -> Result<Rendered, RequestError> {
-        let (content, notice) = match &mail.content {
-            Content::Notice(notice) => (self.notice_content(notice), Some(notice)),
-            Content::Encrypted(_) => (outbox::decrypt::<MailContent>(&cached.key, mail)?, None),
-        };
+        let content = self.mail_content(cached, mail)?;
         let records = self.read().await?;
         let view = self.0.view(&records);
         let user = match (&content.kind, mail.payer) {
@@ -215,7 +224,10 @@ impl TenantRef {
         let (settings, locale) = (&cached.settings, user.and_then(|user| user.profile.locale));
         let t =
             settings.texts.select([locale.as_deref().unwrap_or_default(), &settings.mail.locale]);
-        let list = notice.map(|notice| notices::lines(notice, &t)).unwrap_or_default();
+        let list = match &mail.content {
+            Content::Notice(notice) => notices::lines(notice, &t),
+            Content::Encrypted(_) => Vec::new(),
+        };
         let rendered = render_with_list(content, &list, settings, &t)?;
         Ok(rendered.with_branded_sender(settings, &self.node().defaults))
     }

@@ -7,12 +7,14 @@ use janua_base::ids::MessageId;
 use janua_base::timestamp::Timestamp;
 use janua_services::outbound::standard_signature;
 use janua_services::smtp::SmtpError;
+use janua_state::frame::outbox::Channel;
 use serde_json::json;
 use tokio::time::timeout;
 
 use super::message::{MailContent, MailKind};
 use super::render::{Rendered, render};
 use crate::error::RequestError;
+use crate::outbox::report_receiver;
 use crate::settings::decrypt_setting;
 use crate::tenant::{CachedTenant, TenantRef};
 
@@ -50,10 +52,10 @@ impl<'a> TenantMailer<'a> {
         let mail = render(content, settings)?.with_branded_sender(settings, &node.defaults);
         let sending =
             self.send(&cached, &mail, node.clock.new_id(MessageId::new), node.clock.now());
-        Ok(match timeout(within, sending).await {
-            Ok(sent) => sent.map_err(|error| error.to_string()),
-            Err(_) => Err(format!("no reply within {} s", within.as_secs())),
-        })
+        let late = |_| Err(temporary(format!("no reply within {} s", within.as_secs())));
+        let sent = timeout(within, sending).await.unwrap_or_else(late);
+        report_receiver(self.tenant, &cached, Channel::Mail, sent.as_ref().err()).await;
+        Ok(sent.map_err(|error| error.to_string()))
     }
 
     /// Sends a mail, and returns the reply of the receiver.

@@ -6,10 +6,12 @@ use std::time::Duration;
 use janua_base::caches;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_services::smtp::{Connections, SmtpError};
+use janua_state::frame::command::Command;
 use janua_state::frame::outbox::{Channel, Message, MessageAddress, Remove};
 use janua_state::frame::view::View;
 use quick_cache::sync::Cache;
 
+use super::failures::{failed_mail, report_receiver};
 use super::queue::SLOTS;
 use super::text_message;
 use crate::error::RequestError;
@@ -21,8 +23,8 @@ use crate::tenant::{CachedTenant, TenantInner, TenantRef};
 /// Maximum number of cached tenants. The cache avoids decrypting a tenant's keys for each message.
 const MAX_TENANTS: usize = 1000;
 
-/// Delay before another attempt to remove a sent message.
-const REMOVE_AGAIN: Duration = Duration::from_millis(200);
+/// Delay before another attempt to record the result of a delivery.
+const RECORD_AGAIN: Duration = Duration::from_millis(200);
 
 impl From<RequestError> for SmtpError {
     /// The message could not be read.
@@ -93,6 +95,13 @@ impl Deliveries {
             (Channel::Sms, _) => text_message::send(&tenant, &message).await,
             (Channel::Mail | Channel::Stored, _) => return DeliveryResult::Gone,
         };
+        report_receiver(&tenant, &cached, message.channel, sent.as_ref().err()).await;
+        if let Err(error) = &sent
+            && let Some(failed) = failed_mail(&tenant, &cached, &message, error)
+            && !record(&tenant, failed).await
+        {
+            return DeliveryResult::Gone;
+        }
         match sent {
             Ok(()) => count(message.channel, "sent"),
             Err(SmtpError::Permanent(reason)) => {
@@ -116,7 +125,8 @@ impl Deliveries {
                 return DeliveryResult::Failed(reason);
             }
         }
-        remove(&tenant, address).await
+        let remove = Remove { channel: message.channel, id: message.id };
+        if record(&tenant, remove).await { DeliveryResult::Sent } else { DeliveryResult::Gone }
     }
 
     /// Sends a mail to the server, and records whether the server accepts mails.
@@ -203,18 +213,15 @@ fn count(channel: Channel, outcome: &'static str) {
         .increment(1);
 }
 
-/// Removes a sent message, which would otherwise be sent again. Retries until it succeeds, or until
-/// another node leads the shard. That node may send the message a second time.
-async fn remove(tenant: &TenantRef, address: MessageAddress) -> DeliveryResult {
-    let MessageAddress { channel, id, .. } = address;
+/// Records the result of a delivery. Retries until it succeeds, and returns false if another node leads the shard.
+/// That node may send the message a second time.
+async fn record(tenant: &TenantRef, result: impl Command<Reply = ()> + Clone) -> bool {
     while tenant.shard().is_leader() {
-        match tenant.propose(&Context::system(), Remove { channel, id }).await {
-            Ok(()) => return DeliveryResult::Sent,
-            Err(error) => {
-                tracing::debug!(%id, %error, "a sent message was not removed from the outbox")
-            }
+        match tenant.propose(&Context::system(), result.clone()).await {
+            Ok(()) => return true,
+            Err(error) => tracing::debug!(%error, "the result of a delivery was not recorded"),
         }
-        tokio::time::sleep(REMOVE_AGAIN).await;
+        tokio::time::sleep(RECORD_AGAIN).await;
     }
-    DeliveryResult::Gone
+    false
 }

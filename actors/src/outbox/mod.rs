@@ -5,11 +5,13 @@
 
 mod content;
 mod delivery;
+mod failures;
 mod queue;
 mod sender;
 mod text_message;
 
 pub(crate) use content::decrypt;
 pub use content::millis;
+pub(crate) use failures::report_receiver;
 pub(crate) use sender::{OutboxSender, OutboxSenderMessage};
 pub use text_message::TextMessage;

@@ -16,6 +16,7 @@ use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
 use janua_state::identity::authorship::Ending;
+use janua_state::identity::failures::{Dependency, DependencyFailure};
 use serde::{Deserialize, Serialize};
 
 use crate::{CREATED, DELETED, UPDATED};
@@ -135,6 +136,18 @@ impl Hook {
     }
 }
 
+/// Lists the enabled hooks whose last call has failed.
+pub(crate) fn list_failures(
+    view: &View<'_>,
+    _: Timestamp,
+) -> Result<Vec<DependencyFailure>, StorageError> {
+    let mut failures = Vec::new();
+    for hook in view.list::<Hook>(())?.into_iter().filter(|hook| hook.settings.is_enabled) {
+        failures.extend(view.failure_of(Dependency::Hook, hook.point.name())?);
+    }
+    Ok(failures)
+}
+
 /// Creates the hook of a point, or replaces its settings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Set {
@@ -200,6 +213,9 @@ impl Command for Delete {
         let hook = Hook::find(&context.view(), self.point)?;
         context.record(hook.event(DELETED));
         context.delete::<Hook>(self.point.name());
+        if context.version()? >= 2 {
+            context.delete::<DependencyFailure>((Dependency::Hook, self.point.name()));
+        }
         Ok(())
     }
 }

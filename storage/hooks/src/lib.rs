@@ -32,6 +32,7 @@ pub static CAPABILITY: Capability = Capability {
             Ok(Hook::enabled(view, occasion.into())?.map(|hook| hook.decider()))
         }),
         leave_address: Some(migration::leave_address),
+        list_failures: Some(hook::list_failures),
         ..Hooks::NONE
     },
     ..Capability::EMPTY

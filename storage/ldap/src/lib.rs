@@ -4,6 +4,7 @@
 
 mod connection;
 mod entry;
+mod failures;
 pub mod groups;
 mod imported;
 mod login;
@@ -56,6 +57,7 @@ pub static CAPABILITY: Capability = Capability {
             let Ok(id) = id.parse() else { return Ok(None) };
             Ok(view.get::<LdapConnection>(id)?.map(|connection| connection.settings.name))
         }),
+        list_failures: Some(failures::list),
         ..Hooks::NONE
     },
     ..Capability::EMPTY

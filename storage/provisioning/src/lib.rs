@@ -52,6 +52,7 @@ pub static CAPABILITY: Capability = Capability {
                 && setup_links::credential::withdraw_all(context, withdrawal, ended)?)
         }),
         is_provisioned: Some(scim::is_provisioned),
+        list_failures: Some(scim::list_failures),
         mapping_changed: Some(scim::mapping_changed),
         erase_organization: Some(scim::erase_organization),
         ..Hooks::NONE

@@ -6,8 +6,9 @@ use janua_state::features::audit::EventFilter;
 use janua_state::frame::event::Event;
 use janua_state::frame::event_type::{EventType, matches};
 use janua_state::frame::view::View;
+use janua_state::identity::failures::{Dependency, DependencyFailure};
 
-use crate::{Cursor, DeliveryLog, Webhook};
+use crate::{AttemptResult, Cursor, Delivery, DeliveryLog, Webhook};
 
 /// Health of a webhook.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -18,6 +19,35 @@ pub struct Health {
     pub last_success: Option<Timestamp>,
     /// Time of the first failed attempt after it.
     pub failing_since: Option<Timestamp>,
+}
+
+/// Lists the webhooks that fail, and those that were recently switched off for that reason.
+pub(crate) fn list_failures(
+    view: &View<'_>,
+    now: Timestamp,
+) -> Result<Vec<DependencyFailure>, StorageError> {
+    let mut failures = Vec::new();
+    for Webhook { id, organization, is_active, disabled, .. } in view.list::<Webhook>(())? {
+        let is_shown =
+            is_active || disabled.is_some_and(|at| now.since(at) < DependencyFailure::LIFETIME);
+        if !is_shown || Cursor::load(view, id)?.failing_since.is_none() {
+            continue;
+        }
+        let attempts = Delivery::failed(view, id)?.into_iter().map(|one| one.last_attempt);
+        let last = attempts.max_by_key(|attempt| attempt.at);
+        let at = last.as_ref().map(|attempt| attempt.at);
+        let cause = match last.map(|attempt| attempt.result) {
+            Some(AttemptResult::Response { status, .. }) => format!("the status is {status}"),
+            Some(AttemptResult::Error(reason)) => reason,
+            None => "the last delivery has failed".into(),
+        };
+        failures.push(DependencyFailure {
+            organization,
+            at,
+            ..DependencyFailure::new(Dependency::Webhook, id, cause)
+        });
+    }
+    Ok(failures)
 }
 
 impl Webhook {

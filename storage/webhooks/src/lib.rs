@@ -63,6 +63,7 @@ pub static CAPABILITY: Capability = Capability {
         disable_authored: Some(authors::disable_authored),
         list_authored: Some(authors::list_authored),
         object_name: Some(object_name),
+        list_failures: Some(health::list_failures),
         ..Hooks::NONE
     },
     ..Capability::EMPTY

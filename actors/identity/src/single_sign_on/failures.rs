@@ -9,6 +9,7 @@ use janua_base::upstream_account::Account;
 use janua_services::upstream::{Provider, UpstreamError};
 use janua_state::features::upstream::RecordFailure;
 use janua_state::frame::command::Rejection;
+use janua_state::identity::failures::Dependency;
 use janua_state::identity::single_sign_on::{Connection, Failure};
 
 use super::Connections;
@@ -49,6 +50,12 @@ impl Connections<'_> {
         error: &UpstreamError,
         is_fault: bool,
     ) {
+        if provider.organization().is_none()
+            && (is_fault || matches!(error, UpstreamError::Unavailable(_)))
+        {
+            let cause = error.to_string();
+            self.tenant.report_result(Dependency::Provider, &provider.name, Some(&cause)).await;
+        }
         let Some(connection) = self.recording_connection(provider) else { return };
         let (reason, cause, is_fault) = match error {
             UpstreamError::LoginRejected(Some(cause)) => ("token", cause, is_fault),

@@ -9,6 +9,7 @@ use janua_saml::Reason;
 use janua_services::upstream::{CodeExchange, LoginDemand};
 use janua_state::features::upstream::{Flow, RecordTestLogin, Release, VerifiedLogin};
 use janua_state::frame::command::Rejection;
+use janua_state::identity::failures::Dependency;
 use janua_state::identity::linked_accounts::ProviderTokens;
 use janua_state::identity::single_sign_on::saml::{Failure, ReceivedAttributes};
 
@@ -138,6 +139,7 @@ impl UpstreamLogins<'_> {
         let key = self.tenant.encryption_key().await?;
         let fetched = upstream.account(payer, provider, callback).await;
         let (mut account, tokens) = connections.record_result(context, provider, fetched).await?;
+        self.tenant.report_result(Dependency::Provider, &provider.name, None).await;
         if self.tenant.node().agreed_version() >= 2 {
             account.client_id = Some(provider.client_id.clone());
         } else {

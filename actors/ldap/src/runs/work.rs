@@ -18,6 +18,7 @@ use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::outbox::OutgoingMessage;
+use janua_state::identity::failures::Dependency;
 use tokio::time::sleep;
 
 use super::scan::RawScan;
@@ -98,6 +99,7 @@ impl Work {
             Ok(raw) => raw,
             Err(reason) => return Ok(failure(&reason)),
         };
+        tenant.report_result(Dependency::Ldap, &connection.id.to_string(), None).await;
         let records = retry(|| tenant.read()).await?;
         let (scanned, planned) = (connection.clone(), run.clone());
         let plan = off_runtime(move || {

@@ -15,6 +15,7 @@ use janua_provisioning_state::scim::{
 };
 use janua_provisioning_state::setup_links::SetupLink;
 use janua_state::frame::view::View;
+use janua_state::identity::failures::{Dependency, DependencyFailure};
 
 /// Path of the service below the public URL. A directory receives it with its token.
 pub const SERVICE_PATH: &str = "/scim/v2";
@@ -56,13 +57,16 @@ impl ScimCaller {
                     view.get::<DirectoryState>(organization)?,
                 )
             };
-            let last = state.and_then(|state| state.last_request);
+            let token = (tenant.node().agreed_version() >= 2).then_some(self.token);
+            let last = state
+                .filter(|state| state.last_token == token)
+                .and_then(|state| state.last_request);
             let is_recent =
                 last.is_some_and(|at| tenant.node().clock.now().distance(at) < RESOLUTION);
             if links.is_empty() && is_recent {
                 return Ok(());
             }
-            let record = RecordRequest { organization, request, status, reason };
+            let record = RecordRequest { organization, request, status, reason, token };
             tenant.node().propose(tenant.number(), &record).await
         };
         let within = tenant.node().extend_limit(MAX_RECORDING_TIME);
@@ -72,6 +76,17 @@ impl ScimCaller {
         if let Err(error) = recorded {
             tracing::debug!(%error, "a request of a directory was not recorded");
         }
+    }
+
+    /// Records the result of a change. Only a rejection that a retry does not overcome is a failure of the directory.
+    pub async fn report_change(&self, request: &str, status: u16, reason: Option<&str>) {
+        let cause = match (status, reason) {
+            (_, None) => None,
+            (400 | 403 | 409 | 507, Some(reason)) => Some(format!("{request}: {reason}")),
+            _ => return,
+        };
+        let id = self.organization.to_string();
+        self.tenant.report_result(Dependency::Directory, &id, cause.as_deref()).await;
     }
 
     /// Finds the organization with this token; `None` if the token is unknown or has ended.
@@ -109,6 +124,17 @@ impl<'a> ScimTokens<'a> {
         let view = self.tenant.view(&records);
         let issued = view.get::<CurrentScimToken>(organization)?.map(|token| token.created);
         Ok((view.get(organization)?.unwrap_or_default(), issued))
+    }
+
+    /// Returns the present failure of an organization's directory.
+    pub async fn directory_failure(
+        self,
+        organization: OrganizationId,
+    ) -> Result<Option<DependencyFailure>, RequestError> {
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        let state = view.get::<DirectoryState>(organization)?.unwrap_or_default();
+        Ok(state.failure(&view, organization, self.tenant.node().clock.now())?)
     }
 
     /// Issues a token for the organization of the request. The present one remains valid for a while.

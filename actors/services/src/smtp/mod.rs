@@ -78,6 +78,13 @@ pub enum SmtpError {
     Permanent(String),
 }
 
+impl SmtpError {
+    /// The status code of the server's reply. `lettre` writes it as in `permanent error (550): …`.
+    pub fn status_code(&self) -> Option<u16> {
+        self.to_string().split_once(" error (")?.1.split_once(')')?.0.parse().ok()
+    }
+}
+
 impl Relay {
     /// Creates the server at `smtp://` or `smtps://[user:password@]host[:port]`. Trusts `authority`
     /// (PEM) in addition to the public authorities.

@@ -119,6 +119,12 @@ impl Client for DirectoryClient {
             Err(error) => (error::status(error), Some(error.in_one_line())),
         };
         let text = format!("{} {}", request.method, request.uri.path());
-        Box::pin(self.0.record_request(text, status.as_u16(), reason))
+        let is_change = !request.method.is_safe() && !text.ends_with("/.search");
+        Box::pin(async move {
+            if is_change {
+                self.0.report_change(&text, status.as_u16(), reason.as_deref()).await;
+            }
+            self.0.record_request(text, status.as_u16(), reason).await;
+        })
     }
 }

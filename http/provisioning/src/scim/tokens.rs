@@ -34,12 +34,14 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<ScimState>, Error> {
-    let (state, token_issued_at) =
-        ScimTokens::of(call.tenant()?).directory_state(call.organization()?).await?;
+    let (tokens, organization) = (ScimTokens::of(call.tenant()?), call.organization()?);
+    let (state, token_issued_at) = tokens.directory_state(organization).await?;
+    let failure = tokens.directory_failure(organization).await?;
     Ok(Data(ScimState {
         url: base_url(&call),
         token_issued_at,
         last_request_at: state.last_request,
+        failure: failure.map(|failure| failure.cause),
         users: state.users,
         groups: state.groups,
     }))
@@ -85,6 +87,10 @@ pub struct ScimState {
     token_issued_at: Option<Timestamp>,
     /// Time of the last request with a token, accurate to a minute.
     last_request_at: Option<Timestamp>,
+    /// Cause for which the directory fails: an ended token, or a rejected change. Absent if it works.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "POST /scim/v2/Users: userName: is required")]
+    failure: Option<String>,
     /// Number of members that were provisioned by SCIM.
     #[schema(example = 25)]
     users: u32,

@@ -23,6 +23,7 @@ mod users;
 mod write;
 
 pub use directory::DirectoryState;
+pub(crate) use directory::list_failures;
 pub use dry_run::DryRun;
 pub use group_members::{GroupUpdate, MemberChanges, PendingMembers};
 pub use groups::GroupData;

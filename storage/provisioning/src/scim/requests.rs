@@ -1,6 +1,8 @@
 //! Latest requests of directories. The page of a setup link shows them to the administrator of the directory.
 
+use janua_base::codec::Since;
 use janua_base::ids::OrganizationId;
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Class, Command};
 use janua_state::frame::context::ApplyContext;
@@ -58,6 +60,8 @@ pub struct RecordRequest {
     pub status: u16,
     /// Reason of a rejection.
     pub reason: Option<String>,
+    #[serde(with = "Since::<2>")]
+    pub token: Option<SecretHash>,
 }
 
 impl Command for RecordRequest {
@@ -66,9 +70,11 @@ impl Command for RecordRequest {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let Self { organization, request, status, reason } = self;
+        let Self { organization, request, status, reason, token } = self;
         let (scope, now) = (Scope::Organization(organization), context.now);
-        DirectoryState::change(context, scope, |state| state.last_request = Some(now))?;
+        DirectoryState::change(context, scope, |state| {
+            (state.last_request, state.last_token) = (Some(now), token);
+        })?;
         if context.list::<SetupLink>(organization)?.is_empty() {
             return Ok(());
         }

@@ -14,8 +14,8 @@ use crate::frame::{
 };
 use crate::identity::{
     api_keys, applications, audit, authorship, configuration, device_tokens, email_verification,
-    groups, linked_accounts, organizations, passwords, proofs, roles, sessions, single_sign_on,
-    statistics, tenants, users,
+    failures, groups, linked_accounts, organizations, passwords, proofs, roles, sessions,
+    single_sign_on, statistics, tenants, users,
 };
 use crate::space;
 
@@ -66,6 +66,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &accounts::CAPABILITY,
     &authorship::CAPABILITY,
     &configuration::CAPABILITY,
+    &failures::CAPABILITY,
     #[cfg(test)]
     &crate::testing::CAPABILITY,
 ];

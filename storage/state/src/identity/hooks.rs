@@ -17,6 +17,7 @@ use crate::frame::decision::{Decider, Occasion};
 use crate::frame::notice::Item;
 use crate::frame::view::View;
 use crate::identity::applications::{ApplicationRules, PersonalKey};
+use crate::identity::failures::DependencyFailure;
 use crate::identity::groups::Group;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::reset::ResetCause;
@@ -66,6 +67,8 @@ pub struct Hooks {
     pub withdraw_credentials: Option<DisableAuthored>,
     /// Returns the names of the credentials that end with a member, for the page that removes the member.
     pub list_credentials: Option<ListCredentials>,
+    /// Lists the capability's dependencies that are in use and fail. It only reads, and never runs in `apply`.
+    pub list_failures: Option<ListFailures>,
     /// Returns true if the directory of an organization has provisioned a user.
     pub is_provisioned: Option<IsProvisioned>,
     /// Returns true if an LDAP connection exists and is enabled.
@@ -112,6 +115,7 @@ type MappingChanged =
 type EraseOrganization = fn(&mut ApplyContext<'_, '_>, OrganizationId) -> Result<(), StorageError>;
 type ListAuthored = fn(&View<'_>, &Member) -> Result<Vec<Item>, StorageError>;
 type ListCredentials = fn(&View<'_>, &Member) -> Result<Vec<String>, StorageError>;
+type ListFailures = fn(&View<'_>, Timestamp) -> Result<Vec<DependencyFailure>, StorageError>;
 type ObjectName = fn(&View<'_>, &str) -> Result<Option<String>, StorageError>;
 type DisableAuthored =
     fn(&mut ApplyContext<'_, '_>, &Withdrawal, &mut Vec<Item>) -> Result<bool, StorageError>;
@@ -137,6 +141,7 @@ impl Hooks {
         object_name: None,
         withdraw_credentials: None,
         list_credentials: None,
+        list_failures: None,
         is_provisioned: None,
         is_ldap_enabled: None,
         is_ldap_stale: None,
@@ -303,6 +308,18 @@ impl View<'_> {
         declared(|hooks| hooks.decider)
             .find_map(|hook| hook(self, occasion).transpose())
             .transpose()
+    }
+
+    /// The failing dependencies of extensions.
+    pub fn extension_failures(
+        &self,
+        now: Timestamp,
+    ) -> Result<Vec<DependencyFailure>, StorageError> {
+        let mut failures = Vec::new();
+        for hook in declared(|hooks| hooks.list_failures) {
+            failures.extend(hook(self, now)?);
+        }
+        Ok(failures)
     }
 
     /// The name of an object of an extension, such as a client.

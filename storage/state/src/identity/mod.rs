@@ -10,6 +10,7 @@ pub mod configuration;
 pub mod decisions;
 pub mod device_tokens;
 pub mod email_verification;
+pub mod failures;
 pub mod groups;
 pub mod hooks;
 pub mod linked_accounts;

@@ -6,8 +6,10 @@
 //! Invariant: a message counts for the party whose request has caused it, and waits behind urgent mails. A command that
 //! declares nothing therefore cannot delay a password reset, or let a user send without a limit.
 
+mod failure;
 mod own_delivery;
 
+use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{MessageId, TenantNumber};
@@ -19,6 +21,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+pub use self::failure::{FailedAttempt, MAIL_FAILED};
 pub use self::own_delivery::OwnDelivery;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
@@ -120,6 +123,9 @@ pub struct Message {
     pub created: Timestamp,
     /// Time after which the message is no longer needed.
     pub expires: Timestamp,
+    /// The last failed attempt to send a mail.
+    #[serde(with = "Since::<2>")]
+    pub failed_attempt: Option<FailedAttempt>,
 }
 
 impl Message {
@@ -138,6 +144,10 @@ impl Record for Message {
 
     fn expires(&self) -> Option<Timestamp> {
         Some(self.expires)
+    }
+
+    fn on_expiry(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        self.give_up(context, key)
     }
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
@@ -271,8 +281,17 @@ pub(crate) fn add(
     let expires = created.after_ms(ttl_ms);
     subject_index::add::<Message>(context, to, key, expires)?;
     let payer = payer(context);
-    let message =
-        Message { id, channel, content, payer, urgency, has_own_delivery, created, expires };
+    let message = Message {
+        id,
+        channel,
+        content,
+        payer,
+        urgency,
+        has_own_delivery,
+        created,
+        expires,
+        failed_attempt: None,
+    };
     context.put::<Message>(key, &message)?;
     if payer != Party::Backend {
         let length = PayerLength(length_of(context, payer)? + 1);

@@ -128,6 +128,8 @@ impl Invitation {
             redirect_url: self.redirect_url.clone(),
         };
         self.token = mail.token;
+        self.mail = (context.version()? >= 2).then_some(mail.mail.id);
+        self.delivery_error = None;
         self.expires = context.now.after_ms(mail.mail.ttl_ms);
         let (key, subject) = ((self.organization, self.id), Subject::Invitee(&self.email));
         mail.send_to(context, subject, &payload, Urgency::Ordinary)?;

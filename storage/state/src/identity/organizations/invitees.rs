@@ -6,16 +6,18 @@
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
-use janua_base::ids::OrganizationId;
+use janua_base::ids::{MessageId, OrganizationId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AcceptInvitation, AcceptedInvitation, Invitation, InvitationId, Invitee, Member, Organization,
+    AcceptInvitation, AcceptedInvitation, DeliveryError, Invitation, InvitationId, Invitee, Member,
+    Organization,
 };
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::OneTimeToken;
+use crate::frame::outbox::FailedAttempt;
 use crate::frame::pagination::{Page, PageBuilder, PageRequest};
 use crate::frame::record;
 use crate::frame::subject_index::Subject;
@@ -37,6 +39,24 @@ pub(crate) fn revoke(
 ) -> Result<(), StorageError> {
     let Some(Invitee(_, id)) = context.get(key(email, organization))? else { return Ok(()) };
     context.get::<Invitation>((organization, id))?.map_or(Ok(()), |found| found.revoke(context))
+}
+
+/// Marks the invitation whose mail is given up, unless a later mail has replaced that one.
+pub(crate) fn record_delivery_error(
+    context: &mut ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    mail: MessageId,
+    attempt: &FailedAttempt,
+) -> Result<(), StorageError> {
+    if let Some(Invitee(_, id)) = context.get::<Invitee>(key(&attempt.email, organization))?
+        && let Some(mut invitation) = context.get::<Invitation>((organization, id))?
+        && invitation.mail.is_none_or(|last| last == mail)
+    {
+        invitation.delivery_error =
+            Some(DeliveryError { at: context.now, status_code: attempt.status_code });
+        context.put::<Invitation>((organization, id), &invitation)?;
+    }
+    Ok(())
 }
 
 impl View<'_> {

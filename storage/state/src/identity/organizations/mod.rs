@@ -36,15 +36,15 @@ pub use invitations::{
     ResendInvitation, RevokeInvitation,
 };
 pub use invitees::AcceptListedInvitation;
-pub(crate) use invitees::revoke as revoke_invitation;
+pub(crate) use invitees::{record_delivery_error, revoke as revoke_invitation};
 use janua_base::ids::{OrganizationId, UserId};
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
 pub use member_commands::{AddMember, Leave, RemoveMember, SetRole, Transfer};
 pub(crate) use members::member;
 pub use membership_summary::{Memberships, RuleLimits, SummaryUpdate, SystemRoles};
 pub use records::{
-    Admission, ExternalIdOwner, Invitation, InvitationId, Invitee, LoginGroup, Member,
-    MemberCounts, Organization, RoleSources, Settings, SlugOwner,
+    Admission, DeliveryError, ExternalIdOwner, Invitation, InvitationId, Invitee, LoginGroup,
+    Member, MemberCounts, Organization, RoleSources, Settings, SlugOwner,
 };
 pub(crate) use records::{RoleHolder, find};
 pub use search::{ListFilter, SearchEntry};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use janua_base::codec::Since;
 use janua_base::error::StorageError;
-use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::ids::{ConnectionId, MessageId, OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::de::DeserializeOwned;
@@ -333,6 +333,20 @@ pub struct Invitation {
     pub created: Timestamp,
     /// Time of expiry.
     pub expires: Timestamp,
+    /// The last mail of the invitation. Data version 1 does not store it.
+    #[serde(with = "Since::<2>")]
+    pub mail: Option<MessageId>,
+    /// The failure of that mail, if it was given up.
+    #[serde(with = "Since::<2>")]
+    pub delivery_error: Option<DeliveryError>,
+}
+
+/// The failure of an invitation's mail.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeliveryError {
+    pub at: Timestamp,
+    /// Status code of the mail server, if it has sent one.
+    pub status_code: Option<u16>,
 }
 
 impl Record for Invitation {

@@ -213,6 +213,8 @@ impl Model {
             message: None,
             redirect_url: None,
             invited_by: None,
+            mail: None,
+            delivery_error: None,
             token: mail.token,
             created: START,
             expires: START,

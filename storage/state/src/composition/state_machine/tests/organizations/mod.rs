@@ -1,6 +1,7 @@
 //! Organizations: members, invitations, roles, and the rules for sessions of members.
 
 mod browser_activity;
+mod failures;
 mod fairness;
 mod grants;
 mod guests;
