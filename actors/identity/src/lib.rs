@@ -5,6 +5,7 @@ pub mod api_keys;
 pub mod audit;
 pub mod email_codes;
 pub mod email_verification;
+pub mod failures;
 pub mod magic_links;
 pub mod mfa;
 pub mod organizations;

@@ -19,9 +19,6 @@ use super::{gauges, sampling};
 use crate::builder::RenderMetrics;
 use crate::config::Config;
 
-/// A certificate that ends within this time causes a warning.
-const CERTIFICATE_WARNING: Duration = Duration::from_secs(14 * 24 * 3600);
-
 /// Sources that exist from the start of the node.
 pub struct Monitoring {
     cluster_settings: BTreeMap<String, String>,
@@ -112,9 +109,7 @@ impl Monitoring {
                 room.left >> 20,
             ));
         }
-        if let Some(end) = expires.filter(|end| end.since(self.clock.now()) < CERTIFICATE_WARNING) {
-            warnings.push(format!("http.tls_certificate is valid only until {end}"));
-        }
+        warnings.extend(self.app().and_then(|app| app.certificate_warning()));
         NodeFacts {
             started: Some(self.started),
             round_trips: self.round_trips().unwrap_or_default(),

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use janua_base::ids::TenantNumber;
 use janua_state::cluster::backups::{
-    Backup, BackupWarningTimes, SendBackupWarning, WARNING_INTERVAL,
+    Backup, BackupResult, BackupWarningTimes, SendBackupWarning, WARNING_INTERVAL,
 };
 use janua_state::frame::command::Command;
+use janua_state::identity::failures::{Dependency, DependencyFailure};
 
 use super::ClusterBackups;
 use crate::error::RequestError;
@@ -44,6 +45,16 @@ impl ClusterBackups<'_> {
     /// True if the last backup to the store has failed, or the store has a warning.
     pub fn is_failing(self) -> bool {
         self.warning() == Some(FAILING) || !self.store_warnings().is_empty()
+    }
+
+    /// The most important problem of the store, with its cause. Only operators may read it.
+    pub fn failure(self) -> Option<DependencyFailure> {
+        let warning = self.warning().map(String::from).or_else(|| self.store_warnings().pop())?;
+        let (at, cause) = match self.records()?.last_ended().and_then(|last| last.end.clone()) {
+            Some((at, BackupResult::Failed(cause))) => (Some(at), cause),
+            _ => (None, warning),
+        };
+        Some(DependencyFailure { at, ..DependencyFailure::new(Dependency::Backup, "", cause) })
     }
 
     /// The advice for a store on the disk of this node's data.

@@ -58,6 +58,8 @@ fn endpoints() -> Vec<Endpoint> {
         get("/tenant/stats", READ, Limit::Api, statistics).describes(
             "Get the numbers of users and organizations, and sign-ups and logins by day",
         ),
+        get("/tenant/failures", READ, Limit::Api, super::failures::show)
+            .describes("Get the external systems that fail, with their causes"),
         post("/tenant/mail/test", WRITE, Limit::Api, crate::mail::test_own)
             .describes("Send a test mail by the tenant's own delivery"),
         post("/tenant/signing-keys/rotate", WRITE, Limit::Api, rotate_signing_key).describes(

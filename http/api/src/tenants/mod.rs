@@ -5,6 +5,7 @@ mod backup;
 mod current;
 mod domains;
 mod export;
+mod failures;
 mod lifecycle;
 pub(crate) mod logos;
 mod resource;

@@ -62,6 +62,16 @@ export class CurrentTenant extends Resource {
   }
 
   /**
+   * The external systems that fail, with their causes.
+   *
+   * `GET /tenant/failures` needs the permission `tenant:read`.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
+  failures(options?: CallOptions) {
+    return this.request('GET /tenant/failures', {}, options);
+  }
+
+  /**
    * The languages of hosted pages and mails.
    *
    * `GET /tenant/texts` needs the permission `tenant:read`.

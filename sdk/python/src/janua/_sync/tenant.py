@@ -71,6 +71,14 @@ class CurrentTenant(Resource):
         """
         return self._call(models.TenantStats, "GET", "/tenant/stats", query=encode(params.StatsQuery, query))
 
+    def failures(self) -> models.TenantFailures:
+        """Get the external systems that fail, with their causes.
+
+        `GET /tenant/failures` needs the permission `tenant:read`.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
+        return self._call(models.TenantFailures, "GET", "/tenant/failures")
+
     def rotate_signing_key(self) -> models.SigningKey:
         """Rotate the signing key; the old key stays published until its tokens expire.
 

@@ -1,0 +1,127 @@
+//! The list of the failing dependencies of a tenant.
+
+use janua_actors::cluster::backup::ClusterBackups;
+use janua_actors::cluster::certificates::Certificates;
+use janua_actors::error::RequestError;
+use janua_actors::routing::hosts::Hosts;
+use janua_actors::tenant::TenantRef;
+use janua_base::error::StorageError;
+use janua_state::frame::view::View;
+use janua_state::identity::failures::{Dependency, DependencyFailure};
+use janua_state::identity::organizations::Organization;
+
+use crate::upstream::UpstreamLogins;
+
+/// Maximum number of listed failures of one kind. Those of the tenant itself precede those of its organizations.
+const MAX_OF_KIND: usize = 100;
+
+/// Replaces the reply of the cluster's mail server, which may concern another tenant.
+const SHARED_MAIL_SERVER: &str =
+    "The mail server of the cluster accepts no emails. Contact the operator";
+
+/// A failure, with the name of its organization or of the dependency.
+pub type NamedFailure = (DependencyFailure, Option<String>);
+
+/// The failing dependencies of a tenant.
+#[derive(Clone, Copy)]
+pub struct Failures<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Failures<'a> {
+    /// Creates the handle.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
+    /// Lists the failures by their kind. An operator also receives those that concern only the cluster.
+    pub async fn list(self, is_operator: bool) -> Result<Vec<NamedFailure>, RequestError> {
+        let mut failures = self.of_cluster(is_operator).await?;
+        let configured = self.configured().await?;
+        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let read = move || -> Result<Vec<NamedFailure>, RequestError> {
+            let view = tenant.view(&records);
+            for (dependency, id) in configured {
+                failures.extend(view.failure_of(dependency, &id)?);
+            }
+            failures.extend(of_connections(&view)?);
+            failures.extend(view.extension_failures(tenant.node().clock.now())?);
+            failures.sort_by_key(|failure| (failure.dependency, failure.organization.is_some()));
+            let mut listed = Vec::new();
+            for kind in failures.chunk_by(|one, other| one.dependency == other.dependency) {
+                for failure in kind.iter().take(MAX_OF_KIND) {
+                    listed.push((failure.clone(), name(&view, failure)?));
+                }
+            }
+            Ok(listed)
+        };
+        self.tenant.scan(self.tenant.payer(None), read).await
+    }
+
+    /// The dependencies that the tenant's settings name. The recorded failure of a former one no longer counts.
+    async fn configured(self) -> Result<Vec<(Dependency, String)>, RequestError> {
+        let (settings, defaults) = (self.tenant.settings().await?, &self.tenant.node().defaults);
+        let providers = UpstreamLogins::of(self.tenant).provider_setups().await?;
+        let enabled = providers.into_iter().filter(|provider| provider.enabled);
+        let mut all: Vec<_> = enabled.map(|provider| (Dependency::Provider, provider.id)).collect();
+        if settings.mail.has_own_delivery() || settings.mail.from != defaults.mail.from {
+            all.push((Dependency::Mail, String::new()));
+        }
+        if !settings.sms.relay_url.is_empty() {
+            all.push((Dependency::Sms, String::new()));
+        }
+        Ok(all)
+    }
+
+    async fn of_cluster(self, is_operator: bool) -> Result<Vec<DependencyFailure>, RequestError> {
+        let (node, mut failures) = (self.tenant.node(), Vec::new());
+        let has_own_delivery = self.tenant.settings().await?.mail.has_own_delivery();
+        if node.mail.relay.is_some()
+            && (is_operator || !has_own_delivery)
+            && let Some(runtime) = node.runtime()
+            && let Some(failure) = runtime.mail_status().await.failure
+        {
+            let cause = if is_operator { failure.error.as_str() } else { SHARED_MAIL_SERVER };
+            failures.push(DependencyFailure {
+                at: Some(failure.since),
+                ..DependencyFailure::new(Dependency::Mail, "cluster", cause)
+            });
+        }
+        let hosts = Hosts::of(node).all();
+        for certificate in Certificates::of(node).map(Certificates::failed).unwrap_or_default() {
+            let owner = hosts.get(certificate.host.as_str()).map(|host| host.number);
+            if is_operator || owner == Some(self.tenant.number()) {
+                let cause = certificate.error.as_deref().unwrap_or("The certificate has expired");
+                failures.push(DependencyFailure::new(
+                    Dependency::Certificate,
+                    &certificate.host,
+                    cause,
+                ));
+            }
+        }
+        if is_operator {
+            failures.extend(ClusterBackups::of(node).failure());
+        }
+        Ok(failures)
+    }
+}
+
+fn of_connections(view: &View<'_>) -> Result<Vec<DependencyFailure>, StorageError> {
+    let failures = view.failing_connections(MAX_OF_KIND)?.into_iter().filter_map(|connection| {
+        let fault = connection.fault?;
+        Some(DependencyFailure {
+            organization: Some(connection.organization),
+            at: Some(fault.at),
+            ..DependencyFailure::new(Dependency::Connection, connection.id, fault.message)
+        })
+    });
+    Ok(failures.collect())
+}
+
+fn name(view: &View<'_>, failure: &DependencyFailure) -> Result<Option<String>, StorageError> {
+    match (failure.organization, failure.dependency) {
+        (Some(id), _) => Ok(view.get::<Organization>(id)?.map(|organization| organization.name)),
+        (None, Dependency::Ldap | Dependency::Webhook) => view.object_name(&failure.id),
+        (None, _) => Ok(None),
+    }
+}
