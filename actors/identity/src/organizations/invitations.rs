@@ -19,7 +19,7 @@ use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::level::Level;
 use janua_state::frame::one_time_token::OneTimeToken;
-use janua_state::frame::outbox::TokenMail;
+use janua_state::frame::outbox::{Channel, Message, TokenMail};
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::permission::Permissions;
 use janua_state::frame::view::View;
@@ -84,6 +84,31 @@ pub struct NewMember {
     pub first_name: Option<String>,
     /// Family name.
     pub last_name: Option<String>,
+}
+
+/// Maximum time for which a page waits for the mail server, and the interval of its checks.
+const MAX_DELIVERY_WAIT: Duration = Duration::from_secs(2);
+const DELIVERY_CHECK: Duration = Duration::from_millis(50);
+
+/// State of the last mail of an invitation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MailState {
+    /// No result is known yet.
+    Pending,
+    /// The receiver has accepted it. Without a mail server, that is the outbox.
+    Sent,
+    /// It was given up.
+    Failed,
+}
+
+impl MailState {
+    fn of(view: &View<'_>, invitation: &Invitation) -> Result<Self, RequestError> {
+        Ok(match invitation.mail {
+            _ if invitation.delivery_error.is_some() => Self::Failed,
+            Some(id) if !view.contains::<Message>((Channel::Mail, id))? => Self::Sent,
+            _ => Self::Pending,
+        })
+    }
 }
 
 /// An accepted invitation.
@@ -194,6 +219,8 @@ impl<'a> Invitations<'a> {
                 message,
                 redirect_url,
                 invited_by: None,
+                mail: None,
+                delivery_error: None,
                 token: mail.token,
                 created: Timestamp::from_unix_ms(ms),
                 expires: Timestamp::from_unix_ms(ms),
@@ -259,14 +286,28 @@ impl<'a> Invitations<'a> {
         node.mail_limits.invitation.level(&view, authorization.principal, organization, now).ok()?
     }
 
-    /// Reads an invitation that was not accepted yet.
-    pub async fn get(
+    /// Returns the recipient of an open invitation, and the state of its mail. It waits briefly for a result.
+    pub async fn await_mail(
         self,
         organization: OrganizationId,
         id: InvitationId,
-    ) -> Result<Option<Invitation>, RequestError> {
-        let records = self.tenant.read().await?;
-        Ok(self.tenant.view(&records).invitation(organization, id)?)
+    ) -> Result<Option<(String, MailState)>, RequestError> {
+        let started = tokio::time::Instant::now();
+        loop {
+            let (state, Invitation { email, mail, .. }) = {
+                let records = self.tenant.read().await?;
+                let view = self.tenant.view(&records);
+                let Some(invitation) = view.invitation(organization, id)? else { return Ok(None) };
+                (MailState::of(&view, &invitation)?, invitation)
+            };
+            if state != MailState::Pending
+                || mail.is_none()
+                || started.elapsed() >= MAX_DELIVERY_WAIT
+            {
+                return Ok(Some((email, state)));
+            }
+            tokio::time::sleep(DELIVERY_CHECK).await;
+        }
     }
 
     /// Revokes an invitation to the organization of the request.

@@ -11,7 +11,7 @@ mod selection;
 pub mod steps;
 
 pub use invitations::{
-    AcceptedInvitation, Invitations, NewInvitation, NewMember, ReceivedInvitation,
+    AcceptedInvitation, Invitations, MailState, NewInvitation, NewMember, ReceivedInvitation,
 };
 use janua_actors::tenant::TenantRef;
 use janua_base::error::StorageError;

@@ -268,6 +268,21 @@ pub struct Invitation {
     invited_by: Option<String>,
     /// Time at which the invitation was created.
     created_at: Timestamp,
+    /// Failure of the invitation's email; absent unless Janua has given it up. A resend clears it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    delivery_error: Option<DeliveryError>,
+}
+
+/// The failure of an invitation's email.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct DeliveryError {
+    /// Time at which Janua gave the email up.
+    at: Timestamp,
+    /// Status code of the mail server; `null` if it has sent none.
+    #[schema(example = 550)]
+    status_code: Option<u16>,
 }
 
 /// An invitation, as the invited person sees it.
@@ -363,6 +378,9 @@ impl From<storage::Invitation> for Invitation {
             message: invitation.message.clone(),
             invited_by: invitation.invited_by.map(|user| user.to_string()),
             created_at: invitation.created,
+            delivery_error: invitation
+                .delivery_error
+                .map(|error| DeliveryError { at: error.at, status_code: error.status_code }),
             sent: invitation.into(),
         }
     }

@@ -5,7 +5,7 @@ use http::StatusCode;
 use janua_http::error::{Detail, Error};
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{Email, FieldValue, Role};
-use janua_identity::organizations::{Invitations, MemberInfo, Members, NewInvitation};
+use janua_identity::organizations::{Invitations, MailState, MemberInfo, Members, NewInvitation};
 use janua_identity::roles::{RoleInfo, Roles};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::{Permission, Permissions};
@@ -43,6 +43,8 @@ struct MembersPage<'a> {
     name: &'a str,
     organization: String,
     done: Option<String>,
+    /// The message about a new invitation whose mail was not sent.
+    unsent: Option<String>,
     /// The used and the available seats, if the organization has a limit.
     seats: Option<String>,
     is_full: bool,
@@ -161,6 +163,11 @@ impl OrganizationForm for MembersForm {
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
         let (page, id) = (&selected.page, selected.organization.id);
         let (frame, t, query) = (&page.frame, &page.frame.t, &selected.call.query);
+        let (done, unsent) = match invitation_result(selected).await? {
+            Some((text, MailState::Sent)) => (Some(text), None),
+            Some((text, _)) => (None, Some(text)),
+            None => (confirmation(selected).await?, None),
+        };
         let roles = Roles::of(&page.owner).list(id).await?;
         let search = parameter(query, "search").unwrap_or_default();
         let search: String = search.chars().take(MAX_SEARCH_LENGTH).collect();
@@ -206,7 +213,6 @@ impl OrganizationForm for MembersForm {
         };
         let next_invitations = next_invitations
             .map(|cursor| selected.address(PATH, &format!("&invitations={cursor}")));
-        let done = confirmation(selected).await?;
         let (used, max) = (selected.seats_used, selected.organization.max_members);
         let seats = fill(&t.seats_used, "used", &used.to_string());
         let template = MembersPage {
@@ -215,6 +221,7 @@ impl OrganizationForm for MembersForm {
             name: &selected.organization.name,
             organization: id.to_string(),
             done,
+            unsent,
             seats: max.map(|max| fill(&seats, "number", &max.to_string())),
             is_full: max.is_some_and(|max| used >= max),
             roles: choices(&roles, t),
@@ -232,6 +239,23 @@ impl OrganizationForm for MembersForm {
     }
 }
 
+/// Returns the message about the invitation that the page follows, and the state of its mail.
+async fn invitation_result(selected: &Selected) -> Result<Option<(String, MailState)>, Error> {
+    let id = parameter(&selected.call.query, "sent").and_then(|id| id.parse::<InvitationId>().ok());
+    let is_shown = selected.done().as_deref() == Some("sent") && selected.allows(WRITE_INVITATIONS);
+    let Some(id) = id.filter(|_| is_shown) else { return Ok(None) };
+    let (tenant, t) = (&selected.page.owner, &selected.page.frame.t);
+    let mail = Invitations::of(tenant).await_mail(selected.organization.id, id).await?;
+    Ok(mail.map(|(email, state)| {
+        let text = match state {
+            MailState::Sent => &t.invitation_sent,
+            MailState::Pending => &t.invitation_waiting,
+            MailState::Failed => &t.invitation_undelivered_lead,
+        };
+        (fill(text, "email", &email), state)
+    }))
+}
+
 /// Returns the message about the change that the page follows. The query has only ids, so a link cannot choose the text.
 async fn confirmation(selected: &Selected) -> Result<Option<String>, Error> {
     let (tenant, t) = (&selected.page.owner, &selected.page.frame.t);
@@ -241,13 +265,6 @@ async fn confirmation(selected: &Selected) -> Result<Option<String>, Error> {
         Some("mailed") => Some(t.openid.verify_sent.clone()),
         Some("revoked") => Some(t.invitation_revoked.clone()),
         Some("removed") => Some(t.member_removed.clone()),
-        Some("sent") if selected.allows(WRITE_INVITATIONS) => {
-            let Some(Ok(id)) = parameter(query, "sent").map(|id| id.parse()) else {
-                return Ok(None);
-            };
-            let invitation = Invitations::of(tenant).get(organization.id, id).await?;
-            invitation.map(|invitation| fill(&t.invitation_sent, "email", &invitation.email))
-        }
         Some("transferred") if selected.allows(READ) => {
             let Some(Ok(id)) = parameter(query, "user").map(|id| id.parse()) else {
                 return Ok(None);

@@ -87,7 +87,7 @@ export function billing(organization, all) {
     </ul>`);
 }
 
-const NOTICES = new Map([['invited', 'Invitation sent.'], ['saved', 'Role saved.'], ['removed', 'Member removed.']]);
+const NOTICES = new Map([['invited', 'Invitation created.'], ['saved', 'Role saved.'], ['removed', 'Member removed.']]);
 
 /** A member's `role` is the key of a system role or tenant role, or the id of a custom role. */
 const keyOf = ({ id, isSystem, isTenantRole }) => (isSystem || isTenantRole ? id.replace('role_', '') : id);
