@@ -25,7 +25,7 @@ const CONNECTIONS: usize = 2;
 
 /// The pages, each with its requests besides `GET /tenant`. A text in braces is a query of the audit log.
 const PAGES: &[(&str, &[&str])] = &[
-    ("overview", &["/tenant/stats?days=30", r#"{"limit":10}"#, "/webhooks"]),
+    ("overview", &["/tenant/stats?days=30", r#"{"limit":10}"#, "/tenant/failures"]),
     ("users", &["/users?order=newest"]),
     ("users, rare prefix", &["/users?order=newest&prefix=user-42%40"]),
     ("users, frequent prefix", &["/users?order=newest&prefix=user"]),

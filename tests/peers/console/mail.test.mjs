@@ -29,14 +29,19 @@ async function sendTest() {
   await visitor.button('Done').click();
 }
 
-test('set up SMTP and a webhook, and send a test', async (context) => {
-  const setup = JSON.stringify({ port: 0, certificate: '', login: null, refusals: 0 });
+async function startMailServer(context, options) {
+  const setup = JSON.stringify({ port: 0, certificate: '', login: null, refusals: 0, ...options });
   const peer = join(ROOT, 'target/peers/smtp');
   const server = spawn(join(peer, 'venv/bin/python'), [join(peer, 'server.py'), setup]);
   context.after(() => server.kill('SIGKILL'));
   const events = [];
   createInterface(server.stdout).on('line', (line) => events.push(JSON.parse(line)));
   const { port } = await until('the mail server listens', () => events[0]);
+  return { port, events };
+}
+
+test('set up SMTP and a webhook, and send a test', async (context) => {
+  const { port, events } = await startMailServer(context);
 
   await page.getByRole('link', { name: 'Set up SMTP' }).click();
   await submit('Set up SMTP', {
@@ -62,6 +67,20 @@ test('set up SMTP and a webhook, and send a test', async (context) => {
   await sendTest();
   assert.match(signature, /^v1,/);
   await visitor.check('delivery');
+});
+
+test('a rejected invitation is listed with its status code', async (context) => {
+  const { port } = await startMailServer(context, { refusals: 1, refusal: '550 5.1.1 No such user' });
+  const api = (operation, body) => node.api(operation, body, { 'X-Tenant-ID': 'default' });
+  const mail = { smtpUrl: `smtp://127.0.0.1:${port}?tls=none`, webhookUrl: null, secret: null };
+  await api('PATCH /tenant', { settings: { mail } });
+  const { id } = await api('POST /organizations', { name: 'Acme' });
+  await api(`POST /organizations/${id}/invites`, { email: 'typo@example.com' });
+  await until('the mail has failed', async () => (await api(`GET /organizations/${id}/invites`)).invites[0].deliveryError);
+  for (const route of [`organizations/${id}/invitations`, 'email/delivery']) {
+    await visitor.open(`default/${route}`);
+    await visitor.row('typo@example.com').getByText('550').waitFor();
+  }
 });
 
 test('add a language, and edit a text with its preview', async () => {

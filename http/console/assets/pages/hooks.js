@@ -2,6 +2,7 @@
 
 import { actionButton, Card, facts, Id, loaded, managedTag, Page, Secret, status } from '../components/index.js';
 import { action, html, request, t, useQuery } from '../lib/index.js';
+import { enabledStatus, failureNotices, useFailures } from './failures.js';
 
 /** @type {[string, string, string][]} */
 const POINTS = [
@@ -14,25 +15,27 @@ const DECISIONS = { deny: t('Deny'), allow: t('Allow') };
 
 export function Hooks() {
   const query = useQuery(request('GET /hooks', {}));
+  const failures = useFailures('hook');
   return html`
     <${Page} title=${t('Hooks')} lead=${t('Signed requests that let your backend decide.')}>
+      ${failureNotices(failures)}
       ${loaded(query, ({ hooks }) =>
         POINTS.map(([point, title, description]) => {
           const hook = hooks.find((hook) => hook.point === point);
           const buttons = [save(point, title, hook), ...(hook ? actionsOf(hook) : [])].map((one) =>
             actionButton(one, 'plain small'),
           );
-          return html`<${Card} title=${title} description=${description} actions=${buttons}>${hook && [summary(hook), managedTag(hook)]}<//>`;
+          return html`<${Card} title=${title} description=${description} actions=${buttons}>${hook && [summary(hook, failures), managedTag(hook)]}<//>`;
         }),
       )}
     <//>`;
 }
 
-/** @param {Api.Hook} hook */
-function summary({ url, enabled, timeoutMs, onFailure }) {
+/** @type {(hook: Api.Hook, failures: Api.TenantFailure[] | undefined) => Markup} */
+function summary({ point, url, enabled, timeoutMs, onFailure }, failures) {
   return facts([
     [t('Endpoint'), html`<${Id} value=${url} />`],
-    [t('Status'), enabled ? status('good', t('Enabled')) : status('neutral', t('Disabled'), 'ban')],
+    [t('Status'), enabled ? enabledStatus(failures, point) : status('neutral', t('Disabled'), 'ban')],
     [t('Timeout'), `${timeoutMs} ms`],
     [t('If the call fails'), DECISIONS[onFailure]],
   ]);

@@ -26,6 +26,7 @@ import {
   useList,
 } from '../components/index.js';
 import { action, fill, formatNumber, html, link, request, t, useQuery } from '../lib/index.js';
+import { failureNotices, useFailures } from './failures.js';
 
 /** @type {Column<Api.Webhook>[]} */
 const COLUMNS = [
@@ -127,6 +128,7 @@ const TABS = [
 export function Webhook({ id, tab, params }) {
   const query = useQuery(request('GET /webhooks/{webhookId}', { path: { webhookId: id } }));
   const href = (/** @type {string} */ tab) => link(`webhooks/${id}/${tab}`);
+  const failures = useFailures('webhook')?.filter((failure) => failure.id === id);
   return html`
     <${Page}
       title=${query.data?.description || t('Webhook')}
@@ -134,6 +136,7 @@ export function Webhook({ id, tab, params }) {
       parent=${{ href: link('webhooks'), label: t('Webhooks') }}
       actions=${query.data && [actionButton(replay(id)), actionButton(sendTest(id))]}
     >
+      ${failureNotices(failures)}
       ${loaded(query, (webhook) => [summary(webhook), tabs(TABS, { selected: tab, href, props: { webhook, params } })])}
     <//>`;
 }

@@ -19,6 +19,7 @@ const LOGIN_EVENTS = {
   'session.tokens_revoked': t('Tokens of {user} were revoked'),
   'session.revoked': t('A session of {user} was ended'),
   'tenant.created': t('A tenant was created'),
+  'mail.failed': t('An email to {email} was not delivered'),
 };
 
 /** @type {Record<string, string>} */

@@ -162,6 +162,7 @@ const SUBJECTS = {
   api_key: t('API keys'),
   hook: t('Hooks'),
   ldap: 'LDAP',
+  mail: t('Email'),
   webhook: t('Webhooks'),
   client: t('Applications'),
   resource_server: t('APIs'),

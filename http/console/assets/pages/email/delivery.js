@@ -1,7 +1,8 @@
 /** Email delivery: the tenant's own mail server or webhook, and its test. */
 
-import { actionButton, actionCard, Card, facts, FormCard } from '../../components/index.js';
-import { action, html, t } from '../../lib/index.js';
+import { actionButton, actionCard, Card, facts, FormCard, none, plainTable, time } from '../../components/index.js';
+import { action, html, link, request, t, useQuery } from '../../lib/index.js';
+import { failureNotices, useFailures } from '../failures.js';
 import { saveSection } from '../settings/section.js';
 import { testMail } from './outbox.js';
 
@@ -15,6 +16,7 @@ export const SENDER = {
 
 /** @param {PageProps} props */
 export function Delivery({ tenant }) {
+  const failures = useFailures('mail');
   const { webhookUrl } = tenant.settings.mail;
   const own = tenant.smtpServer ?? webhookUrl;
   const shared = tenant.mailServer === 'none' ? t('Not set') : t('The mail server of the cluster');
@@ -23,11 +25,31 @@ export function Delivery({ tenant }) {
     obstacle: own ? undefined : t('Set up SMTP or a webhook first.'),
   };
   return html`
+    ${failureNotices(failures)}
     <${Card} title=${t('Delivery')} actions=${actionButton(test, own ? 'primary' : 'plain')}>
       ${facts([[t('Mail server'), own || shared]])}
     <//>
+    <${RecentFailures} />
     ${actionCard(t('Your own delivery'), [setUpSmtp(tenant), setUpWebhook(tenant), Boolean(own) && remove])}
     <${FormCard} action=${saveSection(tenant, SENDER)} />`;
+}
+
+function RecentFailures() {
+  const { data } = useQuery(request('POST /audit/events', { body: { eventType: 'mail.failed', limit: 10 } }));
+  if (!data?.events.length) return null;
+  const all = html`<a class="button plain small" href=${link('audit', { type: 'mail.failed' })}>${t('View all')}</a>`;
+  return html`
+    <${Card} title=${t('Recent failures')} description=${t('Janua no longer retries these emails.')} actions=${all}>
+      ${plainTable(data.events, [
+        {
+          label: t('Email address'),
+          cell: ({ details: { email } }) => (typeof email === 'string' ? email : t('Deleted')),
+        },
+        { label: t('Type'), cell: ({ details }) => html`<code>${details.kind}</code>` },
+        { label: t('Status'), cell: ({ details }) => (details.statusCode ? `SMTP ${details.statusCode}` : none()) },
+        { label: t('Time'), cell: ({ timestamp }) => time(timestamp) },
+      ])}
+    <//>`;
 }
 
 /** @param {Tenant} tenant */

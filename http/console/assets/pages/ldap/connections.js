@@ -14,19 +14,20 @@ import {
   tabs,
 } from '../../components/index.js';
 import { action, html, link, request, t, useQuery } from '../../lib/index.js';
+import { enabledStatus, failureNotices, useFailures } from '../failures.js';
 import { signInUrl } from '../overview/overview.js';
 import { Runs } from './runs.js';
 import { createConnection, PRESETS, Settings, toggleConnection } from './settings.js';
 
-/** @type {Column<Api.LdapConnection>[]} */
-const COLUMNS = [
+/** @type {(failures: Api.TenantFailure[] | undefined) => Column<Api.LdapConnection>[]} */
+const columns = (failures) => [
   {
     label: t('Directory'),
     cell: ({ id, name, urls }) => subject({ icon: 'server', name, detail: urls.join(', '), href: link(`ldap/${id}`) }),
   },
   {
     label: t('Status'),
-    cell: ({ enabled }) => (enabled ? status('good', t('Enabled')) : status('neutral', t('Disabled'))),
+    cell: ({ id, enabled }) => (enabled ? enabledStatus(failures, id) : status('neutral', t('Disabled'))),
   },
   { label: t('Type'), cell: ({ preset }) => PRESETS[preset]?.label },
 ];
@@ -42,6 +43,7 @@ const EXAMPLE = {
 
 export function LdapConnections() {
   const query = useQuery(request('GET /ldap-connections', { query: {} }));
+  const failures = useFailures('ldap');
   const lead = t('Let people sign in with their account in Active Directory, OpenLDAP or FreeIPA.');
   return html`
     <${Page} title="LDAP" lead=${lead} actions=${actionButton(createConnection, 'primary')}>
@@ -49,7 +51,7 @@ export function LdapConnections() {
         ${table({
           query,
           rows: query.data?.connections,
-          columns: COLUMNS,
+          columns: columns(failures),
           empty: { icon: 'server', text: t('No directory is connected.'), action: createConnection, example: EXAMPLE },
         })}
       <//>
@@ -66,6 +68,7 @@ const TABS = [
 /** @param {PageProps} props */
 export function LdapConnection({ tenant, id, tab, params }) {
   const query = useQuery(request('GET /ldap-connections/{ldapId}', { path: { ldapId: id } }));
+  const failures = useFailures('ldap')?.filter((failure) => failure.id === id);
   const href = (/** @type {string} */ tab) => link(`ldap/${id}/${tab}`);
   const open = html`<${ExternalLink} href=${signInUrl(tenant)}>${t('Open sign-in page')}<//>`;
   return html`
@@ -75,6 +78,7 @@ export function LdapConnection({ tenant, id, tab, params }) {
       parent=${{ href: link('ldap'), label: 'LDAP' }}
       actions=${query.data && [open, actionButton(testLogin(id), 'primary')]}
     >
+      ${failureNotices(failures)}
       ${loaded(query, (connection) => [
         !connection.enabled &&
           html`

@@ -9,6 +9,7 @@ import {
   Id,
   loaded,
   none,
+  Notice,
   PAGE_SIZE,
   Secret,
   status,
@@ -52,10 +53,11 @@ export function Directory({ organization, params }) {
     <${Card} title=${t('Directory sync')} description=${description} actions=${actionButton(issueToken, 'primary')}>
       ${loaded(
         query,
-        ({ url, tokenIssuedAt, lastRequestAt, users, groups }) => html`
+        ({ url, tokenIssuedAt, lastRequestAt, failure, users, groups }) => html`
           <div class="stack">
+            ${failure && html`<${Notice} tone="bad"><p>${failure}</p><//>`}
             ${facts([
-              [t('Status'), directoryStatus(hasToken, Boolean(lastRequestAt))],
+              [t('Status'), failure ? status('bad', t('Failing')) : directoryStatus(hasToken, Boolean(lastRequestAt))],
               [t('Token issued'), time(tokenIssuedAt)],
               [t('Last request'), time(lastRequestAt)],
               [t('Users'), formatNumber(users)],

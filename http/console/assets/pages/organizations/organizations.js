@@ -170,6 +170,13 @@ function Members({ organization: { id: orgId }, params: { search, role, cursor }
     <//>`;
 }
 
+/** @param {Api.Invitation} invitation */
+function invitationStatus({ deliveryError }) {
+  if (!deliveryError) return status('neutral', t('Pending'), 'clock');
+  const { statusCode } = deliveryError;
+  return status('bad', `${t('Not delivered')}${statusCode ? ` (${statusCode})` : ''}`);
+}
+
 /** @param {TabProps} props */
 function Invitations({ organization: { id: orgId }, params: { search, role, cursor } }) {
   const query = useQuery(
@@ -193,7 +200,8 @@ function Invitations({ organization: { id: orgId }, params: { search, role, curs
             cell: ({ email, redirectUrl }) => subject({ name: email, detail: redirectUrl, icon: 'mail' }),
           },
           { label: t('Role'), cell: (invitation) => roleName(invitation.role, roles) },
-          { label: t('Sent'), cell: (invitation) => time(invitation.createdAt) },
+          { label: t('Status'), cell: invitationStatus },
+          { label: t('Created'), cell: (invitation) => time(invitation.createdAt) },
           { label: t('Expires'), cell: (invitation) => time(invitation.expiresAt) },
           { label: t('Actions'), isActions: true, cell: (invitation) => invitationActions(orgId, invitation) },
         ],
@@ -230,7 +238,7 @@ function invite(orgId, roles) {
         hint: t('Optional. The page of your application at which the new member arrives.'),
       },
     ],
-    success: ({ email }) => t('Invitation sent to {email}.', { email }),
+    success: ({ email }) => t('Invited {email}. The email is queued.', { email }),
   });
 }
 
@@ -297,7 +305,7 @@ function invitationActions(orgId, { inviteId, email }) {
       role: 'admin',
       label: t('Resend'),
       description: t('Sends a new link to {email}.', { email }),
-      success: t('Invitation sent to {email}.', { email }),
+      success: t('Invited {email}. The email is queued.', { email }),
     }),
     action({
       operation: 'DELETE /organizations/{orgId}/invites/{inviteId}',

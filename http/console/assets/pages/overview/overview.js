@@ -9,7 +9,6 @@ import {
   html,
   language,
   link,
-  plural,
   preference,
   request,
   setPreference,
@@ -18,6 +17,7 @@ import {
 } from '../../lib/index.js';
 import { connectApplication } from '../applications/connect.js';
 import { eventTable } from '../audit/events.js';
+import { failureNotices } from '../failures.js';
 
 /** @typedef {Output<'GET /tenant/stats'>} Stats */
 
@@ -27,7 +27,7 @@ const day = new Intl.DateTimeFormat(language, { month: 'short', day: 'numeric', 
 /** @param {PageProps} props */
 export function Overview({ tenant }) {
   const stats = useQuery(request('GET /tenant/stats', { query: { days: DAYS } }));
-  const webhooks = useQuery(request('GET /webhooks', { query: { limit: 100 } }));
+  const failures = useQuery(request('GET /tenant/failures', {}));
   const hasUsers = Boolean(stats.data?.users);
   const events = useQuery(hasUsers ? request('POST /audit/events', { body: { limit: 6 } }) : undefined);
   const [isHidden, setHidden] = useState(preference(`checklist.${tenant.id}`) === 'hidden');
@@ -42,33 +42,19 @@ export function Overview({ tenant }) {
   return html`
     <${Page} title=${t('Overview')} lead=${t('The state of {name} at a glance.', { name: tenant.name })} actions=${open}>
       <${Pending} query=${stats} />
-      ${warnings(tenant, isHidden, webhooks.data?.webhooks ?? [])}
+      ${failureNotices(failures.data?.failures, { hasLinks: true })}
+      ${isHidden && tenant.mailServer === 'none' && missingMailServer()}
       ${stats.data && hasUsers && numbers(stats.data)}
       ${stats.data && !(isHidden && hasUsers) && html`<${Checklist} tenant=${tenant} stats=${stats.data} onHide=${hide} />`}
       ${hasUsers && html`<${Card} title=${t('Latest events')} actions=${all}>${eventTable(events, { cursor: false })}<//>`}
     <//>`;
 }
 
-/**
- * @param {Tenant} tenant
- * @param {boolean} isChecklistHidden a missing mail server is a step of the checklist
- * @param {Api.Webhook[]} webhooks
- */
-function warnings({ mailServer }, isChecklistHidden, webhooks) {
-  const failing = webhooks.filter((webhook) => webhook.failingSince).length;
-  const mail = allows('operator') ? 'email/outbox' : 'email/delivery';
-  /** @type {(text: string, page: string) => Markup} */
-  const warning = (text, page) => {
-    const action = html`<a class="button plain small" href=${link(page)}>${t('Details')}</a>`;
-    return html`<${Notice} tone="warn" action=${action}><p>${text}</p><//>`;
-  };
-  return [
-    mailServer === 'failing' && warning(t('The mail server fails. Users receive no emails.'), mail),
-    mailServer === 'none' &&
-      isChecklistHidden &&
-      warning(t('No mail server is configured. Users receive no emails.'), mail),
-    failing > 0 && warning(plural(failing, '{count} webhook is failing.', '{count} webhooks are failing.'), 'webhooks'),
-  ];
+/** Replaces a step of the checklist, once that is hidden. */
+function missingMailServer() {
+  const page = allows('operator') ? 'email/outbox' : 'email/delivery';
+  const action = html`<a class="button plain small" href=${link(page)}>${t('Details')}</a>`;
+  return html`<${Notice} tone="warn" action=${action}><p>${t('No mail server is configured. Users receive no emails.')}</p><//>`;
 }
 
 /** @param {Stats} stats */

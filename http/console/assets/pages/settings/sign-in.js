@@ -20,6 +20,7 @@ import {
 import { action, html, link, providerName, t } from '../../lib/index.js';
 import { Claims } from '../applications/claims.js';
 import { FEATURES } from '../organizations/settings.js';
+import { enabledStatus, failureNotices, useFailures } from '../failures.js';
 import { signInUrl } from '../overview/overview.js';
 import {
   ACCOUNT,
@@ -163,6 +164,10 @@ function ClaimsAndKey({ tenant }) {
     ${actionCard(t('Signing key'), [rotateKey])}`;
 }
 
+function SmsFailure() {
+  return failureNotices(useFailures('sms'));
+}
+
 const TABS = [
   { name: 'methods', label: t('Methods'), sections: [METHODS, PASSWORDS, PASSKEYS] },
   { name: 'providers', label: t('Providers'), sections: [], Rest: Providers },
@@ -177,6 +182,7 @@ const TABS = [
   ...tab,
   /** @param {{ tenant: Tenant }} props */
   component: ({ tenant }) => [
+    tab.sections.includes(SMS) && html`<${SmsFailure} />`,
     tab.sections.map((section) => html`<${FormCard} action=${saveSection(tenant, section)} />`),
     Rest && html`<${Rest} tenant=${tenant} />`,
   ],
@@ -323,9 +329,11 @@ function addProvider(tenant) {
 
 /** @param {{ tenant: Tenant }} props */
 function Providers({ tenant }) {
+  const failures = useFailures('provider');
   const providers = tenant.providers.toSorted((first, second) => Number(second.enabled) - Number(first.enabled));
   const description = t('Register the callback URL with the provider, and enter the credentials that it issues.');
   return html`
+    ${failureNotices(failures)}
     <${Card} title=${t('Providers')} description=${description} actions=${actionButton(addProvider(tenant))}>
       ${plainTable(providers, [
         {
@@ -335,7 +343,7 @@ function Providers({ tenant }) {
         },
         {
           label: t('Status'),
-          cell: ({ enabled }) => (enabled ? status('good', t('Enabled')) : status('neutral', t('Disabled'))),
+          cell: ({ id, enabled }) => (enabled ? enabledStatus(failures, id) : status('neutral', t('Disabled'))),
         },
         { label: t('Callback URL'), cell: ({ callbackUrl }) => html`<${Id} value=${callbackUrl} />` },
         { label: t('Actions'), isActions: true, cell: (provider) => providerActions(tenant, provider) },

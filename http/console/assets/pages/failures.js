@@ -1,0 +1,58 @@
+/** The external systems that fail, for the overview and for their own pages. */
+
+import { Notice, status, time } from '../components/index.js';
+import { allows, fill, html, link, request, t, useQuery } from '../lib/index.js';
+
+/** @typedef {Api.TenantFailure} Failure */
+
+/** @type {Record<string, { text: string, page: (failure: Failure) => string | false }>} */
+const TYPES = {
+  connection: {
+    text: t('Single sign-on of {name} fails.'),
+    page: ({ organizationId }) => `organizations/${organizationId}/single-sign-on`,
+  },
+  provider: { text: t('The provider {name} fails.'), page: () => 'sign-in/providers' },
+  directory: { text: t('Directory sync of {name} fails.'), page: ({ id }) => `organizations/${id}/directory` },
+  ldap: { text: t('The LDAP directory {name} fails.'), page: ({ id }) => `ldap/${id}` },
+  mail: {
+    text: t('The mail server fails. Users receive no emails.'),
+    page: ({ id }) => (id === 'cluster' && allows('operator') ? 'email/outbox' : 'email/delivery'),
+  },
+  sms: { text: t('The SMS webhook fails. Users receive no text messages.'), page: () => 'sign-in/registration' },
+  hook: { text: t('The {name} hook fails.'), page: () => allows('admin') && 'hooks' },
+  webhook: { text: t('A webhook of {name} is failing.'), page: ({ id }) => `webhooks/${id}` },
+  certificate: { text: t('The certificate {name} needs attention.'), page: () => allows('operator') && 'cluster' },
+  backup: { text: t('The backups need attention.'), page: () => 'backups' },
+};
+
+/**
+ * Loads the failures of a type. The result is undefined while they are unknown.
+ * @param {string} type
+ */
+export function useFailures(type) {
+  return useQuery(request('GET /tenant/failures', {})).data?.failures.filter((failure) => failure.type === type);
+}
+
+/** @type {(failures: Failure[] | undefined, options?: { hasLinks?: boolean }) => Markup} */
+export function failureNotices(failures, { hasLinks } = {}) {
+  return failures?.map((failure) => {
+    const { type, name, cause, at } = failure;
+    const page = hasLinks && TYPES[type]?.page(failure);
+    const action = page && html`<a class="button plain small" href=${link(page)}>${t('Details')}</a>`;
+    return html`
+      <${Notice} tone="bad" action=${action}>
+        <p><strong>${fill(TYPES[type]?.text ?? type, { name })}</strong></p>
+        <p>${cause}${at && [' · ', time(at)]}</p>
+      <//>`;
+  });
+}
+
+/**
+ * The status of an enabled system. It is green only if the failures are known.
+ * @param {Failure[] | undefined} failures
+ * @param {string} id
+ */
+export function enabledStatus(failures, id) {
+  if (failures?.some((failure) => failure.id === id)) return status('bad', t('Failing'));
+  return status(failures ? 'good' : 'neutral', t('Enabled'));
+}
