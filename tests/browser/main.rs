@@ -5,6 +5,7 @@ mod account;
 mod appearance;
 mod console;
 mod developers;
+mod failures;
 mod forms;
 mod invitations;
 mod journeys;

@@ -1,0 +1,388 @@
+//! The table of failures: each external system is broken, found through the console, and repaired.
+
+use std::fs;
+
+use janua_tests::issuer::{CLIENT, Issuer, SECRET};
+use janua_tests::ldap::{self, ScriptedDirectory};
+use janua_tests::node::{Api, answer};
+use janua_tests::pebble::{Options, Pebble};
+use janua_tests::ports::free_port;
+use janua_tests::requirements::{Requirement, require};
+use janua_tests::smtp::{self, MailServer};
+use janua_tests::users::PASSWORD;
+use janua_tests::visitor::Visitor;
+use janua_tests::{Node, Response, WebhookReceiver, script, wait};
+use reqwest::Method;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+const MEMBERS: &str = "/ui/organization/members";
+const PROFILE: &str = "/ui/profile";
+const OWNER: &str = "owner@example.com";
+const HOST: &str = "id.localhost";
+const PUBLIC_KEY: &str = "hSDwCYkwp1R0i33ctD73Wg2_Og0mOBr066SpjqqbTmo";
+const AUTHENTICATION_KEY: &str = "qFSs9BSpLhRhaVqoOQDRmFZ4C2NsgQmWZNJyLZhRxlc";
+
+/// The type of a failure, its warning on the overview, its cause, the green status that its page must not show, and the
+/// next step that the affected person reads. An empty status stands for any; a webhook stops nobody.
+type Row = [&'static str; 5];
+
+/// The last two stop the logins of the others, so they are repaired first.
+const OF_TENANT: [Row; 8] = [
+    ["connection", "Single sign-on of Acme", "invalid_client", "Enabled", "IT administrator"],
+    ["provider", "The provider social", "invalid_client", "", "use another method"],
+    ["directory", "Directory sync of Bank", "maxMembers", "", "raise maxMembers"],
+    ["mail", "The mail server", "no answer", "", "If it does not arrive, contact support"],
+    ["sms", "The SMS webhook", "no answer", "", "check the number or contact support"],
+    ["webhook", "A webhook", "no answer", "", ""],
+    ["hook", "The login hook", "no answer", "", "contact support"],
+    ["ldap", "The LDAP directory Corp", "code 52", "Enabled", "contact support"],
+];
+
+/// The operator reads these next steps in the status.
+const OF_CLUSTER: [Row; 3] = [
+    ["certificate", "The certificate", "acme-challenge", "Valid", "janua certificate list"],
+    ["backup", "The backups", "os error", "", "/admin/backups"],
+    ["mail", "The mail server", "Connection refused", "", "they are kept"],
+];
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium, Node.js, Pebble and Python"]
+async fn each_failure_is_shown_with_its_cause_until_it_is_repaired() {
+    require(Requirement::Chromium);
+    let (tenant, cluster) = (TenantScene::start().await, ClusterScene::start_broken().await);
+    assert_eq!(failures(&tenant.node).await, json!([]));
+    for [kind, _, cause, _, next_step] in OF_TENANT {
+        tenant.set_working(kind, false).await;
+        let text = tenant.attempt(kind).await;
+        assert!(text.contains(next_step) && !text.contains("Invitation sent"), "{kind}: {text}");
+        expect_failure(&tenant.node, kind, cause).await;
+    }
+    expect_healthy(&tenant.node).await;
+    let other = tenant.node.create_tenant("other").await;
+    let request = tenant.node.api.for_tenant(&other).request(Method::GET, "/tenant/failures");
+    let of_other = answer(request.bearer_auth(tenant.node.keys().operator)).await;
+    assert_eq!(of_other.data()["failures"], json!([]));
+
+    for [kind, _, cause, _, next_step] in OF_CLUSTER {
+        expect_failure(&cluster.node, kind, cause).await;
+        let status = cluster.node.operator(Method::GET, "/admin/cluster", None).await;
+        assert!(status.text.contains(next_step), "{kind}: {}", status.text);
+        let of_backend = answer(cluster.node.server(Method::GET, "/tenant/failures")).await;
+        assert!(!of_backend.expect_ok(200).text.contains(cause), "{kind} is for operators");
+    }
+
+    let consoles =
+        [console(&tenant.node, &OF_TENANT).await, console(&cluster.node, &OF_CLUSTER).await];
+    script::pass_with("console", "failures.test.mjs", &[&json!(consoles).to_string()]);
+
+    for [kind, ..] in OF_TENANT.into_iter().rev() {
+        tenant.set_working(kind, true).await;
+        tenant.attempt(kind).await;
+        expect_end(&tenant.node, kind).await;
+    }
+    let _mail_server = cluster.repair().await;
+    for [kind, ..] in OF_CLUSTER {
+        expect_end(&cluster.node, kind).await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs Node.js and Python"]
+async fn a_mistyped_address_fails_only_its_invitation() {
+    let setup =
+        smtp::Setup { refusals: 1, refusal: "550 5.1.1 No such user", ..Default::default() };
+    let server = MailServer::start(&setup).await;
+    let node = Node::with("mail.smtp_url", server.url("")).start().await;
+    let (acme, mut owner) = sign_in_as_owner(&node).await;
+    let path = format!("/organizations/{acme}/invites");
+    let invitation =
+        async || answer(node.server(Method::GET, &path)).await.data()["invites"][0].clone();
+
+    assert!(!invite(&mut owner).await.contains("Invitation sent"));
+    let failed = async || Some(invitation().await).filter(|one| one["deliveryError"].is_object());
+    let failed = wait::until("the mail is given up", failed).await;
+    assert_eq!(failed["deliveryError"]["statusCode"], 550);
+    owner.go_to(MEMBERS).await;
+    owner.expect_text("Not delivered. Check the email address, or resend. (SMTP 550)");
+    let events =
+        send(&node, Method::POST, "/audit/events", json!({ "eventType": "mail.failed" })).await;
+    let details = &events.data()["events"][0]["details"];
+    assert_eq!([&details["kind"], &details["email"]], ["invitation", "carol@example.com"]);
+    assert_eq!(details["statusCode"], 550);
+    assert_eq!(failures(&node).await, json!([]));
+    expect_healthy(&node).await;
+
+    let id = failed["inviteId"].as_str().expect("an id");
+    owner.submit(MEMBERS, &[("action", "resend"), ("invitation", id)]).await;
+    server.mail_to("carol@example.com").await;
+    assert!(invitation().await["deliveryError"].is_null());
+    assert!(!owner.page.text.contains("Not delivered"));
+}
+
+#[tokio::test]
+async fn a_directory_fails_from_the_end_of_its_token_until_it_uses_the_new_one() {
+    let node = Node::start().await;
+    let acme = create(&node, "/organizations", json!({ "name": "Acme" })).await;
+    let read = async |token: String| {
+        let request = node.api.request(Method::GET, "/scim/v2/Users").bearer_auth(token);
+        assert_eq!(answer(request).await.status, 200);
+    };
+    read(issue_token(&node, &acme).await).await;
+    assert_eq!(failures(&node).await, json!([]));
+    let token = issue_token(&node, &acme).await;
+    expect_failure(&node, "directory", "Enter a new SCIM token").await;
+    read(token).await;
+    expect_end(&node, "directory").await;
+}
+
+/// A tenant with everything that it can depend on.
+struct TenantScene {
+    node: Node,
+    issuer: Issuer,
+    directory: ScriptedDirectory,
+    receiver: WebhookReceiver,
+    owner: Visitor,
+    /// The organization with the connection.
+    acme: String,
+    connection: String,
+    /// The organization with the SCIM directory.
+    bank: String,
+    scim_token: String,
+    webhook: String,
+}
+
+impl TenantScene {
+    async fn start() -> Self {
+        let (issuer, directory) = (Issuer::start().await, ScriptedDirectory::start().await);
+        let (receiver, port) = (WebhookReceiver::start().await, free_port());
+        receiver.respond_with(|_| json!({ "decision": "allow" }));
+        let node = Node::with("outbound.allow_private_addresses", true)
+            .with("http.listen", format!("127.0.0.1:{port}"))
+            .with("http.public_url", format!("http://localhost:{port}"))
+            .start()
+            .await;
+        let (acme, owner) = sign_in_as_owner(&node).await;
+        node.verifies_domain(&acme, "acme.example").await;
+        let body = json!({
+            "type": "oidc", "issuer": issuer.base(), "clientId": CLIENT, "clientSecret": SECRET,
+        });
+        let connection = create(&node, &format!("/organizations/{acme}/connections"), body).await;
+        let bank = node.register("banker").await.session.creates_organization("Bank").await;
+        node.verifies_domain(&bank, "bank.example").await;
+        let scim_token = issue_token(&node, &bank).await;
+        let body = json!({ "url": receiver.url(), "events": ["group.*"], "ordering": "none" });
+        let webhook = create(&node, "/webhooks", body).await;
+        directory.add_user("ada");
+        ldap::connect(&node, directory.connection()).await;
+        Self {
+            node,
+            issuer,
+            directory,
+            receiver,
+            owner,
+            acme,
+            connection,
+            bank,
+            scim_token,
+            webhook,
+        }
+    }
+
+    /// Breaks or repairs a dependency.
+    async fn set_working(&self, kind: &str, is_working: bool) {
+        let Self { node, issuer, acme, connection, bank, webhook, .. } = self;
+        let (url, secret, seats, bind) = if is_working {
+            (self.receiver.url(), SECRET, 2, None)
+        } else {
+            ("http://127.0.0.1:9/".to_owned(), "an-expired-secret", 1, Some((52, "unavailable")))
+        };
+        let settings =
+            |value: Value| (Method::PATCH, "/tenant".to_owned(), json!({ "settings": value }));
+        let (method, path, body) = match kind {
+            "connection" => (
+                Method::PATCH,
+                format!("/organizations/{acme}/connections/{connection}"),
+                json!({ "clientSecret": secret }),
+            ),
+            "provider" => settings(json!({ "oauth": { "social": {
+                "enabled": true,
+                "issuer": issuer.base(), "clientId": CLIENT, "clientSecret": secret,
+            } } })),
+            "directory" => {
+                (Method::PUT, format!("/organizations/{bank}"), json!({ "maxMembers": seats }))
+            }
+            "mail" => {
+                settings(json!({ "mail": { "webhookUrl": url, "secret": "whsec_c2VjcmV0" } }))
+            }
+            "sms" => settings(json!({ "sms": { "webhookUrl": url } })),
+            "webhook" => (Method::PATCH, format!("/webhooks/{webhook}"), json!({ "url": url })),
+            "hook" => (Method::PUT, "/hooks/login".into(), json!({ "url": url, "enabled": true })),
+            "ldap" => return self.directory.answer_binds(ldap::BIND_DN, bind),
+            other => panic!("{other} is unknown"),
+        };
+        send(node, method, &path, body).await;
+    }
+
+    /// Uses a dependency, and returns the text that the person reads.
+    async fn attempt(&self, kind: &str) -> String {
+        let (node, mut owner) = (&self.node, self.owner.clone());
+        let through_issuer = async |path: String, email: &'static str| {
+            let mut visitor = open(node, &path).await;
+            let claims = json!({ "sub": email, "email": email, "email_verified": true });
+            self.issuer.sign_in(&mut visitor, &claims).await;
+            visitor.page.text
+        };
+        match kind {
+            "connection" => {
+                let path = format!("/ui/sign-in?connection={}", self.connection);
+                through_issuer(path, "eve@acme.example").await
+            }
+            "provider" => through_issuer("/ui/sign-in".into(), "sam@example.com").await,
+            "directory" => {
+                let user = json!({ "userName": "new@bank.example" });
+                let request = node.api.request(Method::POST, "/scim/v2/Users").json(&user);
+                answer(request.bearer_auth(&self.scim_token)).await.text
+            }
+            "mail" => invite(&mut owner).await,
+            "sms" => {
+                owner.go_to(PROFILE).await;
+                owner.submit(PROFILE, &[("action", "save"), ("phoneNumber", "+14155550123")]).await;
+                owner.submit(PROFILE, &[("action", "send-code")]).await;
+                owner.page.text
+            }
+            "webhook" => {
+                let group = create(node, "/groups", json!({ "name": "Staff" })).await;
+                answer(node.server(Method::DELETE, &format!("/groups/{group}"))).await.text
+            }
+            "hook" => sign_in(node, OWNER, PASSWORD).await.page.text,
+            "ldap" => sign_in(node, "ada@corp.example", ldap::PASSWORD).await.page.text,
+            other => panic!("{other} is unknown"),
+        }
+    }
+}
+
+/// A cluster with a certificate, a backup store and a mail server.
+struct ClusterScene {
+    node: Node,
+    pebble: Pebble,
+    store: TempDir,
+    mail_port: u16,
+}
+
+impl ClusterScene {
+    async fn start_broken() -> Self {
+        let pebble = Pebble::start(Options::default()).await;
+        pebble.resolve(HOST, "127.0.0.9").await;
+        let (store, mail_port) = (tempfile::tempdir().expect("a directory"), free_port());
+        let backups = store.path().join("backups");
+        let node = Node::with("acme.enabled", true)
+            .with("acme.email", "operator@example.com")
+            .with("acme.directory", &pebble.directory_url)
+            .with("acme.ca_file", pebble.ca_file.display())
+            .with("http.listen", format!("127.0.0.1:{}", pebble.tls_port))
+            .with("http.public_url", format!("https://{HOST}:{}", pebble.tls_port))
+            .with("backup.directory", backups.display())
+            .with("backup.interval", "2s")
+            .with("mail.smtp_url", format!("smtp://127.0.0.1:{mail_port}"));
+        fs::write(&backups, "a file in place of the directory").expect("it is written");
+        let node = node.start().await;
+        let key = json!({ "publicKey": PUBLIC_KEY, "authenticationKey": AUTHENTICATION_KEY });
+        node.operator(Method::PUT, "/admin/backup/recovery-key", Some(key)).await.expect_ok(200);
+        node.register("alice").await;
+        Self { node, pebble, store, mail_port }
+    }
+
+    async fn repair(&self) -> MailServer {
+        self.pebble.resolve(HOST, "127.0.0.1").await;
+        let renew = format!("/admin/certificates/{HOST}/renew");
+        self.node.operator(Method::POST, &renew, None).await.expect_ok(200);
+        let backups = self.store.path().join("backups");
+        fs::remove_file(&backups).expect("it is removed");
+        fs::create_dir_all(&backups).expect("it is created");
+        let setup = smtp::Setup { port: self.mail_port, ..Default::default() };
+        let server = MailServer::start(&setup).await;
+        self.node.register("bob").await;
+        server
+    }
+}
+
+/// Sends a request of the backend, which must succeed.
+async fn send(node: &Node, method: Method, path: &str, body: Value) -> Response {
+    let response = answer(node.server(method, path).json(&body)).await;
+    assert_eq!(response.body["success"], true, "{path}: {}", response.text);
+    response
+}
+
+async fn create(node: &Node, path: &str, body: Value) -> String {
+    send(node, Method::POST, path, body).await.text_of("id")
+}
+
+async fn issue_token(node: &Node, organization: &str) -> String {
+    let path = format!("/organizations/{organization}/scim/token");
+    send(node, Method::POST, &path, json!({ "gracePeriod": 0 })).await.text_of("token")
+}
+
+/// Opens a page at the host of the public URL. The node redirects other loopback names there.
+async fn open(node: &Node, path: &str) -> Visitor {
+    Visitor::of(&Api::new(&node.api.base().replace("127.0.0.1", "localhost")), path).await
+}
+
+async fn sign_in(node: &Node, email: &str, password: &str) -> Visitor {
+    let mut visitor = open(node, "/ui/sign-in").await;
+    visitor.submit("/ui/sign-in", &[("email", email), ("password", password)]).await;
+    visitor
+}
+
+/// Creates the organization Acme without causing a mail. Returns its id and its owner.
+async fn sign_in_as_owner(node: &Node) -> (String, Visitor) {
+    let user = json!({ "email": OWNER, "password": PASSWORD, "emailVerified": true });
+    let owner = create(node, "/users", user).await;
+    let acme = create(node, "/organizations", json!({ "name": "Acme", "ownerId": owner })).await;
+    (acme, sign_in(node, OWNER, PASSWORD).await)
+}
+
+async fn invite(owner: &mut Visitor) -> String {
+    owner.go_to(MEMBERS).await;
+    let fields = [("action", "invite"), ("email", "carol@example.com"), ("role", "member")];
+    owner.submit(MEMBERS, &fields).await;
+    owner.page.text.clone()
+}
+
+/// The input of the script for one node: the setup link of a new operator, and the rows.
+async fn console(node: &Node, rows: &[Row]) -> Value {
+    let body =
+        json!({ "name": "Op", "email": "op@example.com", "grants": [{ "role": "operator" }] });
+    let created = node.operator(Method::POST, "/admin/administrators", Some(body)).await;
+    let rows = rows.iter().map(|[_, warning, cause, green, _]| {
+        json!({ "warning": warning, "cause": cause, "green": green })
+    });
+    json!({ "link": created.data()["link"]["url"], "rows": Vec::from_iter(rows) })
+}
+
+async fn failures(node: &Node) -> Value {
+    let listed = node.manage(Method::GET, "/tenant/failures", Value::Null).await.expect_ok(200);
+    listed.data()["failures"].clone()
+}
+
+async fn cause_of(node: &Node, kind: &str) -> Option<String> {
+    let all = failures(node).await;
+    all.as_array()?.iter().find(|one| one["type"] == kind).map(|one| one["cause"].to_string())
+}
+
+async fn expect_failure(node: &Node, kind: &str, cause: &str) {
+    let found = async || cause_of(node, kind).await.filter(|found| found.contains(cause));
+    wait::until(&format!("{kind} fails with {cause}"), found).await;
+}
+
+async fn expect_end(node: &Node, kind: &str) {
+    let has_ended = async || cause_of(node, kind).await.is_none().then_some(());
+    wait::until(&format!("the failure of {kind} ends"), has_ended).await;
+}
+
+async fn expect_healthy(node: &Node) {
+    let status = node.operator(Method::GET, "/admin/cluster", None).await;
+    assert_eq!(status.data()["health"], "healthy");
+    let ready = node.api.get("/health/ready").await;
+    assert_eq!(ready.body, json!({ "status": "ready" }));
+}
