@@ -72,7 +72,7 @@ async fn a_real_provider_is_connected_by_a_link_and_signs_an_employee_in() {
         browser.press("Sign out").await;
         browser.expect_heading("You are signed out").await;
     }
-    // The page for the tile in a provider's dashboard has this link.
+    // The page for a response without a flow has this link.
     browser.open(&format!("/ui/sign-in?connection={}", connection().await.text("id"))).await;
     browser.press("Continue with acme.example").await;
     browser.expect_text("Posted request").await;

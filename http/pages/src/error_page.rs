@@ -1,7 +1,7 @@
 //! HTML error pages, which replace the JSON envelope for people.
 
 use http::StatusCode;
-use http::header::{ACCEPT, ALLOW, REFRESH, RETRY_AFTER};
+use http::header::{ACCEPT, ALLOW, RETRY_AFTER};
 use janua_actors::settings::Settings;
 use janua_actors::settings::redirect::NOT_LISTED;
 use janua_http::app::App;
@@ -179,11 +179,6 @@ impl ErrorPage {
         };
         let page = page.with_icon(if is_without_flow { "key" } else { "alert" });
         let mut response = html(error.code().status(), &frame, &page)?;
-        if let Some(url) = self.connection_login.as_ref().filter(|_| is_without_flow)
-            && let Ok(refresh) = format!("0;url={url}").parse()
-        {
-            response.headers_mut().insert(REFRESH, refresh);
-        }
         if self.may_be_pending {
             response.headers_mut().remove(OPENER_POLICY);
         }

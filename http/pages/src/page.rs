@@ -182,7 +182,8 @@ impl Page {
         Ok(caller)
     }
 
-    async fn authenticate(
+    /// Returns the browser's session, even if the endpoint does not accept it.
+    pub(crate) async fn authenticate(
         &self,
         call: &Call,
         usage: Usage,

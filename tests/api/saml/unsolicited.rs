@@ -1,9 +1,12 @@
 //! Logins that the identity provider initiates.
 
 use janua_tests::Response;
-use janua_tests::browser::parameter;
+use janua_tests::browser::{Browser, parameter};
+use janua_tests::customers::Customer;
 use janua_tests::node::answer;
-use janua_tests::saml::{APPLICATION, Assertion, SigningKey, exchange, form, redirect_target};
+use janua_tests::saml::{
+    APPLICATION, Assertion, Login, SigningKey, exchange, form, redirect_target,
+};
 use serde_json::{Value, json};
 
 use super::{ALICE, Scene, expect_invalid_field};
@@ -20,11 +23,75 @@ fn code(posted: &Response) -> Option<String> {
     Some(parameter(&page, "code")).filter(|code| !code.is_empty())
 }
 
+/// Posts the response of a tile. Returns the URL that starts the login.
+async fn tile(scene: &Scene) -> String {
+    let url = redirect_target(&post(scene, &scene.assertion(ALICE), None).await);
+    assert_eq!(url.path(), "/ui/tile");
+    url.into()
+}
+
+async fn start_by_tile(scene: &Scene, browser: &mut Browser) -> Login {
+    let started = browser.asks(&tile(scene).await).await;
+    Login::at(redirect_target(&started), &scene.node.api, &scene.connection)
+}
+
+/// Posts a response, and returns the page at which the login ends.
+async fn finish(login: &Login, browser: &mut Browser, xml: &str) -> Response {
+    let callback = redirect_target(&login.post(xml).await);
+    let page = browser.follow(callback.as_str(), "http://localhost:3000/ui/callback").await;
+    browser.asks(page.as_str()).await
+}
+
+#[tokio::test]
+#[ignore = "needs xmlsec1"]
+async fn a_tile_starts_a_login_without_a_click_but_replaces_no_session() {
+    let mut scene = Scene::start().await;
+    scene.node.configure(json!({ "applicationUrl": "https://app.example.com" })).await;
+    let mut browser = Browser::new(&scene.node.api);
+    let link = tile(&scene).await.replace("token=", "token=1");
+    assert_eq!(redirect_target(&browser.asks(&link).await).path(), "/ui/sign-in");
+
+    let login = start_by_tile(&scene, &mut browser).await;
+    assert!(!scene.has_account(ALICE).await);
+    let first = finish(&login, &mut browser, &scene.response(&login, ALICE)).await;
+    let second = browser.asks(&tile(&scene).await).await;
+    let target = format!("0;url=https://app.example.com/?janua_organization={}", scene.acme.id);
+    for page in [first, second] {
+        assert_eq!(page.header("refresh"), target, "{}", page.text);
+    }
+    assert_eq!(scene.reason().await, Value::Null);
+
+    let other = Customer::create(&scene.node, "other").await;
+    scene.node.verifies_domain(&other.id, &other.domain).await;
+    let metadata = json!({ "metadataUrl": scene.provider.metadata_url() });
+    scene.connection = other.connect_saml(metadata).await;
+    assert_eq!(redirect_target(&browser.asks(&tile(&scene).await).await).path(), "/ui/sign-in");
+}
+
+#[tokio::test]
+#[ignore = "needs xmlsec1"]
+async fn a_provider_that_never_names_the_request_causes_a_failure_and_no_loop() {
+    for returns_relay_state in [true, false] {
+        let scene = Scene::start().await;
+        let mut browser = Browser::new(&scene.node.api);
+        let login = start_by_tile(&scene, &mut browser).await;
+        let page = if returns_relay_state {
+            let xml = scene.assertion(ALICE).signed_by(&scene.provider.key);
+            finish(&login, &mut browser, &xml).await
+        } else {
+            browser.asks(&tile(&scene).await).await
+        };
+        assert!(!page.headers.contains_key("location") && !page.headers.contains_key("refresh"));
+        assert_eq!(scene.reason().await, "request");
+        assert!(!scene.has_account(ALICE).await);
+    }
+}
+
 #[tokio::test]
 #[ignore = "needs xmlsec1"]
 async fn a_provider_initiates_a_login_only_to_a_registered_redirect_url() {
     let scene = Scene::start().await;
-    assert_eq!(post(&scene, &scene.assertion(ALICE), None).await.status, 401);
+    tile(&scene).await;
     let elsewhere = json!({ "idpInitiatedRedirectUri": "https://evil.example/" });
     expect_invalid_field(scene.try_change(elsewhere).await, "idpInitiatedRedirectUri");
     let on = json!({ "idpInitiatedRedirectUri": APPLICATION });
@@ -46,13 +113,13 @@ async fn a_provider_initiates_a_login_only_to_a_registered_redirect_url() {
     }
 
     scene.change(json!({ "idpInitiatedRedirectUri": Value::Null })).await;
-    assert_eq!(post(&scene, &valid(), None).await.status, 401);
+    tile(&scene).await;
     scene.change(on).await;
     scene.change(json!({ "enabled": false })).await;
     assert!((400..500).contains(&post(&scene, &valid(), None).await.status));
     scene.change(json!({ "enabled": true })).await;
     scene.node.configure(json!({ "redirectUrls": [] })).await;
-    assert_eq!(post(&scene, &valid(), None).await.status, 401);
+    tile(&scene).await;
 }
 
 #[tokio::test]
@@ -78,11 +145,9 @@ async fn only_signed_responses_of_the_provider_become_the_last_failure() {
     let page = answer(navigation).await;
     let link = format!("connection={}", scene.connection.text("id"));
     assert!(page.status == 401 && page.text.contains(&link), "{}", page.text);
-    assert!(page.header("refresh").ends_with(&link), "{:?}", page.headers);
     post(&scene, &Assertion { request_id: Some("_ended".into()), ..valid.clone() }, None).await;
+    tile(&scene).await;
     assert_eq!(scene.reason().await, Value::Null);
-    post(&scene, &valid, None).await.expect_error(401, "invalid_token");
-    assert_eq!(scene.reason().await, "request");
 
     scene.change(json!({ "idpInitiatedRedirectUri": APPLICATION })).await;
     assert!(code(&post(&scene, &valid, None).await).is_some());

@@ -12,5 +12,5 @@ pub use connections::Connections;
 pub use domains::{Domains, txt_name, without_scheme};
 pub use saml::{
     MetadataSource, NextPage, PostedResponse, REQUEST_PAGE, RequestForm, Saml, SamlRuntime,
-    ServiceProviderUrls, extension,
+    ServiceProviderUrls, TILE_PAGE, extension,
 };

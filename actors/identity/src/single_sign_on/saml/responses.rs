@@ -30,11 +30,8 @@ use super::{Saml, request_id};
 use crate::single_sign_on::Connections;
 use crate::upstream::{CallbackRedirect, Outcome, UpstreamLogins};
 
-/// Size limit for responses that cannot lead to a login. They are validated only to report the reason in `lastFailure`.
-const MAX_DIAGNOSED_BYTES: usize = 32 * 1024;
-
-const IDP_INITIATED_OFF: &str =
-    "Expected InResponseTo, received none: IdP-initiated login needs idpInitiatedRedirectUri";
+/// Size limit for responses without a flow while IdP-initiated login is off. Anybody can have them validated.
+const MAX_TILE_BYTES: usize = 32 * 1024;
 
 /// The form in which a browser delivers the response of an identity provider (SAML Bindings §3.5).
 #[derive(Clone)]
@@ -47,7 +44,7 @@ pub struct PostedResponse {
 
 /// The page to which a browser continues after it has posted a response.
 pub enum NextPage {
-    /// The callback of the flow, or the page of an IdP-initiated login. The URL contains a code.
+    /// The callback of the flow, or the page of a tile or an IdP-initiated login. The URL contains a secret.
     Url(Secret),
     /// The page of an IdP-initiated login, with an error: the response is valid, but the account may not sign in.
     Rejected(Box<CallbackRedirect>),
@@ -59,8 +56,10 @@ enum Verdict {
     Invalid(janua_saml::Failure),
 }
 
-/// The validation result of a signed IdP-initiated response, kept to record why its login failed.
+/// The validation result of a signed IdP-initiated response, kept for the case that it signs nobody in.
 enum Unsolicited {
+    /// The response is valid, but IdP-initiated login is off.
+    Tile,
     Valid(Box<VerifiedLogin>),
     Invalid(Reason, String),
 }
@@ -108,6 +107,9 @@ impl Saml<'_> {
         let mut unsolicited = None;
         let prepare = self.prepare_response(&connection, posted, page.as_ref(), &mut unsolicited);
         let received = self.tenant.propose_with(context, prepare).await;
+        if matches!(unsolicited, Some(Unsolicited::Tile)) {
+            return Ok(NextPage::Url(self.tile_url(connection.id)));
+        }
         if let (Err(RequestError::Rejected(rejection, _)), Some(unsolicited)) =
             (&received, unsolicited)
         {
@@ -139,6 +141,7 @@ impl Saml<'_> {
         rejection: &Rejection,
     ) {
         let (reason, message) = match response {
+            Unsolicited::Tile => return,
             Unsolicited::Invalid(reason, message) => (reason, message),
             Unsolicited::Valid(login) if *rejection == Rejection::InvalidToken => {
                 let id = login.assertion.id;
@@ -166,8 +169,8 @@ impl Saml<'_> {
     ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
         let flow = self.open_flow(connection, &posted.relay_state).await?;
         let is_open = flow.is_some();
-        let is_diagnosed = connection.is_enabled && posted.response.len() <= MAX_DIAGNOSED_BYTES;
-        if !is_open && page.is_none() && !is_diagnosed {
+        let may_be_tile = connection.is_enabled && posted.response.len() <= MAX_TILE_BYTES;
+        if !is_open && page.is_none() && !may_be_tile {
             return Err(Rejection::InvalidToken.into());
         }
         let request = is_open.then(|| request_id(&posted.relay_state));
@@ -212,9 +215,7 @@ impl Saml<'_> {
             }
             (verdict, _) if !is_open => {
                 *unsolicited = match verdict {
-                    Verdict::Valid(_) => {
-                        Some(Unsolicited::Invalid(Reason::Request, IDP_INITIATED_OFF.into()))
-                    }
+                    Verdict::Valid(_) => Some(Unsolicited::Tile),
                     Verdict::Invalid(failure) => failure
                         .is_idp_initiated
                         .then_some(Unsolicited::Invalid(failure.reason, failure.message)),
