@@ -396,6 +396,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
         has_sample_figures: false,
         local_token: None,
         advice: config::advice(config).into_iter().chain(config::root_advice(config)).collect(),
+        member_advice: config::member_advice(config),
         connections: Connections {
             total: saturate(http.max_connections),
             per_address: saturate(http.max_connections_per_address),

@@ -71,7 +71,7 @@ pub enum ClusterCommand {
         #[command(flatten)]
         options: Options,
     },
-    /// Allow this node to create a new cluster, once; needed unless cluster.listen is on loopback
+    /// Allow this node to create a new cluster, once; needed unless its public URL and cluster port are on loopback
     Init(LocalOptions),
     /// Print the command that configures a further node; it contains secrets
     Invite(LocalOptions),
