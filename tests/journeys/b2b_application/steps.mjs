@@ -1,10 +1,5 @@
-/**
- * The steps of the journey, in Chromium and under production's conditions.
- * `SCREENSHOTS` names a directory that receives two pictures of each step: of a desktop, and of a phone.
- */
+/** The steps of the journey, in Chromium and under production's conditions. */
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -12,129 +7,12 @@ import { JanuaClient } from '../../../sdk/typescript/dist/esm/index.js';
 import { newPage, newSecret, startExample, until } from '../../../sdk/typescript/test/support/applications.js';
 import { password, server } from '../../../sdk/typescript/test/support/node.js';
 import * as deployment from '../deployment/index.mjs';
+import { browser, OFFICES, Person } from '../deployment/person.mjs';
 
-const { SCREENSHOTS, TRIAL } = process.env;
-const SCREENS = { phone: { width: 375, height: 700 }, desktop: { width: 1100, height: 620 } };
+const { TRIAL } = process.env;
 
 /** The `checkInterval` of the applications, in milliseconds. */
 const CHECK_INTERVAL = 5_000;
-
-/** The IP address of each company's office. Colleagues share it, and so its rate limits. */
-const OFFICES = { northwind: '127.0.2.1', acme: '127.0.2.2', contoso: '127.0.2.3', fabrikam: '127.0.2.4' };
-
-const browser = await deployment.launchBrowser();
-let pictures = 0;
-
-/** A person with a browser profile of their own. */
-class Person {
-  clicks = 0;
-
-  static async create(context, name, domain) {
-    const page = await deployment.newPage(context, browser, OFFICES[domain.toLowerCase()]);
-    await page.setViewportSize(SCREENS.desktop);
-    await page.emulateMedia({ reducedMotion: 'reduce' });
-    const [firstName, lastName] = name.split(' ');
-    const email = `${firstName}.${lastName}@${domain}.example`.toLowerCase();
-    return Object.assign(new Person(), { page, firstName, lastName, email });
-  }
-
-  async click(role, name, within = this.page) {
-    this.clicks += 1;
-    await within.getByRole(role, { name }).first().click();
-  }
-
-  async countClicks(steps) {
-    const before = this.clicks;
-    await steps();
-    return this.clicks - before;
-  }
-
-  async fill(fields) {
-    for (const [name, value] of Object.entries(fields)) await this.page.locator(`input[name=${name}]`).fill(value);
-  }
-
-  async statusOf(url) {
-    return (await this.page.goto(url)).status();
-  }
-
-  item(text) {
-    return this.page.getByRole('listitem').filter({ hasText: text });
-  }
-
-  /** Waits for a heading, and checks that its page fits each screen. */
-  async sees(heading) {
-    const { page } = this;
-    await page.getByRole('heading', { name: heading }).first().waitFor();
-    await page.waitForLoadState();
-    for (const element of await page.locator('janua-user-button').all()) await element.getByRole('button').waitFor();
-    const file = `${String(++pictures).padStart(2, '0')}-${this.firstName}-${heading}`.replace(/\W+/g, '-');
-    for (const [screen, size] of Object.entries(SCREENS)) {
-      await page.setViewportSize(size);
-      assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= size.width, `${file} is too wide`);
-      if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${file}-${screen}.png`) });
-    }
-  }
-
-  /** Waits until an application shows this person as signed in to an organization. */
-  async isIn(url, organization) {
-    for (const name of [`Organization: ${organization}`, `Account: ${this.firstName} ${this.lastName}`]) {
-      await this.page.getByRole('button', { name }).waitFor();
-    }
-    const { origin, search } = new URL(this.page.url());
-    assert.deepEqual([origin, search], [url, '']);
-  }
-
-  async signIn(guardedUrl, password) {
-    await this.page.goto(guardedUrl);
-    await this.fill({ email: this.email, password });
-    await this.click('button', /^Sign in$/);
-  }
-
-  async openMail(path) {
-    await this.page.goto(await deployment.waitForLink(this.email, path));
-  }
-
-  /** Registers by an invitation. Accepting it is the only click until the application. */
-  async arrive(url, organization) {
-    await this.openMail('/invitation');
-    await this.fill({ firstName: this.firstName, lastName: this.lastName, password });
-    await this.sees(organization);
-    await this.click('button', 'Create account');
-    await this.isIn(url, organization);
-    assert.equal(this.clicks, 1);
-  }
-
-  /** Creates an organization on the hosted page, and returns to the application. */
-  async createOrganization(url, name) {
-    await this.fill({ name });
-    await this.sees('Organizations');
-    await this.click('button', 'Create organization');
-    await this.sees(name);
-    await this.click('button', /^Back to/);
-    await this.isIn(url, name);
-  }
-
-  async addProject(name) {
-    await this.fill({ name });
-    await this.click('button', 'Add project');
-    await this.item(name).waitFor();
-  }
-}
-
-/** Applies the `janua.yaml` of a running example, with its URL. */
-async function applyFile({ url, directory }, variables) {
-  const file = join(directory, 'janua.yaml');
-  await writeFile(file, (await readFile(file, 'utf8')).replace('http://localhost:4000', url));
-  await deployment.runJanua(['apply', '-f', file, '--json'], variables);
-}
-
-async function startTrellis(context) {
-  const variables = { JANUA_WEBHOOK_SECRET: `whsec_${newSecret()}` };
-  const trellis = await deployment.startApplication(context, 'b2b', variables);
-  await deployment.definePermissions();
-  await applyFile(trellis, variables);
-  return trellis;
-}
 
 /** Runs the example as the trial's sample application, but on a free port. */
 async function signInToTrial(context) {
@@ -145,13 +23,13 @@ async function signInToTrial(context) {
 
   const exportTenant = async () => JSON.parse(await deployment.runJanua(['export', '--json'], variables));
   const sample = await exportTenant();
-  await applyFile(trellis, variables);
+  await deployment.applyFile(trellis, variables);
   const { roles, permissions, webhooks } = await exportTenant();
   assert.equal(webhooks.trellis.url, `${trellis.url}/webhooks`);
   assert.equal(Object.keys(roles).length, 3);
   assert.deepEqual([sample.roles, sample.permissions], [roles, permissions], 'the sample data has the same roles');
 
-  const owner = Object.assign(new Person(), { page: await newPage(context, browser), firstName: 'Sample', email: sampleEmail });
+  const owner = await Person.at(await newPage(context, browser), 'Sample User', sampleEmail);
   await owner.signIn(`${trellis.url}/members`, samplePassword);
   await owner.sees('Acme Members');
   await owner.page.getByRole('button', { name: /^Invite$/ }).waitFor();
@@ -289,7 +167,7 @@ test('the application of a business', { concurrency: 2 }, async (context) => {
   context.after(() => browser.close());
   // The tenant has three applications, so each invitation must select the right one.
   const [{ url }, react, fastapi] = await Promise.all([
-    startTrellis(context),
+    deployment.startTrellis(context),
     deployment.startApplication(context, 'react'),
     deployment.startApplication(context, 'fastapi with frequent checks'),
   ]);

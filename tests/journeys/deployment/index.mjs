@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { createHash, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import net from 'node:net';
+import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { promisify } from 'node:util';
 
@@ -27,7 +28,7 @@ const PERMISSIONS = RESOURCES.flatMap((resource) =>
 );
 
 /** Defines the product's permissions. */
-export async function definePermissions() {
+async function definePermissions() {
   for (const permission of PERMISSIONS) await server.permissions.create(permission);
 }
 
@@ -36,11 +37,32 @@ export async function runJanua(parameters, env = {}) {
   return (await promisify(execFile)(JANUA_PROGRAM, parameters, { cwd: directory, env })).stdout;
 }
 
+/** Reserves a host of nginx. Returns its public `url`, and the `port` at which its server must listen. */
+export function takeSite() {
+  return sites.shift() ?? assert.fail('APPLICATION_HOSTS has no further host');
+}
+
 /** Starts an example behind nginx, as a new application of the default tenant. */
 export function startApplication(context, name, variables) {
-  const { url, port } = sites.shift() ?? assert.fail('APPLICATION_HOSTS has no further host');
+  const { url, port } = takeSite();
   const tenant = { id: 'default', secretKey: JANUA_SECRET_KEY };
   return applications.startExample(context, name, tenant, variables, { url, port: String(port) });
+}
+
+/** Applies the `janua.yaml` of a running example, with its URL. */
+export async function applyFile({ url, directory }, variables) {
+  const file = join(directory, 'janua.yaml');
+  await writeFile(file, (await readFile(file, 'utf8')).replace('http://localhost:4000', url));
+  await runJanua(['apply', '-f', file, '--json'], variables);
+}
+
+/** Starts the B2B example, with its roles and the product's permissions. */
+export async function startTrellis(context) {
+  const variables = { JANUA_WEBHOOK_SECRET: `whsec_${applications.newSecret()}` };
+  const trellis = await startApplication(context, 'b2b', variables);
+  await definePermissions();
+  await applyFile(trellis, variables);
+  return trellis;
 }
 
 /** Starts a Chromium that trusts the certificate of nginx. */
@@ -68,13 +90,18 @@ export async function newPage(context, browser, ipAddress) {
   return applications.newPage(context, browser, { proxy });
 }
 
+/** Returns the emails that the mail server has received for a recipient. */
+export async function readMails(email) {
+  // The last line is empty or incomplete.
+  const events = (await readFile(mailLog, 'utf8')).split('\n').slice(0, -1).map((line) => JSON.parse(line));
+  return events.filter(({ event, to }) => event === 'mail' && to.includes(email));
+}
+
 /** Waits until the mail server has received a link with this path for a recipient. Returns the newest one. */
 export async function waitForLink(email, path) {
   let link;
   await applications.until(async () => {
-    // The last line is empty or incomplete.
-    const events = (await readFile(mailLog, 'utf8')).split('\n').slice(0, -1).map((line) => JSON.parse(line));
-    const mails = events.filter(({ event, to }) => event === 'mail' && to.includes(email));
+    const mails = await readMails(email);
     return (link = mails.flatMap(({ text }) => text.match(/https:\/\/\S+/g) ?? []).findLast((one) => one.includes(path)));
   });
   return link;
