@@ -302,7 +302,7 @@ async fn linked(page: &mut Page, call: &Call) -> Result<Raw, Error> {
 
 /// Shows the page for a failed login through a provider, with the reason.
 pub(crate) fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
-    let limits = [Code::MemberLimitReached, Code::QuotaExceeded, Code::InsufficientStorage];
+    let limits = [Code::QuotaExceeded, Code::InsufficientStorage];
     if let Some(code) = limits.into_iter().find(|code| code.as_str() == error) {
         return Err(code.into());
     }
@@ -316,7 +316,11 @@ pub(crate) fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
         "account_link_required" => (&t.link_required_title, &t.link_required_lead),
         "email_not_verified" => (&t.check_mail_title, &t.check_mail_lead),
         "identity_already_linked" => (&t.problem_title, &t.provider_taken),
-        "account_suspended" => (&t.problem_title, &t.not_allowed),
+        "account_suspended" => (&t.problem_title, &t.error.account_suspended),
+        "member_limit_reached" => {
+            let notice = Notice::new(frame, &t.problem_title, [&t.error.member_limit_reached]);
+            return page.show(StatusCode::CONFLICT, &notice.with(sign_in));
+        }
         "insufficient_permissions" => (&t.closed_title, &t.closed_lead),
         "approval_required" => (&t.pending_title, &t.error.approval_required),
         "managed_by_directory" => (&t.problem_title, &t.error.managed_by_directory),
