@@ -90,6 +90,7 @@ struct SetupPage<'a> {
     has_secret: bool,
     has_verified_domain: bool,
     is_connected: bool,
+    /// True if the connection needs no test login.
     is_ready: bool,
     tests: Vec<TestRow>,
     mapping: Vec<MappingRow<'a>>,
@@ -358,7 +359,8 @@ fn render(
             .is_some_and(|oidc| oidc.client_secret.is_some()),
         has_verified_domain: Step::Domain.is_complete(setup),
         is_connected: connection.is_some_and(Connection::is_complete),
-        is_ready: is_enabled || Step::Test.is_complete(setup),
+        is_ready: (is_enabled && !connection.is_some_and(Connection::is_failing))
+            || Step::Test.is_complete(setup),
         tests: setup.tests.iter().map(|test| TestRow::of(test, t)).collect(),
         mapping: MappingRow::all(frame, connection),
         scim: view.scim,
