@@ -106,6 +106,7 @@ if TYPE_CHECKING:
                 "user.reset",
                 "user.mail_sent",
                 "configuration.applied",
+                "mail.failed",
                 "organization.scim_token_revoked",
                 "organization.setup_link_created",
                 "organization.setup_link_revoked",

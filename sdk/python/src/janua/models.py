@@ -154,7 +154,7 @@ class BackupSchedule(Model):
     interval_seconds: int = Field(..., alias="intervalSeconds")
     """Time between two scheduled backups, in seconds."""
     keep: int
-    """Number of backups that are kept."""
+    """Number of backups that are kept, apart from extra ones."""
     location: str
     """Directory or bucket."""
 
@@ -378,16 +378,16 @@ class ConnectionCertificate(Model):
 
 
 class ConnectionFailure(Model):
-    """A rejected SAML response."""
+    """A failed login through a connection."""
 
     at: AwareDatetime
-    """Time at which the response was rejected."""
+    """Time at which the login failed."""
     message: str
-    """The expected and the received value. It contains text of an anonymous sender: escape it."""
+    """The cause, as readable text. It may contain text of an anonymous sender: escape it."""
     reason: str
     """
-    `structure`, `status`, `signature`, `algorithm`, `decryption`, `issuer`, `audience`, `recipient`, `time`,
-    `request`, `replay` or `account`.
+    `status`, `issuer` or `account`. OIDC: also `provider` or `token`. SAML: also `structure`, `signature`,
+    `algorithm`, `decryption`, `audience`, `recipient`, `time`, `request` or `replay`.
     """
 
 
@@ -395,7 +395,7 @@ class ConnectionWarning(Model):
     """A condition of a connection that an owner should correct."""
 
     code: str
-    """`metadata_unavailable`, `certificate_expiring` or `certificate_expired`."""
+    """`connection_failing`; for SAML `metadata_unavailable`, `certificate_expiring` or `certificate_expired`."""
     message: str
     """Explanation of the problem, as readable text."""
 
@@ -466,6 +466,15 @@ class DefinedPermission(Model):
     """True if a secret key with this scope can obtain the login of a user. Absent otherwise."""
     roles: list[str] | None = None
     """The system roles that the tenant has named. Absent for the permissions of every tenant."""
+
+
+class DeliveryError(Model):
+    """The failure of an invitation's email."""
+
+    at: AwareDatetime
+    """Time at which Janua gave the email up."""
+    status_code: int | None = Field(..., alias="statusCode")
+    """Status code of the mail server; `null` if it has sent none."""
 
 
 class DeliveryRequest(Model):
@@ -647,6 +656,7 @@ class Event(Model):
             "user.reset",
             "user.mail_sent",
             "configuration.applied",
+            "mail.failed",
             "organization.scim_token_revoked",
             "organization.setup_link_created",
             "organization.setup_link_revoked",
@@ -728,6 +738,8 @@ class ExportedDevice(Model):
     """Unique id of the device."""
     last_seen_at: AwareDatetime = Field(..., alias="lastSeenAt")
     """Time of the last login on this device."""
+    user_agent: str | None = Field(..., alias="userAgent")
+    """Beginning of the device's user agent; `null` if none is stored."""
 
 
 class ExportedIdentity(Model):
@@ -754,6 +766,42 @@ class ExportedIdentity(Model):
     """Identifier of the account at the provider."""
 
 
+class ExportedInvitation(Model):
+    """An open invitation of a user."""
+
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the invitation was created."""
+    message: str | None = Field(...)
+    """Message of the inviting person; `null` if there is none."""
+    organization_name: str = Field(..., alias="organizationName")
+    """Name of the inviting organization."""
+    role: str
+    """Role that the invitation gives."""
+
+
+class ExportedMembership(Model):
+    """A membership of a user."""
+
+    groups: list[str]
+    """Names of the member's groups in the organization's directory or identity provider."""
+    id: str
+    """Id of the organization."""
+    joined_at: AwareDatetime = Field(..., alias="joinedAt")
+    """Time at which the user joined."""
+    name: str
+    """Name of the organization."""
+    permissions: list[str]
+    """Permissions that the member has without a role."""
+    resources: dict[str, list[str]]
+    """Permissions for single resources, by the id of the resource."""
+    role_names: list[str] = Field(..., alias="roleNames")
+    """Display names of these roles, in the same order."""
+    roles: list[str]
+    """Roles of the member, the main one first."""
+    suspended: bool
+    """True if the organization's directory has deactivated the membership of a guest."""
+
+
 class ExportedUsers(Model):
     """A page of exported users."""
 
@@ -761,6 +809,17 @@ class ExportedUsers(Model):
     """Value of `cursor` for the next page, if there may be one."""
     users: list[dict[str, Any]]
     """Users with their credentials, oldest first. Each is a line for `POST /users/import`."""
+
+
+class FailedConnectionLogin(Model):
+    """A failed login through a connection. Most happen before the provider has identified a user."""
+
+    at: AwareDatetime
+    """Time at which the login failed."""
+    message: str
+    """The cause, as readable text. It may contain text of an anonymous sender: escape it."""
+    organization_id: str = Field(..., alias="organizationId")
+    """Id of the organization that has the connection."""
 
 
 class FailedLogin(Model):
@@ -883,6 +942,8 @@ class HostCertificate(Model):
     """DNS name of the cluster or of a tenant."""
     status: Literal["pending", "valid", "failed"] | str
     """`pending`, `valid` or `failed`. After a failed renewal, the former certificate stays in use."""
+    waits_for: str = Field(..., alias="waitsFor")
+    """The time or step that the next certificate waits for, as readable text."""
 
 
 class HostCertificates(Model):
@@ -1143,11 +1204,15 @@ class LoginBlocker(Model):
     """A rule that refuses a login."""
 
     code: str
-    """The error code of the login, or `client_disabled`."""
+    """The error code of the login, `client_disabled`, `connection_failing` or `membership_suspended`."""
+    connection_id: str | None = Field(None, alias="connectionId")
+    """Id of the failing connection. Absent for any other code."""
+    directory: str | None = None
+    """`scim` or `ldap`, if a directory has deactivated the user. Otherwise absent."""
     message: str
     """Explanation of the rule, as readable text."""
     organization_id: str | None = Field(..., alias="organizationId")
-    """Id of the organization that has set the rule; `null` for any other rule."""
+    """Id of the organization with the rule, the connection or the directory; otherwise `null`."""
 
 
 class LoginCheck(Model):
@@ -1635,6 +1700,8 @@ class Roles(Model):
 class ScimState(Model):
     """State of the directory of an organization."""
 
+    failure: str | None = None
+    """Cause for which the directory fails: an ended token, or a rejected change. Absent if it works."""
     groups: int
     """Number of the organization's SCIM groups."""
     last_request_at: AwareDatetime | None = Field(..., alias="lastRequestAt")
@@ -1698,6 +1765,8 @@ class ServerFields(Model):
     """Maximum number of members; `null` for no limit."""
     metadata: dict[str, Any]
     """Custom data that your backend sets. Members can read it."""
+    seats_used: int = Field(..., alias="seatsUsed")
+    """Number of members that count for `maxMembers`: all but those whom the organization's directory has deactivated."""
 
 
 class Session(Model):
@@ -1804,6 +1873,17 @@ class SigningKey(Model):
     """Id of the new signing key, as in the header `kid` of the tokens that it signs."""
 
 
+class StartedBackup(Model):
+    """A backup to the store that has begun."""
+
+    disputed_shards: list[int] = Field(..., alias="disputedShards")
+    """Shards whose replicas differ. The backup has one replica of each."""
+    id: str
+    """Id of the backup in the list. It is `complete` there once the node has read it back."""
+    signer: str
+    """Fingerprint of the key that signs the backup."""
+
+
 class StartedLink(Model):
     """Authorization URL that the page sends its browser to."""
 
@@ -1825,6 +1905,33 @@ class SwitchedSession(Model):
     """New access token that names the organization. It expires no later than the previous one."""
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
     """Expiry time of the access token."""
+
+
+class TenantFailure(Model):
+    """An external system that fails."""
+
+    at: AwareDatetime | None = Field(...)
+    """Time of a failed attempt; `null` if none is recorded."""
+    cause: str
+    """Cause of the failure, in English."""
+    id: str
+    """Identifies the system among those of its type; empty if there is only one."""
+    name: str
+    """Name of its organization, or else its own name or `id`."""
+    organization_id: str | None = Field(..., alias="organizationId")
+    """The organization to which it belongs; `null` for the tenant itself."""
+    type: str
+    """
+    Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, `certificate` or
+    `backup`.
+    """
+
+
+class TenantFailures(Model):
+    """The external systems that fail."""
+
+    failures: list[TenantFailure]
+    """At most 100 failures of each type; empty if everything works."""
 
 
 class TenantProvider(Model):
@@ -1906,6 +2013,8 @@ class Branding(Model):
     """URL of your privacy policy, to which the hosted pages link; empty for none."""
     terms_url: str = Field(..., alias="termsUrl")
     """URL of your terms of service, to which the hosted pages link; empty for none."""
+    upgrade_url: str | None = Field(..., alias="upgradeUrl")
+    """URL at which an organization gets more seats; `null` for none."""
 
 
 class Impersonation(Model):
@@ -2008,6 +2117,8 @@ class Organizations1(Model):
 
     creation: Literal["anyone", "servers"] | str
     """Callers who may create organizations: `anyone` (the default), or only your backend (`servers`)."""
+    max_members: int | None = Field(..., alias="maxMembers")
+    """First `maxMembers` of a new organization; `null` for no limit."""
     self_service: list[Literal["sso", "scim", "webhooks"] | str] = Field(..., alias="selfService")
     """Features that members of every organization may set up."""
     storage_quota: int = Field(..., alias="storageQuota")
@@ -2153,6 +2264,8 @@ class TenantStats(Model):
 
     days: list[DayStats]
     """Every day of the period, oldest first."""
+    has_application: bool = Field(..., alias="hasApplication")
+    """True if the tenant has a client, or has used an API key other than its initial ones."""
     organizations: int
     """Current number of organizations in the tenant."""
     users: int
@@ -2496,6 +2609,8 @@ class Backups(PageInfo):
     backups: list[Backup]
     """Backups on this page, newest first."""
     schedule: BackupSchedule | None = Field(...)
+    store: str | None = Field(...)
+    """Directory or bucket of backups; `null` if none is configured."""
 
 
 class ClientAccess(Model):
@@ -2726,7 +2841,7 @@ class Connection(Model):
     type: Literal["oidc", "saml"] | str
     """Protocol of the connection: `oidc` for OpenID Connect, or `saml` for SAML 2.0."""
     warnings: list[ConnectionWarning]
-    """SAML: problems with the metadata or the certificates that an owner should correct."""
+    """Problems that an owner should correct."""
 
 
 class Connections(PageInfo):
@@ -2948,6 +3063,8 @@ class Invitation(SentInvitation):
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
     """Time at which the invitation was created."""
+    delivery_error: DeliveryError | None = Field(None, alias="deliveryError")
+    """Failure of the invitation's email; absent unless Janua has given it up. A resend clears it."""
     invited_by: str | None = Field(..., alias="invitedBy")
     """The inviting member; `null` for a server."""
     message: str | None = Field(...)
@@ -3298,6 +3415,8 @@ class Tenant(Model):
     """Time at which the tenant was created; for a lost one, the time of the recovery."""
     etag: str
     """Version of name and settings, as in the header `ETag`. With it as `If-Match`, an update overwrites no other one."""
+    former_hosts: list[str] | None = Field(None, alias="formerHosts")
+    """Hosts of earlier values of `publicUrl`, which only redirect. Absent if there are none."""
     id: str
     """Unique id of the tenant."""
     issuer_path: str | None = Field(..., alias="issuerPath")
@@ -3351,6 +3470,8 @@ class UserOverview(Model):
     """End of the lock after too many wrong codes of a second factor."""
     identities: list[LinkedIdentity]
     """Accounts at identity providers that are linked to the user."""
+    last_connection_failure: FailedConnectionLogin | None = Field(None, alias="lastConnectionFailure")
+    """The last failed login of anybody through a connection of the user. Absent if there is none."""
     last_failed_login: FailedLogin | None = Field(..., alias="lastFailedLogin")
     mfa: SecondFactorStatus
     """Second factors that the user has set up."""
@@ -3541,26 +3662,40 @@ class Exported(Model):
     because they contain no personal information.
     """
 
+    accepted_terms: str | None = Field(..., alias="acceptedTerms")
+    """Last version of the terms that the user has accepted; `null` if there is none."""
     credentials: list[dict[str, Any]] | None = None
     """Keys of the user, without their secrets. Absent if there are none."""
     devices: list[ExportedDevice]
     """Devices that the user has signed in from."""
+    directories: list[dict[str, Any]]
+    """Entries of the user in directories. With the `type` `scim`, `attributes` has everything that the directory has sent."""
     events: list[dict[str, Any]]
     """Events in the audit log about the user, oldest first, up to the requested limit."""
     events_complete: bool = Field(..., alias="eventsComplete")
     """True if no later events exist."""
+    former_login_names: list[str] = Field(..., alias="formerLoginNames")
+    """Email addresses and usernames that the account has had before."""
     grants: list[dict[str, Any]]
     """Applications that the user has authorized, as in `GET /users/me/grants`."""
+    groups: list[str]
+    """Names of the tenant's groups of which the user is a direct member."""
     identities: list[ExportedIdentity]
     """Accounts at identity providers that are login methods of the user."""
+    invitations: list[ExportedInvitation]
+    """Open invitations to the user's verified email address."""
     mfa: SecondFactorStatus
     """Second factors that the user has set up, without their secrets."""
     next: int | None = None
     """Value of `after` for the next page of events. Absent on the last page."""
+    organizations: list[ExportedMembership]
+    """Memberships of the user, with their roles."""
     passkeys: list[Passkey]
     """Passkeys that the user has registered."""
     sessions: list[Session]
     """Active sessions of the user."""
+    suspended_in: list[str] = Field(..., alias="suspendedIn")
+    """Names of the organizations that the user has left while suspended. The suspension applies after a return."""
     user: ManagedUser
     """The account with its profile and custom data."""
 
@@ -3713,11 +3848,3 @@ class Clients(PageInfo):
 
     clients: list[OAuthClient]
     """OAuth clients on this page."""
-
-
-class StartedBackup(Model):
-    """A backup to the store that has begun."""
-
-    id: str
-    signer: str
-    disputed_shards: list[int] = Field(..., alias="disputedShards")

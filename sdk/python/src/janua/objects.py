@@ -22,6 +22,15 @@ class DefinedPermission(TypedDict):
     """The system roles that the tenant has named. Absent for the permissions of every tenant."""
 
 
+class DeliveryError(TypedDict):
+    """The failure of an invitation's email."""
+
+    at: str
+    """Time at which Janua gave the email up."""
+    statusCode: int | None
+    """Status code of the mail server; `null` if it has sent none."""
+
+
 class Member(TypedDict):
     """A member of an organization."""
 
@@ -154,6 +163,8 @@ class ServerFields(TypedDict):
     """Maximum number of members; `null` for no limit."""
     metadata: dict[str, Any]
     """Custom data that your backend sets. Members can read it."""
+    seatsUsed: int
+    """Number of members that count for `maxMembers`: all but those whom the organization's directory has deactivated."""
 
 
 class ApiKey(TypedDict):
@@ -187,6 +198,8 @@ class ApiKey(TypedDict):
 class Invitation(SentInvitation):
     createdAt: str
     """Time at which the invitation was created."""
+    deliveryError: NotRequired[DeliveryError]
+    """Failure of the invitation's email; absent unless Janua has given it up. A resend clears it."""
     invitedBy: str | None
     """The inviting member; `null` for a server."""
     message: str | None

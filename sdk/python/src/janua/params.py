@@ -618,6 +618,7 @@ class CreateWebhookRequest(TypedDict):
             "group.*",
             "hook.*",
             "ldap.*",
+            "mail.*",
             "organization.*",
             "permission.*",
             "resource_server.*",
@@ -705,6 +706,7 @@ class CreateWebhookRequest(TypedDict):
             "user.reset",
             "user.mail_sent",
             "configuration.applied",
+            "mail.failed",
             "organization.scim_token_revoked",
             "organization.setup_link_created",
             "organization.setup_link_revoked",
@@ -1366,7 +1368,7 @@ class SyncLdapRequest(TypedDict):
 
 
 class TenantBackupRequest(TypedDict):
-    """The recovery key of a tenant's backup."""
+    """The recovery key of one backup, of a tenant or of all tenants."""
 
     authentication_key: str
     """Key that authenticates the backup, in the same form. `janua backup` derives it from the recovery key."""
@@ -1407,6 +1409,8 @@ class Branding(TypedDict):
     """URL of your privacy policy, to which the hosted pages link; empty for none."""
     terms_url: NotRequired[str | None]
     """URL of your terms of service, to which the hosted pages link; empty for none."""
+    upgrade_url: NotRequired[str | None]
+    """URL at which an organization gets more seats; `null` for none."""
 
 
 class Impersonation(TypedDict):
@@ -1517,6 +1521,8 @@ class Organizations(TypedDict):
 
     creation: NotRequired[Literal["anyone", "servers"] | str | None]
     """Callers who may create organizations: `anyone` (the default), or only your backend (`servers`)."""
+    max_members: NotRequired[int | None]
+    """First `maxMembers` of a new organization; `null` for no limit."""
     self_service: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
     """Features that members of every organization may set up."""
     storage_quota: NotRequired[int | None]
@@ -1983,6 +1989,7 @@ class UpdateWebhookRequest(TypedDict):
                 "group.*",
                 "hook.*",
                 "ldap.*",
+                "mail.*",
                 "organization.*",
                 "permission.*",
                 "resource_server.*",
@@ -2070,6 +2077,7 @@ class UpdateWebhookRequest(TypedDict):
                 "user.reset",
                 "user.mail_sent",
                 "configuration.applied",
+                "mail.failed",
                 "organization.scim_token_revoked",
                 "organization.setup_link_created",
                 "organization.setup_link_revoked",
@@ -2890,6 +2898,8 @@ class ConfigureRequest(TypedDict):
     """New display name of the tenant."""
     public_url: NotRequired[str | None]
     """Origin of the tenant's own domain; `null` removes it. Only an operator sets it."""
+    release_host: NotRequired[str | None]
+    """One of `formerHosts`, which then no longer belongs to the tenant. Only an operator releases it."""
     settings: NotRequired[TenantSettingsRequest | None]
     storage_quota: NotRequired[int | None]
     """
@@ -2910,7 +2920,10 @@ class CreateOrganizationRequest(TypedDict):
     logo: NotRequired[str | None]
     """HTTPS URL of the organization's logo."""
     max_members: NotRequired[int | None]
-    """Maximum number of members. Only a server sets it."""
+    """
+    Maximum number of members; `null` for no limit. The default is the tenant setting `organizations.maxMembers`.
+    Only a server sets it.
+    """
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data, which members can read. Only a server sets it."""
     name: str

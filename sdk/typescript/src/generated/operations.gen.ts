@@ -138,6 +138,7 @@ export interface Operations {
   'GET /sessions/current/stream': { input: types.GetSessionsCurrentStreamData; output: types.GetSessionsCurrentStreamResponse };
   'GET /tenant': { input: types.GetTenantData; output: types.GetTenantResponse };
   'GET /tenant/configuration': { input: types.GetTenantConfigurationData; output: types.GetTenantConfigurationResponse };
+  'GET /tenant/failures': { input: types.GetTenantFailuresData; output: types.GetTenantFailuresResponse };
   'GET /tenant/roles': { input: types.GetTenantRolesData; output: types.GetTenantRolesResponse };
   'GET /tenant/saml/certificates': { input: types.GetTenantSamlCertificatesData; output: types.GetTenantSamlCertificatesResponse };
   'GET /tenant/stats': { input: types.GetTenantStatsData; output: types.GetTenantStatsResponse };
@@ -160,6 +161,7 @@ export interface Operations {
   'GET /users/{userId}': { input: types.GetUsersUserIdData; output: types.GetUsersUserIdResponse };
   'GET /users/{userId}/access-keys': { input: types.GetUsersUserIdAccessKeysData; output: types.GetUsersUserIdAccessKeysResponse };
   'GET /users/{userId}/applications': { input: types.GetUsersUserIdApplicationsData; output: types.GetUsersUserIdApplicationsResponse };
+  'GET /users/{userId}/export': { input: types.GetUsersUserIdExportData; output: types.GetUsersUserIdExportResponse };
   'GET /users/{userId}/grants': { input: types.GetUsersUserIdGrantsData; output: types.GetUsersUserIdGrantsResponse };
   'GET /users/{userId}/groups': { input: types.GetUsersUserIdGroupsData; output: types.GetUsersUserIdGroupsResponse };
   'GET /users/{userId}/identities': { input: types.GetUsersUserIdIdentitiesData; output: types.GetUsersUserIdIdentitiesResponse };
@@ -198,6 +200,8 @@ export interface Operations {
   'POST /admin/administrators': { input: types.PostAdminAdministratorsData; output: types.PostAdminAdministratorsResponse };
   'POST /admin/administrators/{administratorId}/link': { input: types.PostAdminAdministratorsAdministratorIdLinkData; output: types.PostAdminAdministratorsAdministratorIdLinkResponse };
   'POST /admin/audit/events': { input: types.PostAdminAuditEventsData; output: types.PostAdminAuditEventsResponse };
+  'POST /admin/backup': { input: types.PostAdminBackupData; output: types.PostAdminBackupResponse };
+  'POST /admin/backups': { input: types.PostAdminBackupsData; output: types.PostAdminBackupsResponse };
   'POST /admin/certificates/{host}/renew': { input: types.PostAdminCertificatesHostRenewData; output: types.PostAdminCertificatesHostRenewResponse };
   'POST /admin/cluster/rebalance': { input: types.PostAdminClusterRebalanceData; output: types.PostAdminClusterRebalanceResponse };
   'POST /admin/cluster/repair': { input: types.PostAdminClusterRepairData; output: types.PostAdminClusterRepairResponse };
@@ -343,6 +347,7 @@ export type ErrorCode =
   | 'account_suspended'
   | 'approval_required'
   | 'authentication_required'
+  | 'backups_disabled'
   | 'challenge_required'
   | 'deletion_not_allowed'
   | 'denied_by_hook'

@@ -649,7 +649,7 @@ export type BackupSchedule = {
      */
     intervalSeconds: number;
     /**
-     * Number of backups that are kept.
+     * Number of backups that are kept, apart from extra ones.
      */
     keep: number;
     /**
@@ -680,7 +680,7 @@ export type Backups = PageInfo & {
          */
         intervalSeconds: number;
         /**
-         * Number of backups that are kept.
+         * Number of backups that are kept, apart from extra ones.
          */
         keep: number;
         /**
@@ -688,6 +688,10 @@ export type Backups = PageInfo & {
          */
         location: string;
     } | null;
+    /**
+     * Directory or bucket of backups; `null` if none is configured.
+     */
+    store: string | null;
 };
 
 /**
@@ -2080,6 +2084,10 @@ export type ConfigureRequest = {
      */
     publicUrl?: string | null;
     /**
+     * One of `formerHosts`, which then no longer belongs to the tenant. Only an operator releases it.
+     */
+    releaseHost?: string | null;
+    /**
      * Settings to change, as a JSON merge patch (RFC 7396). Absent settings stay unchanged, and `null` restores a default.
      */
     settings?: {
@@ -2153,6 +2161,10 @@ export type ConfigureRequest = {
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
+            /**
+             * URL at which an organization gets more seats; `null` for none.
+             */
+            upgradeUrl?: string | null;
         } | null;
         /**
          * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
@@ -2335,6 +2347,10 @@ export type ConfigureRequest = {
              * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
              */
             creation?: 'anyone' | 'servers' | null;
+            /**
+             * First `maxMembers` of a new organization; `null` for no limit.
+             */
+            maxMembers?: number | null;
             /**
              * Features that members of every organization may set up.
              */
@@ -2607,21 +2623,20 @@ export type Connection = {
      */
     jitProvisioning: boolean;
     /**
-     * SAML: the last rejected response; `null` if there was none. It remains after successful
-     * logins.
+     * The last failed login; `null` if there was none. It remains after successful logins.
      */
     lastFailure: {
         /**
-         * Time at which the response was rejected.
+         * Time at which the login failed.
          */
         at: string;
         /**
-         * The expected and the received value. It contains text of an anonymous sender: escape it.
+         * The cause, as readable text. It may contain text of an anonymous sender: escape it.
          */
         message: string;
         /**
-         * `structure`, `status`, `signature`, `algorithm`, `decryption`, `issuer`, `audience`, `recipient`, `time`,
-         * `request`, `replay` or `account`.
+         * `status`, `issuer` or `account`. OIDC: also `provider` or `token`. SAML: also `structure`, `signature`,
+         * `algorithm`, `decryption`, `audience`, `recipient`, `time`, `request` or `replay`.
          */
         reason: string;
     } | null;
@@ -2665,7 +2680,7 @@ export type Connection = {
      */
     type: ConnectionType;
     /**
-     * SAML: problems with the metadata or the certificates that an owner should correct.
+     * Problems that an owner should correct.
      */
     warnings: Array<ConnectionWarning>;
 };
@@ -2685,20 +2700,20 @@ export type ConnectionCertificate = {
 };
 
 /**
- * A rejected SAML response.
+ * A failed login through a connection.
  */
 export type ConnectionFailure = {
     /**
-     * Time at which the response was rejected.
+     * Time at which the login failed.
      */
     at: string;
     /**
-     * The expected and the received value. It contains text of an anonymous sender: escape it.
+     * The cause, as readable text. It may contain text of an anonymous sender: escape it.
      */
     message: string;
     /**
-     * `structure`, `status`, `signature`, `algorithm`, `decryption`, `issuer`, `audience`, `recipient`, `time`,
-     * `request`, `replay` or `account`.
+     * `status`, `issuer` or `account`. OIDC: also `provider` or `token`. SAML: also `structure`, `signature`,
+     * `algorithm`, `decryption`, `audience`, `recipient`, `time`, `request` or `replay`.
      */
     reason: string;
 };
@@ -2808,7 +2823,7 @@ export type ConnectionType = 'oidc' | 'saml';
  */
 export type ConnectionWarning = {
     /**
-     * `metadata_unavailable`, `certificate_expiring` or `certificate_expired`.
+     * `connection_failing`; for SAML `metadata_unavailable`, `certificate_expiring` or `certificate_expired`.
      */
     code: string;
     /**
@@ -2956,7 +2971,8 @@ export type CreateOrganizationRequest = {
      */
     logo?: string | null;
     /**
-     * Maximum number of members. Only a server sets it.
+     * Maximum number of members; `null` for no limit. The default is the tenant setting `organizations.maxMembers`.
+     * Only a server sets it.
      */
     maxMembers?: number | null;
     /**
@@ -3184,6 +3200,10 @@ export type CreateTenantRequest = {
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
+            /**
+             * URL at which an organization gets more seats; `null` for none.
+             */
+            upgradeUrl?: string | null;
         } | null;
         /**
          * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
@@ -3366,6 +3386,10 @@ export type CreateTenantRequest = {
              * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
              */
             creation?: 'anyone' | 'servers' | null;
+            /**
+             * First `maxMembers` of a new organization; `null` for no limit.
+             */
+            maxMembers?: number | null;
             /**
              * Features that members of every organization may set up.
              */
@@ -3629,7 +3653,7 @@ export type CreateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
+    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'mail.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
     /**
      * Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
      */
@@ -3837,6 +3861,10 @@ export type CurrentTenant = Tenant & {
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl: string;
+            /**
+             * URL at which an organization gets more seats; `null` for none.
+             */
+            upgradeUrl: string | null;
         };
         /**
          * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
@@ -4019,6 +4047,10 @@ export type CurrentTenant = Tenant & {
              * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
              */
             creation: 'anyone' | 'servers';
+            /**
+             * First `maxMembers` of a new organization; `null` for no limit.
+             */
+            maxMembers: number | null;
             /**
              * Features that members of every organization may set up.
              */
@@ -4387,6 +4419,20 @@ export type Delivery = {
 };
 
 /**
+ * The failure of an invitation's email.
+ */
+export type DeliveryError = {
+    /**
+     * Time at which Janua gave the email up.
+     */
+    at: string;
+    /**
+     * Status code of the mail server; `null` if it has sent none.
+     */
+    statusCode: number | null;
+};
+
+/**
  * Request of a delivery.
  */
 export type DeliveryRequest = {
@@ -4494,7 +4540,7 @@ export type DescribedType = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     };
     /**
      * Fields of `data.object` besides `id` and those of the resource.
@@ -4784,7 +4830,7 @@ export type Events = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     }>;
     /**
      * True if there are more events now.
@@ -4850,6 +4896,10 @@ export type ExportUsersRequest = {
  */
 export type Exported = {
     /**
+     * Last version of the terms that the user has accepted; `null` if there is none.
+     */
+    acceptedTerms: string | null;
+    /**
      * Keys of the user, without their secrets. Absent if there are none.
      */
     credentials?: Array<{
@@ -4859,6 +4909,12 @@ export type Exported = {
      * Devices that the user has signed in from.
      */
     devices: Array<ExportedDevice>;
+    /**
+     * Entries of the user in directories. With the `type` `scim`, `attributes` has everything that the directory has sent.
+     */
+    directories: Array<{
+        [key: string]: unknown;
+    }>;
     /**
      * Events in the audit log about the user, oldest first, up to the requested limit.
      */
@@ -4870,15 +4926,27 @@ export type Exported = {
      */
     eventsComplete: boolean;
     /**
+     * Email addresses and usernames that the account has had before.
+     */
+    formerLoginNames: Array<string>;
+    /**
      * Applications that the user has authorized, as in `GET /users/me/grants`.
      */
     grants: Array<{
         [key: string]: unknown;
     }>;
     /**
+     * Names of the tenant's groups of which the user is a direct member.
+     */
+    groups: Array<string>;
+    /**
      * Accounts at identity providers that are login methods of the user.
      */
     identities: Array<ExportedIdentity>;
+    /**
+     * Open invitations to the user's verified email address.
+     */
+    invitations: Array<ExportedInvitation>;
     /**
      * Second factors that the user has set up, without their secrets.
      */
@@ -4888,6 +4956,10 @@ export type Exported = {
      */
     next?: number;
     /**
+     * Memberships of the user, with their roles.
+     */
+    organizations: Array<ExportedMembership>;
+    /**
      * Passkeys that the user has registered.
      */
     passkeys: Array<Passkey>;
@@ -4895,6 +4967,10 @@ export type Exported = {
      * Active sessions of the user.
      */
     sessions: Array<Session>;
+    /**
+     * Names of the organizations that the user has left while suspended. The suspension applies after a return.
+     */
+    suspendedIn: Array<string>;
     /**
      * The account with its profile and custom data.
      */
@@ -4913,6 +4989,10 @@ export type ExportedDevice = {
      * Time of the last login on this device.
      */
     lastSeenAt: string;
+    /**
+     * Beginning of the device's user agent; `null` if none is stored.
+     */
+    userAgent: string | null;
 };
 
 /**
@@ -4955,6 +5035,72 @@ export type ExportedIdentity = {
 };
 
 /**
+ * An open invitation of a user.
+ */
+export type ExportedInvitation = {
+    /**
+     * Time at which the invitation was created.
+     */
+    createdAt: string;
+    /**
+     * Message of the inviting person; `null` if there is none.
+     */
+    message: string | null;
+    /**
+     * Name of the inviting organization.
+     */
+    organizationName: string;
+    /**
+     * Role that the invitation gives.
+     */
+    role: string;
+};
+
+/**
+ * A membership of a user.
+ */
+export type ExportedMembership = {
+    /**
+     * Names of the member's groups in the organization's directory or identity provider.
+     */
+    groups: Array<string>;
+    /**
+     * Id of the organization.
+     */
+    id: string;
+    /**
+     * Time at which the user joined.
+     */
+    joinedAt: string;
+    /**
+     * Name of the organization.
+     */
+    name: string;
+    /**
+     * Permissions that the member has without a role.
+     */
+    permissions: Array<string>;
+    /**
+     * Permissions for single resources, by the id of the resource.
+     */
+    resources: {
+        [key: string]: Array<string>;
+    };
+    /**
+     * Display names of these roles, in the same order.
+     */
+    roleNames: Array<string>;
+    /**
+     * Roles of the member, the main one first.
+     */
+    roles: Array<string>;
+    /**
+     * True if the organization's directory has deactivated the membership of a guest.
+     */
+    suspended: boolean;
+};
+
+/**
  * A page of exported users.
  */
 export type ExportedUsers = {
@@ -4974,6 +5120,24 @@ export type ExportedUsers = {
  * Method of a second factor.
  */
 export type FactorMethod = 'totp' | 'backup_code' | 'passkey';
+
+/**
+ * A failed login through a connection. Most happen before the provider has identified a user.
+ */
+export type FailedConnectionLogin = {
+    /**
+     * Time at which the login failed.
+     */
+    at: string;
+    /**
+     * The cause, as readable text. It may contain text of an anonymous sender: escape it.
+     */
+    message: string;
+    /**
+     * Id of the organization that has the connection.
+     */
+    organizationId: string;
+};
 
 /**
  * A failed login.
@@ -5329,6 +5493,10 @@ export type HostCertificate = {
      * `pending`, `valid` or `failed`. After a failed renewal, the former certificate stays in use.
      */
     status: CertificateStatus;
+    /**
+     * The time or step that the next certificate waits for, as readable text.
+     */
+    waitsFor: string;
 };
 
 /**
@@ -5632,6 +5800,10 @@ export type Invitation = SentInvitation & {
      * Time at which the invitation was created.
      */
     createdAt: string;
+    /**
+     * Failure of the invitation's email; absent unless Janua has given it up. A resend clears it.
+     */
+    deliveryError?: DeliveryError;
     /**
      * The inviting member; `null` for a server.
      */
@@ -6501,15 +6673,23 @@ export type LoggedInUser = {
  */
 export type LoginBlocker = {
     /**
-     * The error code of the login, or `client_disabled`.
+     * The error code of the login, `client_disabled`, `connection_failing` or `membership_suspended`.
      */
     code: string;
+    /**
+     * Id of the failing connection. Absent for any other code.
+     */
+    connectionId?: string;
+    /**
+     * `scim` or `ldap`, if a directory has deactivated the user. Otherwise absent.
+     */
+    directory?: string;
     /**
      * Explanation of the rule, as readable text.
      */
     message: string;
     /**
-     * Id of the organization that has set the rule; `null` for any other rule.
+     * Id of the organization with the rule, the connection or the directory; otherwise `null`.
      */
     organizationId: string | null;
 };
@@ -8247,6 +8427,10 @@ export type ScimGroup = {
  */
 export type ScimState = {
     /**
+     * Cause for which the directory fails: an ended token, or a rejected change. Absent if it works.
+     */
+    failure?: string;
+    /**
      * Number of the organization's SCIM groups.
      */
     groups: number;
@@ -8892,6 +9076,10 @@ export type ServerFields = {
     metadata: {
         [key: string]: unknown;
     };
+    /**
+     * Number of members that count for `maxMembers`: all but those whom the organization's directory has deactivated.
+     */
+    seatsUsed: number;
 };
 
 /**
@@ -9289,6 +9477,24 @@ export type SigningKey = {
 };
 
 /**
+ * A backup to the store that has begun.
+ */
+export type StartedBackup = {
+    /**
+     * Shards whose replicas differ. The backup has one replica of each.
+     */
+    disputedShards: Array<number>;
+    /**
+     * Id of the backup in the list. It is `complete` there once the node has read it back.
+     */
+    id: string;
+    /**
+     * Fingerprint of the key that signs the backup.
+     */
+    signer: string;
+};
+
+/**
  * Authorization URL that the page sends its browser to.
  */
 export type StartedLink = {
@@ -9344,6 +9550,10 @@ export type Tenant = {
      * Version of name and settings, as in the header `ETag`. With it as `If-Match`, an update overwrites no other one.
      */
     etag: string;
+    /**
+     * Hosts of earlier values of `publicUrl`, which only redirect. Absent if there are none.
+     */
+    formerHosts?: Array<string>;
     /**
      * Unique id of the tenant.
      */
@@ -9460,6 +9670,10 @@ export type Tenant = {
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl: string;
+            /**
+             * URL at which an organization gets more seats; `null` for none.
+             */
+            upgradeUrl: string | null;
         };
         /**
          * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
@@ -9642,6 +9856,10 @@ export type Tenant = {
              * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
              */
             creation: 'anyone' | 'servers';
+            /**
+             * First `maxMembers` of a new organization; `null` for no limit.
+             */
+            maxMembers: number | null;
             /**
              * Features that members of every organization may set up.
              */
@@ -9814,7 +10032,7 @@ export type Tenant = {
 };
 
 /**
- * The recovery key of a tenant's backup.
+ * The recovery key of one backup, of a tenant or of all tenants.
  */
 export type TenantBackupRequest = {
     /**
@@ -9825,6 +10043,47 @@ export type TenantBackupRequest = {
      * Public key: 32 bytes (RFC 7748), base64url without padding.
      */
     publicKey: string;
+};
+
+/**
+ * An external system that fails.
+ */
+export type TenantFailure = {
+    /**
+     * Time of a failed attempt; `null` if none is recorded.
+     */
+    at: string | null;
+    /**
+     * Cause of the failure, in English.
+     */
+    cause: string;
+    /**
+     * Identifies the system among those of its type; empty if there is only one.
+     */
+    id: string;
+    /**
+     * Name of its organization, or else its own name or `id`.
+     */
+    name: string;
+    /**
+     * The organization to which it belongs; `null` for the tenant itself.
+     */
+    organizationId: string | null;
+    /**
+     * Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, `certificate` or
+     * `backup`.
+     */
+    type: string;
+};
+
+/**
+ * The external systems that fail.
+ */
+export type TenantFailures = {
+    /**
+     * At most 100 failures of each type; empty if everything works.
+     */
+    failures: Array<TenantFailure>;
 };
 
 /**
@@ -9911,6 +10170,10 @@ export type TenantStats = {
      * Every day of the period, oldest first.
      */
     days: Array<DayStats>;
+    /**
+     * True if the tenant has a client, or has used an API key other than its initial ones.
+     */
+    hasApplication: boolean;
     /**
      * Current number of organizations in the tenant.
      */
@@ -10028,6 +10291,10 @@ export type TenantWithKeys = {
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl: string;
+            /**
+             * URL at which an organization gets more seats; `null` for none.
+             */
+            upgradeUrl: string | null;
         };
         /**
          * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
@@ -10210,6 +10477,10 @@ export type TenantWithKeys = {
              * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
              */
             creation: 'anyone' | 'servers';
+            /**
+             * First `maxMembers` of a new organization; `null` for no limit.
+             */
+            maxMembers: number | null;
             /**
              * Features that members of every organization may set up.
              */
@@ -10940,7 +11211,7 @@ export type UpdateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
+    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'mail.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
     /**
      * Headers that replace all others; `null` or `{}` removes them.
      */
@@ -11092,6 +11363,10 @@ export type UserOverview = {
      * Accounts at identity providers that are linked to the user.
      */
     identities: Array<LinkedIdentity>;
+    /**
+     * The last failed login of anybody through a connection of the user. Absent if there is none.
+     */
+    lastConnectionFailure?: FailedConnectionLogin;
     /**
      * The last failed login; `null` if the user's recent events contain none.
      */
@@ -11402,6 +11677,10 @@ export type ConfigureRequestWritable = {
      */
     publicUrl?: string | null;
     /**
+     * One of `formerHosts`, which then no longer belongs to the tenant. Only an operator releases it.
+     */
+    releaseHost?: string | null;
+    /**
      * Settings to change, as a JSON merge patch (RFC 7396). Absent settings stay unchanged, and `null` restores a default.
      */
     settings?: {
@@ -11475,6 +11754,10 @@ export type ConfigureRequestWritable = {
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
+            /**
+             * URL at which an organization gets more seats; `null` for none.
+             */
+            upgradeUrl?: string | null;
         } | null;
         /**
          * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
@@ -11673,6 +11956,10 @@ export type ConfigureRequestWritable = {
              * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
              */
             creation?: 'anyone' | 'servers' | null;
+            /**
+             * First `maxMembers` of a new organization; `null` for no limit.
+             */
+            maxMembers?: number | null;
             /**
              * Features that members of every organization may set up.
              */
@@ -11907,6 +12194,10 @@ export type CreateTenantRequestWritable = {
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
+            /**
+             * URL at which an organization gets more seats; `null` for none.
+             */
+            upgradeUrl?: string | null;
         } | null;
         /**
          * Ids of up to 20 groups that a new account joins, unless an import or an organization brings it.
@@ -12105,6 +12396,10 @@ export type CreateTenantRequestWritable = {
              * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
              */
             creation?: 'anyone' | 'servers' | null;
+            /**
+             * First `maxMembers` of a new organization; `null` for no limit.
+             */
+            maxMembers?: number | null;
             /**
              * Features that members of every organization may set up.
              */
@@ -12534,6 +12829,22 @@ export type GetAdminBackupResponses = {
 
 export type GetAdminBackupResponse = GetAdminBackupResponses[keyof GetAdminBackupResponses];
 
+export type PostAdminBackupData = {
+    body: TenantBackupRequest;
+    path?: never;
+    query?: never;
+    url: '/admin/backup';
+};
+
+export type PostAdminBackupResponses = {
+    /**
+     * Success
+     */
+    200: Blob | File;
+};
+
+export type PostAdminBackupResponse = PostAdminBackupResponses[keyof PostAdminBackupResponses];
+
 export type GetAdminBackupRecoveryKeyData = {
     body?: never;
     path?: never;
@@ -12613,6 +12924,32 @@ export type GetAdminBackupsResponses = {
 };
 
 export type GetAdminBackupsResponse = GetAdminBackupsResponses[keyof GetAdminBackupsResponses];
+
+export type PostAdminBackupsData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/admin/backups';
+};
+
+export type PostAdminBackupsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: StartedBackup;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+    /**
+     * Accepted
+     */
+    202: unknown;
+};
+
+export type PostAdminBackupsResponse = PostAdminBackupsResponses[keyof PostAdminBackupsResponses];
 
 export type GetAdminCertificatesData = {
     body?: never;
@@ -18121,6 +18458,28 @@ export type PutTenantConfigurationResponses = {
 
 export type PutTenantConfigurationResponse = PutTenantConfigurationResponses[keyof PutTenantConfigurationResponses];
 
+export type GetTenantFailuresData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/tenant/failures';
+};
+
+export type GetTenantFailuresResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: TenantFailures;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type GetTenantFailuresResponse = GetTenantFailuresResponses[keyof GetTenantFailuresResponses];
+
 export type DeleteTenantLogosSchemeData = {
     body?: never;
     path: {
@@ -19793,6 +20152,40 @@ export type GetUsersUserIdApplicationsResponses = {
 };
 
 export type GetUsersUserIdApplicationsResponse = GetUsersUserIdApplicationsResponses[keyof GetUsersUserIdApplicationsResponses];
+
+export type GetUsersUserIdExportData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: {
+        /**
+         * Returns only events after this position: the `next` value of the previous response. No event
+         * is skipped.
+         */
+        after?: number;
+        /**
+         * Maximum number of events.
+         */
+        limit?: number;
+    };
+    url: '/users/{userId}/export';
+};
+
+export type GetUsersUserIdExportResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Exported;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdExportResponse = GetUsersUserIdExportResponses[keyof GetUsersUserIdExportResponses];
 
 export type GetUsersUserIdGrantsData = {
     body?: never;

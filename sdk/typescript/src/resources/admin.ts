@@ -53,7 +53,8 @@ export class Admin extends Resource {
    * Starts a backup to the store. The list shows its result.
    *
    * `POST /admin/backups` needs the operator token, or the console's role `operator`.
-   * @throws JanuaError with `insufficient_permissions`, `run_in_progress`, `backups_disabled`, `recovery_key_conflict` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `backups_disabled`, `recovery_key_conflict`, `run_in_progress`
+   * or a common code.
    */
   startBackup(options?: CallOptions) {
     return this.request('POST /admin/backups', {}, options);

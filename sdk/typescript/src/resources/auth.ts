@@ -67,8 +67,8 @@ export class Auth extends Resource {
    *
    * `POST /auth/register` needs no key where there is a default tenant.
    * @throws JanuaError with `denied_by_hook`, `email_domain_not_allowed`, `insufficient_permissions`,
-   * `login_method_disabled`, `email_already_exists`, `username_taken`, `password_breached`, `weak_password`,
-   * `challenge_required`, `hook_failed` or a common code.
+   * `login_method_disabled`, `sso_required`, `email_already_exists`, `username_taken`, `password_breached`,
+   * `weak_password`, `challenge_required`, `hook_failed` or a common code.
    */
   register(account: Body<'POST /auth/register'>, options?: CallOptions) {
     return this.request('POST /auth/register', { body: account }, options);

@@ -248,8 +248,8 @@ export class Invites extends Resource {
    *
    * `POST /organizations/{orgId}/invites` needs the permission `invites:write` in the organization.
    * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-   * `organization_not_found`, `resource_not_found`, `member_already_exists`, `email_domain_not_allowed` or a common
-   * code.
+   * `organization_not_found`, `resource_not_found`, `member_already_exists`, `member_limit_reached`,
+   * `email_domain_not_allowed` or a common code.
    */
   create(orgId: string, invite: Body<'POST /organizations/{orgId}/invites'>, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/invites', { path: { orgId }, body: invite }, options);
@@ -322,8 +322,8 @@ export class Connections extends Resource {
    * Connects an identity provider; register redirectUri (OIDC) or spMetadataUrl (SAML) there.
    *
    * `POST /organizations/{orgId}/connections` needs the permission `settings:write` in the organization.
-   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   * @throws JanuaError with `email_not_verified`, `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`,
+   * `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   create(orgId: string, connection: Body<'POST /organizations/{orgId}/connections'>, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/connections', { path: { orgId }, body: connection }, options);
@@ -346,8 +346,8 @@ export class Connections extends Resource {
    *
    * `PATCH /organizations/{orgId}/connections/{connectionId}` needs the permission `settings:write` in the
    * organization.
-   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   * @throws JanuaError with `email_not_verified`, `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`,
+   * `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   update(
     orgId: string,
@@ -390,8 +390,8 @@ export class Domains extends Resource {
    * Adds a domain. The result has the DNS record that verifies it.
    *
    * `POST /organizations/{orgId}/domains` needs the permission `settings:write` in the organization.
-   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-   * `sso_required`, `organization_not_found`, `resource_not_found`, `domain_taken` or a common code.
+   * @throws JanuaError with `email_not_verified`, `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`,
+   * `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found`, `domain_taken` or a common code.
    */
   add(orgId: string, domain: Body<'POST /organizations/{orgId}/domains'>, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/domains', { path: { orgId }, body: domain }, options);
@@ -427,8 +427,8 @@ export class SetupLinks extends Resource {
    * Creates a link by which a customer verifies a domain and connects an identity provider.
    *
    * `POST /organizations/{orgId}/setup-links` needs the permission `settings:write` in the organization.
-   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   * @throws JanuaError with `email_not_verified`, `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`,
+   * `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   create(orgId: string, link: Body<'POST /organizations/{orgId}/setup-links'> = {}, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/setup-links', { path: { orgId }, body: link }, options);
@@ -452,8 +452,8 @@ export class ScimTokens extends Resource {
    * Creates a token. It replaces the previous one.
    *
    * `POST /organizations/{orgId}/scim/token` needs the permission `scim:write` in the organization.
-   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   * @throws JanuaError with `email_not_verified`, `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`,
+   * `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   create(orgId: string, token: Body<'POST /organizations/{orgId}/scim/token'> = {}, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/scim/token', { path: { orgId }, body: token }, options);

@@ -98,7 +98,7 @@ export class Users extends Resource {
    * Reactivates a suspended user.
    *
    * `POST /users/{userId}/reactivate` needs the permission `users:support`.
-   * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `member_limit_reached` or a common code.
    */
   reactivate(userId: string, options?: CallOptions) {
     return this.request('POST /users/{userId}/reactivate', { path: { userId } }, options);

@@ -25,8 +25,8 @@ class AsyncAuth(AsyncResource):
 
         `POST /auth/register` needs no key where there is a default tenant.
         Raises `APIError` with `denied_by_hook`, `email_domain_not_allowed`, `insufficient_permissions`,
-        `login_method_disabled`, `email_already_exists`, `username_taken`, `password_breached`, `weak_password`,
-        `challenge_required`, `hook_failed` or a common code.
+        `login_method_disabled`, `sso_required`, `email_already_exists`, `username_taken`, `password_breached`,
+        `weak_password`, `challenge_required`, `hook_failed` or a common code.
         """
         return await self._call(models.Registration, "POST", "/auth/register", encode(params.RegisterRequest, fields))
 

@@ -79,7 +79,8 @@ class AsyncUsers(AsyncResource):
         """Reactivate a suspended user.
 
         `POST /users/{userId}/reactivate` needs the permission `users:support`.
-        Raises `APIError` with `insufficient_permissions`, `resource_not_found` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `member_limit_reached` or a common
+        code.
         """
         return await self._call(models.ManagedUser, "POST", f"/users/{segment(user_id)}/reactivate")
 

@@ -50,8 +50,8 @@ class Admin(Resource):
         """Start a backup to the store; the list shows its result.
 
         `POST /admin/backups` needs the operator token, or the console's role `operator`.
-        Raises `APIError` with `insufficient_permissions`, `run_in_progress`, `backups_disabled`,
-        `recovery_key_conflict` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `backups_disabled`, `recovery_key_conflict`,
+        `run_in_progress` or a common code.
         """
         return self._call(models.StartedBackup, "POST", "/admin/backups")
 

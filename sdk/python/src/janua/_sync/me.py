@@ -46,8 +46,8 @@ class CurrentUser(Resource):
 
         `PUT /users/me` needs the access token of a session.
         Raises `APIError` with `invalid_credentials`, `denied_by_hook`, `email_domain_not_allowed`,
-        `insufficient_permissions`, `mfa_required`, `password_expired`, `member_provisioned`, `account_locked`,
-        `hook_failed` or a common code.
+        `insufficient_permissions`, `mfa_required`, `password_expired`, `sso_required`, `member_provisioned`,
+        `account_locked`, `hook_failed` or a common code.
         """
         return self._call(models.UpdatedProfile, "PUT", "/users/me", encode(params.UpdateRequest, fields))
 

@@ -257,8 +257,8 @@ class Invites(Resource):
 
         `POST /organizations/{orgId}/invites` needs the permission `invites:write` in the organization.
         Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-        `organization_not_found`, `resource_not_found`, `member_already_exists`, `email_domain_not_allowed` or a common
-        code.
+        `organization_not_found`, `resource_not_found`, `member_already_exists`, `member_limit_reached`,
+        `email_domain_not_allowed` or a common code.
         """
         return self._call(
             models.SentInvitation,

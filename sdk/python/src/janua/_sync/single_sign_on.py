@@ -30,8 +30,9 @@ class Connections(Resource):
         """Connect an identity provider. Register `redirect_uri` (OIDC) or `sp_metadata_url` (SAML) there.
 
         `POST /organizations/{orgId}/connections` needs the permission `settings:write` in the organization.
-        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        Raises `APIError` with `email_not_verified`, `feature_not_enabled`, `insufficient_permissions`,
+        `ip_not_allowed`, `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common
+        code.
         """
         return self._call(
             models.Connection,
@@ -59,8 +60,9 @@ class Connections(Resource):
 
         `PATCH /organizations/{orgId}/connections/{connectionId}` needs the permission `settings:write` in the
         organization.
-        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        Raises `APIError` with `email_not_verified`, `feature_not_enabled`, `insufficient_permissions`,
+        `ip_not_allowed`, `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common
+        code.
         """
         return self._call(
             models.Connection,
@@ -101,8 +103,9 @@ class Domains(Resource):
         """Add a domain; create the TXT record of the response, then verify it.
 
         `POST /organizations/{orgId}/domains` needs the permission `settings:write` in the organization.
-        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-        `sso_required`, `organization_not_found`, `resource_not_found`, `domain_taken` or a common code.
+        Raises `APIError` with `email_not_verified`, `feature_not_enabled`, `insufficient_permissions`,
+        `ip_not_allowed`, `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found`, `domain_taken`
+        or a common code.
         """
         return self._call(
             models.Domain,
@@ -140,8 +143,9 @@ class SetupLinks(Resource):
         """Create a link by which a customer verifies a domain and connects an identity provider.
 
         `POST /organizations/{orgId}/setup-links` needs the permission `settings:write` in the organization.
-        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        Raises `APIError` with `email_not_verified`, `feature_not_enabled`, `insufficient_permissions`,
+        `ip_not_allowed`, `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common
+        code.
         """
         return self._call(
             models.SetupLink,
@@ -167,8 +171,9 @@ class ScimTokens(Resource):
         """Issue a SCIM token, which is returned only once; the present one remains valid for a day.
 
         `POST /organizations/{orgId}/scim/token` needs the permission `scim:write` in the organization.
-        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        Raises `APIError` with `email_not_verified`, `feature_not_enabled`, `insufficient_permissions`,
+        `ip_not_allowed`, `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common
+        code.
         """
         return self._call(
             models.NewScimToken,
