@@ -40,6 +40,18 @@ async fn the_backup_of_a_killed_node_has_its_last_write_and_changes_no_file() {
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
+async fn a_backup_follows_no_link_at_the_name_of_its_unfinished_file() {
+    let node = Node::start().await;
+    assert_eq!(node.stop().await, Some(0));
+    let victim = node.directory().join("victim");
+    fs::write(&victim, "kept").unwrap();
+    std::os::unix::fs::symlink(&victim, node.directory().join("taken.partial")).unwrap();
+    offline(&node, "backup taken").run().await.expect_success();
+    assert_eq!(fs::read(victim).unwrap(), b"kept");
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
 async fn a_backup_and_a_recovery_use_the_database_if_the_log_is_damaged() {
     let node = Node::start().await;
     let key = Backup::of(&node, node.directory()).await.key;

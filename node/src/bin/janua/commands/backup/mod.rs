@@ -363,8 +363,9 @@ async fn write_backup<'a>(
     let partial = PathBuf::from(partial);
     let write_failure =
         |error: std::io::Error| failed(format!("{} cannot be written: {error}", partial.display()));
-    let mut options = OpenOptions::new();
-    let out = options.write(true).create(true).truncate(true).mode(0o600).open(&partial);
+    // An existing entry may be another user's link to a file of root.
+    drop(fs::remove_file(&partial));
+    let out = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&partial);
     let mut out = out.map_err(write_failure)?;
     let written = async {
         let summary = copy(request.await?, &mut out, write_failure).await?;
