@@ -141,6 +141,11 @@ pub trait Protocol: Sync {
         error.into_response()
     }
 
+    /// Creates the page that ends the redirects behind a proxy that replaces `Host`, for endpoints of all protocols.
+    fn replaced_host_page(&self, _: &App, _request: &RequestHead) -> Option<Response> {
+        None
+    }
+
     /// Describes the error response for `codes` in OpenAPI. All codes have the same status.
     fn describe_errors(
         &self,

@@ -36,7 +36,8 @@ async fn a_proxy_that_replaces_the_host_leads_to_a_page_with_the_cause() {
     }
     let page = visit(&server, "127.0.0.1:3000", &path).await;
     assert_eq!(page.status, 421);
-    assert!(String::from_utf8_lossy(&page.body).contains("replaces the Host header"));
+    let text = String::from_utf8_lossy(&page.body);
+    assert!(text.contains("replaces the Host header") && text.contains("stylesheet"), "{text}");
 
     // A visitor who only repeats a link still arrives.
     assert_eq!(visit(&server, "127.0.0.1:3000", first).await.status, 302);

@@ -107,14 +107,7 @@ impl ErrorPage {
     }
 
     fn page(&self, error: &Error, settings: Option<&Settings>) -> Result<Response, Error> {
-        let languages = self.languages.iter().map(String::as_str);
-        let frame = match settings {
-            Some(settings) => {
-                let languages = languages.chain([settings.mail.locale.as_str()]);
-                Frame::of(settings, settings.texts.select(languages))
-            }
-            None => Frame::plain(Catalogue::default().select(languages)),
-        };
+        let frame = frame_of(settings, self.languages.iter().map(String::as_str));
         let t = &frame.t;
         let is_missing = matches!(
             error.code(),
@@ -189,5 +182,25 @@ impl ErrorPage {
             response.headers_mut().insert(ALLOW, methods.clone());
         }
         Ok(response)
+    }
+}
+
+/// Creates the page for a proxy that replaces `Host`. It has no link, because each one would lead back to it.
+pub(crate) fn replaced_host(
+    request: &RequestHead,
+    settings: Option<&Settings>,
+) -> Result<Response, Error> {
+    let frame = frame_of(settings, language::accepted(&request.headers).into_iter());
+    let page = Notice::new(&frame, &frame.t.problem_title, [&frame.t.host_replaced]);
+    html(StatusCode::MISDIRECTED_REQUEST, &frame, &page.with_icon("alert"))
+}
+
+fn frame_of<'a>(settings: Option<&'a Settings>, languages: impl Iterator<Item = &'a str>) -> Frame {
+    match settings {
+        Some(settings) => {
+            let languages = languages.chain([settings.mail.locale.as_str()]);
+            Frame::of(settings, settings.texts.select(languages))
+        }
+        None => Frame::plain(Catalogue::default().select(languages)),
     }
 }

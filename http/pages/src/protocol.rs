@@ -19,7 +19,7 @@ use janua_identity::upstream::HOSTED_PAGE;
 use utoipa::openapi::{ContentBuilder, ResponseBuilder};
 
 use super::cookies::Cookie;
-use super::error_page::ErrorPage;
+use super::error_page::{self, ErrorPage};
 use super::{PREFIX, hosted_flow, saml, upstream};
 
 /// The protocol of the hosted pages.
@@ -87,6 +87,10 @@ impl Protocol for PageProtocol {
             }
             None => error.into_response(),
         }
+    }
+
+    fn replaced_host_page(&self, app: &App, request: &RequestHead) -> Option<Response> {
+        error_page::replaced_host(request, settings(app, request).as_deref()).ok()
     }
 
     fn describe_errors(

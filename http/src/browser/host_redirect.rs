@@ -1,20 +1,19 @@
 //! Redirects to the host of a tenant. Behind a proxy that replaces `Host`, they would repeat without end.
 //!
 //! Decision: no header reveals such a proxy. A redirect that one client repeats therefore gains a query parameter, which
-//! the right host ignores. A request that returns with it proves the loop, and receives a page.
+//! the right host ignores. A request that returns with it proves the loop, and receives a page. Other redirects keep
+//! their URL, so that the parameter stays out of bookmarks.
 
 use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
 
-use http::header::{CONTENT_TYPE, HOST, LOCATION};
-use http::{HeaderMap, HeaderValue, StatusCode};
+use http::header::{HOST, LOCATION};
+use http::{HeaderValue, StatusCode};
 use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use janua_services::counters::Counters;
-use janua_services::texts::Catalogue;
 use janua_state::identity::tenants::host_of;
 
-use super::language;
 use crate::app::App;
 use crate::error::Error;
 use crate::request::request_head::RequestHead;
@@ -48,7 +47,8 @@ impl RecentRedirects {
 pub(crate) fn respond(app: &App, request: &RequestHead, url: &str) -> Result<Response, Error> {
     let marker = format!("janua_host={}", host_of(url));
     if request.uri.query().is_some_and(|query| query.ends_with(&marker)) {
-        return Ok(page(&request.headers));
+        let page = app.protocols.iter().find_map(|it| it.replaced_host_page(app, request));
+        return page.ok_or_else(Error::not_found);
     }
     let mut location = url.to_owned();
     if app.redirects.count(request, url, app.services.clock.now()) {
@@ -61,20 +61,4 @@ pub(crate) fn respond(app: &App, request: &RequestHead, url: &str) -> Result<Res
         if request.method.is_safe() { StatusCode::FOUND } else { StatusCode::TEMPORARY_REDIRECT };
     response.headers_mut().insert(LOCATION, location);
     Ok(response)
-}
-
-/// Creates the page. It contains only built-in texts, which need no escaping.
-fn page(headers: &HeaderMap) -> Response {
-    let texts = language::select(&Catalogue::default(), None, headers, "en");
-    let (tag, title, cause) = (&texts.tag, &texts.problem_title, &texts.host_replaced);
-    let page = format!(
-        "<!doctype html><html lang=\"{tag}\"><meta name=\"color-scheme\" content=\"light dark\">\
-         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"><title>{title}</title>\
-         <main><h1>{title}</h1><p>{cause}</p><p>nginx: <code>proxy_set_header Host $http_host;</code></p></main>"
-    );
-    let mut response = Response::new(page.into());
-    *response.status_mut() = StatusCode::MISDIRECTED_REQUEST;
-    let html = HeaderValue::from_static("text/html; charset=utf-8");
-    response.headers_mut().insert(CONTENT_TYPE, html);
-    response
 }
