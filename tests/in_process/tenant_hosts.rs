@@ -67,6 +67,7 @@ async fn a_former_host_only_redirects_to_its_own_tenant() {
         ("/", "/?tenant=acme"),
         ("/ui/sign-in?a=b&tenant=", "/ui/sign-in?tenant=acme&a=b"),
         ("/auth/oauth/google", "/auth/oauth/google?tenant_id=acme"),
+        ("/.well-known/jwks.json", "/tenants/acme/.well-known/jwks.json"),
         ("/tenants/acme/oauth/jwks", "/tenants/acme/oauth/jwks"),
     ] {
         let redirect = visit(&server, "b.example", path).await;

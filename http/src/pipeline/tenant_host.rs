@@ -138,14 +138,17 @@ pub(super) fn redirect_from_former(
     request: &RequestHead,
 ) -> Result<Response, Error> {
     let (base, path) = (app.replica_base_url(&former.id), request.uri.path());
-    let is_named = base != app.base_url_at(None)
-        || app.settings.default_tenant.as_ref() == Some(&former.id)
-        || path.starts_with("/tenants/");
+    let is_implied =
+        base != app.base_url_at(None) || app.settings.default_tenant.as_ref() == Some(&former.id);
+    let of_tenant = format!("/tenants/{}{path}", former.id);
+    let is_document = path.starts_with("/.well-known/")
+        && app.find(request.listener, &request.method, &of_tenant).is_ok();
+    let path = if is_document && !is_implied { of_tenant.as_str() } else { path };
     let (endpoint, _) = app.find(request.listener, &request.method, path).ok().unzip();
     let parameter = match endpoint {
         // `*` would extend the host name.
         _ if !path.starts_with('/') => return Err(Error::not_found()),
-        _ if is_named => None,
+        _ if is_implied || path.starts_with("/tenants/") => None,
         Some(one) if one.protocol.serves_pages() || matches!(one.path, "/" | "/ui") => {
             Some("tenant")
         }
