@@ -3,7 +3,7 @@
 use std::fs::{self, Metadata, Permissions};
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, lchown};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use janua::config::Config;
@@ -80,12 +80,17 @@ pub fn prepare(config: &Config) -> Result<bool, Failure> {
     })
 }
 
-/// Creates a private directory, unless it exists. New parents stay open for the node's user.
+/// Creates a private directory, unless it exists. New parents are open for the node's user, whatever the umask.
 fn create(directory: &Path) -> io::Result<()> {
-    if !directory.is_dir() {
-        fs::create_dir_all(directory)?;
-        // Some file systems have no modes.
-        drop(fs::set_permissions(directory, Permissions::from_mode(0o700)));
+    let mut path = PathBuf::new();
+    for name in directory {
+        path.push(name);
+        if !path.is_dir() {
+            fs::create_dir(&path)?;
+            let mode = if path == directory { 0o700 } else { 0o711 };
+            // Some file systems have no modes.
+            drop(fs::set_permissions(&path, Permissions::from_mode(mode)));
+        }
     }
     Ok(())
 }
@@ -151,6 +156,14 @@ fn drop_in(directory: &Path) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_modes_of_a_new_store_and_its_parent_do_not_follow_the_umask() {
+        let root = tempfile::tempdir().unwrap();
+        create(&root.path().join("parent/store")).unwrap();
+        let mode = |path: &str| fs::metadata(root.path().join(path)).unwrap().mode() & 0o777;
+        assert_eq!((mode("parent"), mode("parent/store")), (0o711, 0o700));
+    }
 
     #[test]
     fn the_drop_in_quotes_its_path_and_mounts_a_hidden_one() {
