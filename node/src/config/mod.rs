@@ -55,12 +55,6 @@ macro_rules! sections {
         }
 
         impl Config {
-    /// True if `http.listen` serves neither `/metrics` nor `/health/cluster`.
-    pub(crate) fn hides_metrics(&self) -> bool {
-        let http = &self.http;
-        !http.public_metrics || http.metrics_listen.is_some() || http.admin_listen.is_some()
-    }
-
             fn read(layers: &mut Layers) -> Self {
                 Self {
                     $($section: $name {
@@ -280,6 +274,12 @@ sections! {
 }
 
 impl Config {
+    /// True if `http.listen` serves neither `/metrics` nor `/health/cluster`.
+    pub(crate) fn hides_metrics(&self) -> bool {
+        let http = &self.http;
+        !http.public_metrics || http.metrics_listen.is_some() || http.admin_listen.is_some()
+    }
+
     /// Returns the default public URL with the port of the listener.
     ///
     /// Decision: a node with `cluster.join` or `cluster.secret` has none, because all nodes need the same issuer.
