@@ -281,7 +281,9 @@ impl From<UpstreamError> for RequestError {
                 let details = reason.map(|reason| Detail::new("provider", reason));
                 Self::Rejected(Rejection::InvalidCredentials, details.into_iter().collect())
             }
-            UpstreamError::Unavailable(reason) => Self::Unavailable { reason },
+            UpstreamError::Unavailable(reason) | UpstreamError::RateLimited(reason) => {
+                Self::Unavailable { reason }
+            }
             UpstreamError::Fault(error) => (*error).into(),
             UpstreamError::Pool(error) => error.into(),
         }

@@ -179,7 +179,7 @@ impl Issuer {
         self.state().is_down = is_down;
     }
 
-    /// Enables or disables the rate limit of the token endpoint.
+    /// Enables or disables the rate limit of all endpoints.
     pub fn set_busy(&self, is_busy: bool) {
         self.state().is_busy = is_busy;
     }
@@ -282,6 +282,9 @@ fn answer(base: &str, request: &ReceivedRequest, state: &mut IssuerState, keys: 
     if state.is_down {
         return (503, json!("down"));
     }
+    if state.is_busy {
+        return (429, json!({ "error": "slow_down" }));
+    }
     let public_base = state.public_base.clone();
     let base = public_base.as_deref().unwrap_or(base);
     match request.line.as_str() {
@@ -300,7 +303,6 @@ fn answer(base: &str, request: &ReceivedRequest, state: &mut IssuerState, keys: 
             (200, discovery)
         }
         "GET /jwks" => (200, jwks(keys.own(state))),
-        "POST /token" if state.is_busy => (429, json!({ "error": "slow_down" })),
         "POST /token" if is_refresh(request) => {
             let form: Url = format!("http://x/?{}", request.body).parse().expect("a form");
             state.refreshes.push(parameter(&form, "refresh_token"));

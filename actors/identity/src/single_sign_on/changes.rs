@@ -188,7 +188,7 @@ impl Connections<'_> {
         let provider = provider_of(&node.outbound, connection, None);
         let provider = provider.ok_or_else(|| RequestError::field("issuer", "must be a URL"))?;
         match node.upstream.issuer(self.tenant.payer(provider.organization()), &provider).await {
-            Err(UpstreamError::Unavailable(reason)) => {
+            Err(UpstreamError::Unavailable(reason) | UpstreamError::RateLimited(reason)) => {
                 tracing::info!(tenant = %self.tenant.id(), reason, "an issuer was rejected");
                 let rule = format!("must be an OpenID Connect issuer that serves {DISCOVERY}");
                 Err(RequestError::field("issuer", rule))

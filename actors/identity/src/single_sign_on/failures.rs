@@ -51,7 +51,8 @@ impl Connections<'_> {
         is_fault: bool,
     ) {
         if provider.organization().is_none()
-            && (is_fault || matches!(error, UpstreamError::Unavailable(_)))
+            && (is_fault
+                || matches!(error, UpstreamError::Unavailable(_) | UpstreamError::RateLimited(_)))
         {
             let cause = error.to_string();
             self.tenant.report_result(Dependency::Provider, &provider.name, Some(&cause)).await;
@@ -59,6 +60,7 @@ impl Connections<'_> {
         let Some(connection) = self.recording_connection(provider) else { return };
         let (reason, cause, is_fault) = match error {
             UpstreamError::LoginRejected(Some(cause)) => ("token", cause, is_fault),
+            UpstreamError::RateLimited(cause) => ("provider", cause, false),
             // A stranger's code can cause a server error too, so a second request decides.
             UpstreamError::Unavailable(cause) => {
                 let payer = self.tenant.payer(provider.organization());

@@ -7,6 +7,7 @@ use janua_base::caches;
 use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
+use oauth2::http::StatusCode;
 use quick_cache::sync::Cache;
 use serde_json::Value;
 use tokio::sync::Mutex;
@@ -234,8 +235,12 @@ async fn get(provider: &Provider, url: &str, client: &Outbound) -> Result<Value,
     let request = get_request(url, "application/json", None)?;
     let (host, trust) = (provider.host.as_deref(), provider.trust.as_ref());
     let answer = client.send_as(request, provider.source_of(url), host, trust).await?;
-    if answer.status() != oauth2::http::StatusCode::OK {
-        return Err(UpstreamError::unavailable(format!("{url} answered {}", answer.status())));
+    if answer.status() != StatusCode::OK {
+        let reason = format!("{url} answered {}", answer.status());
+        return Err(match answer.status() {
+            StatusCode::TOO_MANY_REQUESTS => UpstreamError::RateLimited(reason),
+            _ => UpstreamError::Unavailable(reason),
+        });
     }
     serde_json::from_slice(answer.body()).map_err(|error| {
         UpstreamError::unavailable(format!("{url} is not a JSON document: {error}"))

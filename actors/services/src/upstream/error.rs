@@ -12,6 +12,9 @@ pub enum UpstreamError {
     /// The provider is unreachable or misconfigured. The reason is for the operator.
     #[error("{0}")]
     Unavailable(String),
+    /// The provider's rate limit withholds its metadata or keys. The logins of a stranger can exhaust that limit.
+    #[error("{0}")]
+    RateLimited(String),
     /// An error that the provider or its settings have caused. No input of a stranger leads to it.
     #[error("{0}")]
     Fault(Box<Self>),

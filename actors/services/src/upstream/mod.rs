@@ -138,7 +138,10 @@ impl UpstreamClient {
             return false;
         };
         let fetch = documents::fetch(provider, &self.outbound, self.clock.now());
-        !matches!(timeout(PROBE, Box::pin(fetch)).await, Ok(Ok(_)))
+        !matches!(
+            timeout(PROBE, Box::pin(fetch)).await,
+            Ok(Ok(_) | Err(UpstreamError::RateLimited(_)))
+        )
     }
 
     /// True if the provider's responses contain `iss` (RFC 9207 §3).
