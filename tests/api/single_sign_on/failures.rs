@@ -80,7 +80,8 @@ async fn only_a_fault_that_no_stranger_can_cause_makes_a_connection_failing() {
     let expect = async |query: &str, reason: &str, text: &str, is_failing: bool| {
         let (mut browser, url) = start_login(&node, &connection).await;
         let mut back = issuer.approve(&url, &acme.employee("ada"));
-        let kept = back.query().unwrap().split('&').filter(|pair| !pair.starts_with("code="));
+        let replaced = if query.starts_with("iss=") { "iss=" } else { "code=" };
+        let kept = back.query().unwrap().split('&').filter(|pair| !pair.starts_with(replaced));
         let forged = Vec::from_iter(kept.chain([query])).join("&");
         back.set_query(Some(&forged));
         browser.asks(back.as_str()).await;
@@ -91,6 +92,7 @@ async fn only_a_fault_that_no_stranger_can_cause_makes_a_connection_failing() {
     };
     expect("error=invalid_client.+Call+us", "status", r#"error "invalid_client""#, false).await;
     expect("code=forged", "token", "rejected the code", false).await;
+    expect("iss=https://other.example", "issuer", "another issuer", false).await;
     issuer.set_busy(true);
     expect("code=forged", "provider", "429", false).await;
     issuer.set_busy(false);

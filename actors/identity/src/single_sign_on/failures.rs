@@ -84,6 +84,19 @@ impl Connections<'_> {
         self.record_failure(context, connection, "status", message).await;
     }
 
+    /// Stores that the `iss` of a callback is wrong or missing, and returns the error of that request.
+    pub(crate) async fn reject_issuer(
+        self,
+        context: &Context,
+        provider: &Provider,
+    ) -> RequestError {
+        if let Some(connection) = self.recording_connection(provider) {
+            let message = "the parameter iss of the callback is missing, or names another issuer";
+            self.record_failure(context, connection, "issuer", message.into()).await;
+        }
+        Rejection::InvalidToken.into()
+    }
+
     /// Stores a failure that a stranger may have caused.
     pub(super) async fn record_failure(
         self,

@@ -111,7 +111,7 @@ impl UpstreamLogins<'_> {
                 return Err(Rejection::InvalidToken.into());
             }
             let claim = self.claim_of(context);
-            let flow = self.flow(&provider, callback, &claim).await?;
+            let flow = self.flow(context, &provider, callback, &claim).await?;
             if let Purpose::Link { user, session, .. } = flow.purpose {
                 let caller = by.caller.as_ref().ok_or(Rejection::AuthenticationRequired)?;
                 if (caller.user(), caller.session()) != (user, session) {
@@ -166,7 +166,7 @@ impl UpstreamLogins<'_> {
     ) -> Result<CallbackRedirect, RequestError> {
         let mut provider = self.provider(provider).await?;
         let claim = self.claim_of(context);
-        let flow = self.flow(&provider, callback, &claim).await?;
+        let flow = self.flow(context, &provider, callback, &claim).await?;
         let known = browser.is_some_and(|browser| browser.hash() == flow.browser);
         if !known && matches!(flow.purpose, Purpose::LogIn | Purpose::Test) {
             return Err(Rejection::InvalidToken.into());
@@ -259,12 +259,14 @@ impl UpstreamLogins<'_> {
     /// same request.
     async fn flow(
         self,
+        context: &Context,
         provider: &FlowProvider,
         callback: &CallbackParams,
         claim: &[u8; 16],
     ) -> Result<Flow, RequestError> {
         let records = self.tenant.read().await?;
         let found = self.tenant.view(&records).get::<OneTimeToken>(callback.state.hash())?;
+        drop(records);
         let mut found = found.ok_or(Rejection::InvalidToken)?;
         let flow: Flow = found.payload()?.ok_or(Rejection::InvalidToken)?;
         if flow.claim == Some(*claim) {
@@ -274,10 +276,7 @@ impl UpstreamLogins<'_> {
         // Mix-up attack: only the provider of the flow may complete it, and only with its own
         // issuer.
         let is_own = match (provider, &flow.response, &callback.response) {
-            (FlowProvider::OAuth(provider), None, _) => {
-                let issuer = callback.issuer.as_deref();
-                issuer.is_none_or(|issuer| provider.can_respond_as(issuer, &flow.issuer))
-            }
+            (FlowProvider::OAuth(_), None, _) => true,
             // Only the browser that has posted the SAML response has its code.
             (FlowProvider::Saml(connection), Some(received), ProviderResponse::Code(code)) => {
                 received.code == code.hash() && connection.issuer() == flow.issuer
@@ -286,6 +285,13 @@ impl UpstreamLogins<'_> {
         };
         if flow.provider != provider.name() || !is_own {
             return Err(Rejection::InvalidToken.into());
+        }
+        if let (FlowProvider::OAuth(provider), Some(issuer)) = (provider, &callback.issuer)
+            && !provider.can_respond_as(issuer, &flow.issuer)
+        {
+            return Err(
+                Box::pin(Connections::of(self.tenant).reject_issuer(context, provider)).await
+            );
         }
         Ok(flow)
     }
@@ -305,7 +311,12 @@ impl UpstreamLogins<'_> {
         let payer = self.tenant.payer(provider.organization());
         let must = self.tenant.node().upstream.requires_issuer(payer, provider).await;
         let must = Connections::of(self.tenant).record_result(context, provider, must).await?;
-        if must { Err(Rejection::InvalidToken.into()) } else { Ok(()) }
+        if must {
+            return Err(
+                Box::pin(Connections::of(self.tenant).reject_issuer(context, provider)).await
+            );
+        }
+        Ok(())
     }
 
     /// Generates the id of a claim. A retried request gets the same id.

@@ -111,8 +111,8 @@ impl ConnectionWarning {
 /// A failed login through a connection.
 #[derive(Serialize, ToSchema)]
 pub struct ConnectionFailure {
-    /// `status` or `account`. OIDC: also `provider` or `token`. SAML: also `structure`, `signature`, `algorithm`,
-    /// `decryption`, `issuer`, `audience`, `recipient`, `time`, `request` or `replay`.
+    /// `status`, `issuer` or `account`. OIDC: also `provider` or `token`. SAML: also `structure`, `signature`,
+    /// `algorithm`, `decryption`, `audience`, `recipient`, `time`, `request` or `replay`.
     #[schema(example = "audience")]
     reason: String,
     /// The cause, as readable text. It may contain text of an anonymous sender: escape it.
