@@ -1,6 +1,6 @@
 //! The way of an employee from the email address to single sign-on.
 
-use janua_tests::users::PASSWORD;
+use janua_tests::users::{PASSWORD, User};
 use reqwest::Method;
 use serde_json::json;
 
@@ -81,4 +81,18 @@ async fn the_first_single_sign_on_warns_only_a_user_with_another_login_method() 
         let is_warned = scene.last_mail(email).await.is_some_and(|mail| mail.is_change_notice());
         assert_eq!(is_warned, password.is_some(), "{email}");
     }
+}
+
+#[tokio::test]
+async fn only_a_member_moves_to_a_domain_that_requires_single_sign_on() {
+    let scene = Scene::start().await;
+    let acme = scene.organization("acme", true).await;
+    scene.connect(&acme, true).await;
+    let ann = User::register(scene.api.clone(), "ann").await;
+    let change = json!({ "email": ANN, "currentPassword": PASSWORD });
+    ann.session.put("/users/me", change.clone()).await.expect_error(403, "sso_required");
+
+    let member = json!({ "userId": ann.id, "role": "member" });
+    scene.manage(Method::POST, &format!("{acme}/members"), member).await;
+    ann.session.put("/users/me", change).await.expect_ok(200);
 }
