@@ -13,6 +13,7 @@ use crate::frame::command::ApplyError;
 use crate::frame::context::{ApplyContext, Relations};
 use crate::frame::event::{Event, PendingEvent};
 use crate::frame::job::Job;
+use crate::frame::outbox::MAIL_FAILED;
 use crate::frame::record::{Bound, Record};
 use crate::frame::snapshot::Snapshot;
 use crate::frame::subject_index::Subject;
@@ -74,7 +75,8 @@ impl FormerAddress {
     /// True if an event with the address concerns the deleted user. Other accounts may have had the address too.
     fn concerns(&self, user: UserId, event: &Event) -> bool {
         let is_invitation =
-            [INVITE_CREATED, INVITE_REVOKED].iter().any(|one| one.audit_name == event.name);
+            [INVITE_CREATED, INVITE_REVOKED].iter().any(|one| one.audit_name == event.name)
+                || (MAIL_FAILED.audit_name == event.name && event.organization.is_some());
         event.user.is_none_or(|subject| subject == user) && (self.was_verified || !is_invitation)
     }
 }

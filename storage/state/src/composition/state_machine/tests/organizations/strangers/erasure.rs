@@ -2,6 +2,8 @@
 
 use super::*;
 use crate::features::accounts;
+use crate::frame::outbox::FailedAttempt;
+use crate::identity::failures::RecordFailedMail;
 
 impl World {
     fn delete_account(&mut self, number: u8) {
@@ -95,4 +97,17 @@ fn an_account_with_a_verified_address_ends_the_invitations_to_it() {
     let mut world = with_invitee(true);
     world.delete_account(2);
     assert_eq!((world.mentions(&email(2)), world.count::<Invitation>()), (0, 0));
+}
+
+#[test]
+fn only_a_verified_account_erases_the_failed_mail_of_an_invitation() {
+    for (is_verified, remaining) in [(false, 2), (true, 0)] {
+        let mut world = with_invitee(is_verified);
+        let id = invite(2, MEMBER, 50).mail.mail.id;
+        let attempt =
+            FailedAttempt { kind: "invitation".into(), email: email(2), status_code: None };
+        world.propose(RecordFailedMail { id, attempt, is_permanent: true }).expect("a record");
+        world.delete_account(2);
+        assert_eq!(world.mentions(&email(2)), remaining);
+    }
 }
