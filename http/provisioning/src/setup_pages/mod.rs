@@ -331,6 +331,8 @@ fn render(
         domain: domain.domain.clone(),
     };
     let is_enabled = connection.is_some_and(|connection| connection.is_enabled);
+    let is_failing = connection.is_some_and(Connection::is_failing);
+    let tests = setup.tests.iter().map(|test| TestRow::of(test, t));
     let template = SetupPage {
         page: frame,
         t,
@@ -359,9 +361,9 @@ fn render(
             .is_some_and(|oidc| oidc.client_secret.is_some()),
         has_verified_domain: Step::Domain.is_complete(setup),
         is_connected: connection.is_some_and(Connection::is_complete),
-        is_ready: (is_enabled && !connection.is_some_and(Connection::is_failing))
-            || Step::Test.is_complete(setup),
-        tests: setup.tests.iter().map(|test| TestRow::of(test, t)).collect(),
+        is_ready: (is_enabled && !is_failing) || Step::Test.is_complete(setup),
+        // A successful test of a failing connection is older than its fault.
+        tests: tests.filter(|test| !(is_failing && test.has_succeeded)).collect(),
         mapping: MappingRow::all(frame, connection),
         scim: view.scim,
         requests: setup.requests.iter().map(RequestRow::of).collect(),
