@@ -28,7 +28,7 @@ export default {
   'Replace 127.0.0.1:8080 with your application. Only the proxy may be able to reach it. If Janua is behind a proxy too, let the check call a node directly.': 'Sustituye 127.0.0.1:8080 por tu aplicación. Solo el proxy debe poder llegar a ella. Si Janua también está detrás de un proxy, haz que la comprobación llame directamente a un nodo.',
   'Replace the password': 'Cambiar la contraseña',
   'Scopes dropped from every request': 'Scopes que se descartan de cada solicitud',
-  'Send a new setup link to the IT administrator. The next successful login ends this warning.': 'Envía un nuevo enlace de configuración al administrador de TI. El siguiente inicio de sesión correcto quita este aviso.',
+  'Send a new setup link to the IT administrator, or ask an owner to send one. The next successful login ends this warning.': 'Envía un nuevo enlace de configuración al administrador de TI, o pide a un propietario que lo envíe. El siguiente inicio de sesión correcto quita este aviso.',
   'Sends through your email provider. The password is stored encrypted and not shown again.': 'Envía con tu proveedor de correo. La contraseña se guarda cifrada y no se vuelve a mostrar.',
   'The person may have left, and the directory can deactivate them again. Ask its administrator first.': 'Puede que la persona se haya ido, y el directorio puede volver a desactivarla. Consulta antes a su administrador.',
   'The users can then sign in, even those whom a directory has deactivated.': 'Los usuarios podrán iniciar sesión, incluso los que un directorio haya desactivado.',

@@ -102,7 +102,7 @@ function faultNotice({ message }) {
   return html`
     <${Notice} tone="bad">
       <p>${message}</p>
-      <p class="hint">${t('Send a new setup link to the IT administrator. The next successful login ends this warning.')}</p>
+      <p class="hint">${t('Send a new setup link to the IT administrator, or ask an owner to send one. The next successful login ends this warning.')}</p>
     <//>`;
 }
 
