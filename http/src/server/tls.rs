@@ -69,12 +69,12 @@ fn read(files: &TlsFiles) -> io::Result<CertifiedKey> {
     let certificate = &files.certificate;
     let chain = CertificateDer::pem_file_iter(certificate)
         .and_then(Iterator::collect::<Result<Vec<_>, _>>)
-        .map_err(|error| unusable(certificate, "contains no PEM certificate", &error))?;
+        .map_err(|error| unusable(certificate, "is not a readable PEM certificate", &error))?;
     if chain.is_empty() {
         return Err(unusable(certificate, "contains no certificate", &"nothing found"));
     }
     let key = PrivateKeyDer::from_pem_file(&files.key)
-        .map_err(|error| unusable(&files.key, "contains no PEM private key", &error))?;
+        .map_err(|error| unusable(&files.key, "is not a readable PEM private key", &error))?;
     let provider = aws_lc_rs::default_provider();
     CertifiedKey::from_der(chain, key, &provider)
         .map_err(|error| unusable(&files.key, "does not match the certificate", &error))

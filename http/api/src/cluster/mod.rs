@@ -149,7 +149,7 @@ async fn set_time(call: Call, _: Empty) -> Result<Done, Error> {
 
 async fn resume(call: Call, _: Empty) -> Result<Done, Error> {
     call.app.runtime()?.cluster(&call.context(), &ResumeDeliveries).await?;
-    Ok(Done("Webhooks, mail and other deliveries are being sent"))
+    Ok(Done("Backups, webhooks, mail and other deliveries have resumed"))
 }
 
 /// Error for cluster records that are unavailable or have no leader to write them.
