@@ -15,6 +15,7 @@ use crate::invitation::role_title;
 use crate::organizations;
 use crate::page::Page;
 use crate::requirement::{Visitor, is_sent};
+use crate::single_sign_on::connected;
 use crate::texts::fill;
 
 #[derive(Template)]
@@ -26,6 +27,10 @@ struct FirstOrganization<'a> {
     done: Option<&'a str>,
     visitor: Visitor,
     invitations: InvitationList,
+    /// The visitor's email address, if it has a connection.
+    sso_email: Option<&'a str>,
+    /// True if an invitation or a connection leads into an existing organization.
+    can_join: bool,
     allows_creation: bool,
     is_verified: bool,
     /// Name in the form for a new organization.
@@ -48,7 +53,9 @@ pub(crate) async fn render(
     let (frame, t, caller) = (&page.frame, &page.frame.t, call.session()?);
     let invitations = invitations::list(page, call, PATH).await?;
     let allows_creation = Organizations::of(&page.owner).allows_creation(caller).await?;
-    let is_founder = allows_creation && invitations.rows.is_empty();
+    let sso_email = connected(page, caller.active.user.profile.login_name()).await?;
+    let can_join = sso_email.is_some() || !invitations.rows.is_empty();
+    let is_founder = allows_creation && !can_join;
     let application = frame.flow.receiver().unwrap_or_default();
     let template = FirstOrganization {
         page: frame,
@@ -57,6 +64,8 @@ pub(crate) async fn render(
         done: is_sent(&call.query).then_some(t.openid.verify_sent.as_str()),
         visitor: Visitor::of(frame, &caller.active.user.profile),
         invitations,
+        sso_email,
+        can_join,
         allows_creation,
         is_verified: caller.active.user.is_verified(),
         name,

@@ -11,6 +11,7 @@ use janua_identity::sessions::Sessions;
 
 use super::frame::Frame;
 use super::page::Page;
+use super::single_sign_on::connected;
 use super::texts::fill;
 
 /// Link to the next step.
@@ -36,6 +37,8 @@ pub struct Notice<'a> {
     link: Option<Anchor>,
     /// Address of the login page, for visitors who want to correct their input.
     back: Option<String>,
+    /// The visitor's email address, if it has a connection.
+    sso_email: Option<&'a str>,
 }
 
 impl<'a> Notice<'a> {
@@ -46,7 +49,16 @@ impl<'a> Notice<'a> {
         lines: [impl Into<String>; N],
     ) -> Self {
         let lines = lines.into_iter().map(Into::into).collect();
-        Self { page, title: title.into(), lines, icon: None, value: None, link: None, back: None }
+        Self {
+            page,
+            title: title.into(),
+            lines,
+            icon: None,
+            value: None,
+            link: None,
+            back: None,
+            sso_email: None,
+        }
     }
 
     /// Adds a link to the next step.
@@ -102,6 +114,7 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
         _ => None,
     };
     let (frame, t) = (&page.frame, &page.frame.t);
+    let sso_email = connected(&page, frame.flow.hinted_email()).await?;
     let sign_in = || Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     // Without a session, the account page redirects to the login page.
     let next = || match application {
@@ -111,8 +124,8 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
     };
     let notice = match call.parameters.get("what") {
         Some("mail-sent") => {
-            Notice::new(frame, &t.mail_sent_title, [&t.mail_sent_lead, &t.mail_sent_hint])
-                .with_back_link()
+            let lines = [&t.mail_sent_lead, &t.mail_sent_hint];
+            Notice { sso_email, ..Notice::new(frame, &t.mail_sent_title, lines) }.with_back_link()
         }
         Some("check-mail") => {
             Notice::new(frame, &t.check_mail_title, [&t.check_mail_lead]).with_back_link()

@@ -16,6 +16,7 @@ use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, TokenForm, incomplete};
 use super::page::Page;
 use super::proof_of_work::with_proof;
+use super::single_sign_on::keep_address;
 
 pub(crate) const FORGOT: &str = "/ui/forgot";
 const RESET: &str = "/ui/reset";
@@ -48,6 +49,7 @@ async fn show_forgot(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn forgot(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, FORGOT, &form.form_token).await?;
+    keep_address(&mut page, &form.email).await?;
     match send(&page, &call, &form).await {
         Ok(()) => page.go_to("/ui/done/mail-sent").map(Raw),
         Err(error) => {

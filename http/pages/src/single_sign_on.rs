@@ -46,6 +46,19 @@ pub(crate) async fn discover(page: &Page, email: &str) -> Result<Option<Discover
     Ok(page.owner.discover(&email).await?)
 }
 
+/// Returns an email address if it has a connection, for a page without an email field.
+pub(crate) async fn connected<'a>(page: &Page, email: &'a str) -> Result<Option<&'a str>, Error> {
+    Ok(discover(page, email).await?.map(|_| email))
+}
+
+/// Keeps an email address with a connection in the flow, so that the next page offers single sign-on.
+pub(crate) async fn keep_address(page: &mut Page, email: &Email) -> Result<(), Error> {
+    if discover(page, email.as_sent()).await?.is_some() {
+        page.frame.flow.login_hint = Some(email.as_sent().into());
+    }
+    Ok(())
+}
+
 /// True if the visitor has pressed the button, or has entered no password.
 fn is_chosen(action: &str, password: &str) -> bool {
     action == ACTION || password.is_empty()

@@ -1,5 +1,6 @@
 //! The way of an employee from the email address to single sign-on.
 
+use janua_tests::issuer::PAGE;
 use janua_tests::users::{PASSWORD, User};
 use reqwest::Method;
 use serde_json::json;
@@ -95,4 +96,31 @@ async fn only_a_member_moves_to_a_domain_that_requires_single_sign_on() {
     let member = json!({ "userId": ann.id, "role": "member" });
     scene.manage(Method::POST, &format!("{acme}/members"), member).await;
     ann.session.put("/users/me", change).await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn an_employee_who_waits_for_an_email_is_offered_single_sign_on() {
+    let scene = Scene::start().await;
+    scene.connect(&scene.organization("acme", true).await, true).await;
+    for (page, form) in [("/ui/forgot", "/ui/forgot"), ("/ui/magic-link", "/ui/magic-link/send")] {
+        let mut tab = scene.open(page).await;
+        tab.submit(form, &[("email", "ann@example.com")]).await;
+        assert!(!tab.page.text.contains(BUTTON), "{page}");
+        tab.go_to(page).await;
+        tab.submit(form, &[("email", ANN)]).await;
+        tab.submit(SIGN_IN, &[("action", "sso")]).await;
+        assert!(tab.redirect_target().contains("login_hint=ann%40acme.example"), "{page}");
+    }
+}
+
+#[tokio::test]
+async fn an_employee_without_an_organization_is_offered_single_sign_on() {
+    let scene = Scene::start().await;
+    scene.connect(&scene.organization("acme", false).await, true).await;
+    let mut tab = scene.open(SIGN_UP).await;
+    tab.submit(SIGN_UP, &[("email", ANN), ("password", PASSWORD)]).await;
+    tab.go_to(&format!("/ui/continue?redirect_uri={PAGE}&prompt=select_organization")).await;
+    tab.expect_heading("Join an organization");
+    tab.submit(SIGN_IN, &[("action", "sso")]).await;
+    assert!(tab.redirect_target().contains("login_hint=ann%40acme.example"));
 }
