@@ -170,7 +170,8 @@ async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error>
     match page.continue_flow(&call, call.session()?).await {
         Err(error) if error.code() == Code::SsoRequired => {
             let status = page.add_error(error)?;
-            sign_in::render(&page, &call, status, "").await
+            let email = call.session()?.active.user.profile.login_name();
+            sign_in::render(&page, &call, status, email).await
         }
         continued => continued,
     }

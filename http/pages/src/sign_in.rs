@@ -185,8 +185,8 @@ pub async fn render(
             [super::verify::PATH, super::application::PATH, super::arrival::PATH].contains(&path)
         });
     let has_target = page.frame.flow.redirect.is_some() || page.frame.flow.return_to.is_some();
-    let signed_in =
-        if has_target && !is_repeated { page.session_at_login(call).await? } else { None };
+    let can_continue = has_target && !is_repeated && status != StatusCode::FORBIDDEN;
+    let signed_in = if can_continue { page.session_at_login(call).await? } else { None };
     let signed_in = match signed_in {
         Some(caller) => Some(page.continue_label(call, &caller).await),
         None => None,

@@ -124,3 +124,22 @@ async fn an_employee_without_an_organization_is_offered_single_sign_on() {
     tab.submit(SIGN_IN, &[("action", "sso")]).await;
     assert!(tab.redirect_target().contains("login_hint=ann%40acme.example"));
 }
+
+#[tokio::test]
+async fn a_session_from_before_the_requirement_is_led_to_single_sign_on() {
+    let scene = Scene::start().await;
+    let acme = scene.organization("acme", false).await;
+    scene.connect(&acme, true).await;
+    let ann = json!({ "email": ANN, "emailVerified": true, "password": PASSWORD });
+    let id = scene.manage(Method::POST, "/users", ann).await.text_of("id");
+    let member = json!({ "userId": id, "role": "member" });
+    scene.manage(Method::POST, &format!("{acme}/members"), member).await;
+    let mut tab = scene.open(SIGN_IN).await;
+    tab.submit(SIGN_IN, &[("email", ANN), ("password", PASSWORD)]).await;
+    scene.manage(Method::PATCH, &acme, json!({ "settings": { "ssoRequired": true } })).await;
+
+    tab.go_to(&format!("{SIGN_IN}?redirect_uri={PAGE}")).await;
+    tab.submit("/ui/continue", &[]).await;
+    tab.expect_text("Your organization uses single sign-on.");
+    assert!(!tab.page.text.contains("Continue as") && !tab.page.text.contains("current-password"));
+}
