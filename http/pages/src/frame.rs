@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use janua_actors::settings::{AssignedBy, BotProtection, Settings};
 use janua_base::timestamp::Timestamp;
-use janua_state::identity::login_policy::LoginMethod;
+use janua_state::identity::login_policy::{LoginMethod, Registration};
 use url::Url;
 
 use super::account::navigation::Entry;
@@ -133,6 +133,8 @@ pub struct Frame {
     pub has_bot_protection: bool,
     /// True if anyone may create an account.
     pub registration_is_open: bool,
+    /// True if a new account needs an invitation.
+    pub needs_invitation: bool,
     /// True if the pages must not reveal which addresses have an account.
     pub hides_accounts: bool,
     /// True if a new user may choose a username.
@@ -198,6 +200,7 @@ impl Frame {
             offers: Offers::default(),
             has_bot_protection: false,
             registration_is_open: false,
+            needs_invitation: false,
             hides_accounts: false,
             asks_for_username: false,
             is_email_optional: false,
@@ -221,6 +224,7 @@ impl Frame {
             offers: Offers::of(settings),
             has_bot_protection: settings.bot_protection != BotProtection::Off,
             registration_is_open: settings.registration.is_open(),
+            needs_invitation: matches!(settings.registration, Registration::Invite),
             hides_accounts: settings.hide_existing_accounts,
             asks_for_username: settings.usernames.assigned_by == AssignedBy::Users,
             is_email_optional: settings.usernames.email_optional,

@@ -125,6 +125,11 @@ async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<
         return page.show(status, &SignUp { page: frame, providers, fields, sso });
     }
     let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
-    let notice = Notice::new(frame, &t.closed_title, [frame.branded(&t.closed_lead)]);
+    let (title, lead) = if frame.needs_invitation {
+        (&t.closed_invite_title, &t.closed_invite_lead)
+    } else {
+        (&t.closed_title, &t.closed_lead)
+    };
+    let notice = Notice::new(frame, title, [frame.branded(lead)]);
     page.show(status, &notice.with(sign_in))
 }

@@ -321,6 +321,9 @@ pub(crate) fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
             let notice = Notice::new(frame, &t.problem_title, [&t.error.member_limit_reached]);
             return page.show(StatusCode::CONFLICT, &notice.with(sign_in));
         }
+        "insufficient_permissions" if frame.needs_invitation && !is_connection => {
+            (&t.closed_invite_title, &t.closed_invite_lead)
+        }
         "insufficient_permissions" => (&t.closed_title, &t.closed_lead),
         "approval_required" => (&t.pending_title, &t.error.approval_required),
         "managed_by_directory" => (&t.problem_title, &t.error.managed_by_directory),

@@ -3,7 +3,7 @@
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{INVITATION, PROVIDER, Scene, claims};
+use super::{INVITATION, PROVIDER, SIGN_UP, Scene, claims};
 
 const ANN: &str = "ann@example.com";
 
@@ -42,4 +42,13 @@ async fn a_revoked_invitation_admits_nobody() {
     let used = scene.api.post("/auth/magic-link/verify", json!({ "token": mail.token() })).await;
     used.expect_error(401, "invalid_token");
     scene.log_in_at(PROVIDER, &claims(ANN)).await.expect_error(403, "insufficient_permissions");
+}
+
+#[tokio::test]
+async fn the_sign_up_and_another_account_of_a_provider_lead_back_to_the_invitation() {
+    let (scene, _) = invite_ann().await;
+    scene.open(SIGN_UP).await.expect_heading("You need an invitation");
+    let mut ann = scene.open(scene.last_mail(ANN).await.unwrap().page()).await;
+    scene.issuer.sign_in(&mut ann, &claims("ann@home.example")).await;
+    ann.expect_text("use the email address that received it");
 }
