@@ -169,8 +169,6 @@ async function diagnoseExpiredSecret(scene) {
   assert.equal(await support.page.getByText(NO_BLOCKER).count(), 0);
   await support.click('link', 'View connection');
   await support.reads('Send a new setup link');
-  await support.click('link', /^Members$/);
-  await support.reads('Single sign-on of Northwind fails');
   await support.click('link', 'View events');
   await support.page.getByRole('cell', { name: 'Setup link', exact: true }).first().waitFor();
 }

@@ -287,6 +287,7 @@ export default {
   'an organization': 'una organización',
   'An organization was deleted': 'Se eliminó una organización',
   'an unknown user': 'un usuario desconocido',
+  'an identity provider': 'un proveedor de identidad',
   'another method': 'otro método',
   'Another account has this username.': 'Otra cuenta tiene este nombre de usuario.',
   'Anything else, with OpenID Connect': 'Cualquier otra, con OpenID Connect',

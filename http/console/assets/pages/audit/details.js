@@ -49,6 +49,7 @@ const PAGES = { usr: 'users', org: 'organizations', cli: 'applications', wh: 'we
 export const FIXED_ACTORS = new Map([
   ['operator', t('Operator token')],
   ['scim', t('Directory sync')],
+  ['setup_link', t('Setup link')],
   ['schedule', t('Schedule')],
 ]);
 

@@ -166,6 +166,7 @@ const METHODS = new Map([
   ['backup_code', t('a backup code')],
   ['email_code', t('a code by email')],
   ['magic_link', t('a magic link')],
+  ['oauth', t('an identity provider')],
 ]);
 
 /** @param {unknown} method */
