@@ -555,6 +555,10 @@ test('tenants, cluster and mail', async () => {
   assert.deepEqual((await staging()).formerHosts, ['login.staging.example']);
   await act('Set domain', { 'Release a former host': 'login.staging.example' }, visitor.row('Old staging'));
   assert.equal((await staging()).formerHosts, undefined);
+  await visitor.row('Old staging').getByRole('button', { name: 'Set domain' }).click();
+  await visitor.dialog.getByLabel('Public URL').waitFor();
+  await visitor.dialog.getByLabel('Release a former host').waitFor({ state: 'hidden' });
+  await visitor.page.keyboard.press('Escape');
   await act('Suspend', {}, visitor.row('Old staging'));
   assert.equal((await staging()).status, 'suspended');
   await act('Reactivate', {}, visitor.row('Old staging'));

@@ -159,8 +159,9 @@ function tenantActions(tenant) {
           {
             name: 'releaseHost',
             label: t('Release a former host'),
+            isShown: () => Boolean(tenant.formerHosts),
             hint: t('Delete its DNS record first. Former hosts, which only redirect: {hosts}', {
-              hosts: tenant.formerHosts?.join(', ') ?? '–',
+              hosts: tenant.formerHosts?.join(', ') ?? '',
             }),
           },
           { name: 'force', label: t('Change it even if passkeys, connections or SAML logins fail'), type: 'checkbox' },
