@@ -193,6 +193,9 @@ async fn latest_follows_a_successor_but_does_not_choose_between_overlapping_clus
     .await;
     let latest = || reading(store, key, "restore --scheduled latest --check").run();
     assert!(latest().await.expect_success().stdout.contains(&of_copy));
+    let tenant = || reading(store, key, "tenant restore default --scheduled latest --as other");
+    tenant().against(&production).run().await.expect_failure(2, "overlap");
+    tenant().against(&copy).run().await.expect_success();
 
     let newest = back_up(&production).await.expect_success().event("backup");
     let refused = latest().await.expect_failure(2, "overlap");

@@ -72,7 +72,8 @@ impl Source {
             copied.map_err(temporary)?;
             return Ok(LocalBackup { file, location, head: None, _scratch: Some(scratch) });
         }
-        block_on(LocalBackup::scheduled(config, self.scheduled.as_deref().unwrap_or_default(), key))
+        let wanted = self.scheduled.as_deref().unwrap_or_default();
+        block_on(LocalBackup::scheduled(config, wanted, key, None))
     }
 }
 
@@ -87,9 +88,10 @@ impl LocalBackup {
         config: &Config,
         wanted: &str,
         key: &RecoveryKey,
+        running_cluster: Option<&str>,
     ) -> Result<Self, Failure> {
         let (store, scratch) = (store(config)?, tempfile::tempdir().map_err(temporary)?);
-        let (name, head) = select(&store, wanted, key).await?;
+        let (name, head) = select(&store, wanted, key, running_cluster).await?;
         let file = store.fetch(&name, scratch.path()).await.map_err(failed)?;
         let location = store.location(name.as_str());
         Ok(Self { file, location, head: Some(head), _scratch: Some(scratch) })
@@ -103,6 +105,7 @@ async fn select(
     store: &BackupStore,
     wanted: &str,
     key: &RecoveryKey,
+    running_cluster: Option<&str>,
 ) -> Result<(BackupName, ClusterHead), Failure> {
     let name_of = |head: &ClusterHead| BackupName::new(head.cluster, head.begun);
     let about = |name: &BackupName, error: &ArchiveError| {
@@ -127,7 +130,7 @@ async fn select(
     // A copy may be incomplete, so the original is preferred.
     authentic.sort_by_key(|(name, head, bytes)| (head.begun, *name == name_of(head), *bytes));
     let mut authentic: Vec<_> = authentic.into_iter().map(|(name, head, _)| (name, head)).collect();
-    refuse_overlap(&authentic)?;
+    refuse_overlap(&authentic, running_cluster)?;
     let Some((name, head)) = authentic.pop() else {
         let missing = || format!("{} has no backup {wanted}; --list shows all", store.location(""));
         return Err(failed(
@@ -153,11 +156,17 @@ async fn select(
 }
 
 /// Fails if another cluster has written a backup since the first one of the latest cluster. Either may be a drill.
-/// The backups are sorted by time.
-fn refuse_overlap(backups: &[(BackupName, ClusterHead)]) -> Result<(), Failure> {
+/// A cluster that still runs overlaps with each later one. The backups are sorted by time.
+fn refuse_overlap(
+    backups: &[(BackupName, ClusterHead)],
+    running_cluster: Option<&str>,
+) -> Result<(), Failure> {
     let Some((_, latest)) = backups.last() else { return Ok(()) };
     let mut newest = BTreeMap::new();
-    for (name, head) in backups.iter().skip_while(|(_, head)| head.cluster != latest.cluster) {
+    let running =
+        backups.iter().filter(|(_, head)| Some(hex(&head.cluster).as_str()) == running_cluster);
+    let recent = backups.iter().skip_while(|(_, head)| head.cluster != latest.cluster);
+    for (name, head) in running.chain(recent) {
         newest.insert(head.cluster, (name.as_str(), head.begun));
     }
     if newest.len() == 1 {

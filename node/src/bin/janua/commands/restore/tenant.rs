@@ -193,7 +193,7 @@ impl RestoreTenant {
         let status = node.data_with_retries(|| node.request(Method::GET, "/admin/cluster")).await?;
         let mut signers = vec![text(&status["signer"])];
         signers.extend(self.signer.clone());
-        let backup = self.fetch(remote, &key).await?;
+        let backup = self.fetch(remote, &key, status["clusterId"].as_str()).await?;
         let scratch = tempfile::tempdir().map_err(temporary)?;
         remove_on_interruption(scratch.path().into())?;
         let (head, tenant, mut spool) = self.read(backup, &key, &signers, scratch.path())?;
@@ -262,12 +262,17 @@ impl RestoreTenant {
         Ok((restored, lines))
     }
 
-    async fn fetch(&self, remote: &Remote, key: &RecoveryKey) -> Result<LocalBackup, Failure> {
+    async fn fetch(
+        &self,
+        remote: &Remote,
+        key: &RecoveryKey,
+        cluster: Option<&str>,
+    ) -> Result<LocalBackup, Failure> {
         let Some(wanted) = &self.scheduled else {
             return Ok(LocalBackup::of_file(self.file.clone().unwrap_or_default()));
         };
         let (config, _) = remote.location.find()?;
-        LocalBackup::scheduled(&config, wanted, key).await
+        LocalBackup::scheduled(&config, wanted, key, cluster).await
     }
 
     fn read(
