@@ -60,7 +60,8 @@ async fn the_same_init_and_the_printed_key_restore_a_lost_machine() {
         store.display()
     );
     // This machine finds no backup yet, as with a missing mount.
-    assert!(recovery_key(&init(early, &flags).await).is_some());
+    let printed = init(early, &flags).await;
+    assert!(recovery_key(&printed).is_some() && printed.contains("no backups"), "{printed}");
     let printed = init(lost, &flags).await;
     let key = recovery_key(&printed).unwrap();
     for file in directories::files(lost) {
@@ -75,6 +76,8 @@ async fn the_same_init_and_the_printed_key_restore_a_lost_machine() {
     let printed = init(new, &flags).await;
     assert!(printed.contains(RESTORE) && recovery_key(&printed).is_none(), "{printed}");
     expect_no_founding(new, "serve").await;
+    fs::copy(lost.join("janua.key"), early.join("janua.key")).unwrap();
+    janua(early, "serve").run().await.expect_failure(1, "another key");
     for home in [new, early] {
         fs::write(home.join("recovery.key"), key).unwrap();
         succeed(home, RESTORE).await;

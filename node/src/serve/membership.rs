@@ -103,6 +103,8 @@ impl ClusterPort {
         }
         if !has_data && !joins {
             self.check_founding(config, process.run).await?;
+            // Another wrapping key must fail before the first write, so that a restore still accepts the directory.
+            permission::read_recipient(directory, wrapping)?;
         }
         let secrets = secrets(config, wrapping, joins, clock)?;
         if has_data {

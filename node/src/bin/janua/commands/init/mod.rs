@@ -206,6 +206,8 @@ impl Init {
                  Keep it apart from this machine and the backups. Also keep this `janua init` command,\n\
                  the credentials of the store, and your later changes of the configuration.\n\
                  On a new machine, the same command prints the further steps.\n\n\
+                 The store has no backups, so the node creates an empty cluster.\n\
+                 If you expected backups, do not start it: check the location and its mount.\n\n\
                  Start the node:\n\n  {start}",
                 *key.expose()
             ),
