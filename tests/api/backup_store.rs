@@ -164,6 +164,10 @@ async fn a_drill_changes_no_file_and_erases_nothing_until_it_is_resumed() {
 
     wait_for_warning(&copy, "makes no backups").await;
     back_up(&copy).await.expect_failure(1, "janua cluster resume");
+    let refused = copy.operator(Method::POST, "/admin/backups", None).await;
+    assert_eq!(refused.body["error"]["code"], "backups_disabled");
+    let change = Janua::command(["backup", "--scheduled", "--new-recovery-key"]).against(&copy);
+    assert_eq!(change.run().await.expect_failure(1, "janua cluster resume").stdout, "");
     let before = files(store);
     wait::until("production's schedule has continued", async || {
         (files(store).difference(&before).count() >= 3).then_some(())

@@ -27,6 +27,9 @@ pub(super) async fn run(command: &Backup) -> Result<(), Failure> {
             "the node has no store: set backup.directory or backup.bucket, or name a file";
         return Err(Failure::Usage(problem.into()));
     }
+    if !node.call(Method::GET, "/admin/cluster", None).await?["deliveriesPausedAt"].is_null() {
+        return Err(failed("a restored cluster writes no backups until `janua cluster resume`"));
+    }
     ensure_recovery_key(&node, given, command).await?;
     let started = start(&node).await?;
     let backup = wait_for_end(&node, &started["id"]).await?;
