@@ -164,6 +164,8 @@ async fn a_node_outlasts_a_file_that_takes_the_last_byte() {
     let mut refused = node.setup().start_process();
     assert_eq!(refused.wait_for_exit().await.code(), Some(1));
     refused.log.wait_for("its disk is full").await;
+    let rescue = Janua::command(["backup", "-", "--data-dir"]).and(node.data_dir());
+    rescue.with("TMPDIR", disk.path()).run().await.expect_failure(1, "TMPDIR");
     disk.remove_filler();
     node.restart().await;
     write_records::verify(&node.api, &answered).await;

@@ -105,6 +105,9 @@ impl StoppedNode {
         let dir = &options.data_dir;
         let lock = lock_for_reading(dir)?;
         let copy = Scratch::copy_of(dir, scratch).map_err(|error| {
+            if error.kind() == io::ErrorKind::StorageFull {
+                return OpenError::unusable(scratch, error);
+            }
             OpenError::unusable(
                 dir,
                 format!("its copy in {} has failed: {error}", scratch.display()),

@@ -15,7 +15,7 @@ use janua_engine::backup::signer::Signer;
 use janua_engine::backup::{Archive, BackupOptions, Part};
 use janua_engine::recovery::RecoveryTarget;
 use janua_engine::stopped_node::{StoppedNode, StoppedReplica};
-use janua_engine::{Options, shards_of};
+use janua_engine::{OpenError, Options, shards_of};
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::cluster::tenant_registry::{BackupRecipient, TenantRegistryEntry};
 use janua_state::cluster::{Cluster, agreed};
@@ -93,8 +93,13 @@ pub(super) async fn run(
     remove_on_interruption(scratch.path().into())?;
     let options =
         Options { shards: shards_of(directory).map_err(failed)?, ..Options::new(directory) };
-    let node =
-        StoppedNode::open(&options, &StateMachine, &scratch.path().join("copy")).map_err(failed)?;
+    let node = StoppedNode::open(&options, &StateMachine, &scratch.path().join("copy"));
+    let node = node.map_err(|error| match error {
+        OpenError::DataDirectory { path, problem } if path.starts_with(scratch.path()) => {
+            temporary(problem)
+        }
+        error => failed(error),
+    })?;
     let key = cluster_key::open(directory, &wrapping).map_err(failed)?;
     let cluster = ClusterRecords::of(&node, &scratch.path().join("first"))?;
     let request = async { begin(&node, &cluster, &key, cluster.recipient(command, given, &key)?) };
