@@ -114,13 +114,16 @@ impl StoppedNode {
             )
         })?;
         let of_copy = Options { data_dir: scratch.into(), ..options.clone() };
-        let files = CopiedFiles::open(&of_copy, dir.join(CLEAN).exists())?;
+        let is_clean = dir.join(CLEAN).exists();
+        let files = CopiedFiles::open(&of_copy, is_clean)?;
         let mut replicas = Vec::new();
         for shard in (0..options.shards).map(ShardId) {
             let replica = files.replica(shard, logic);
             replicas.push(replica.map_err(|error| OpenError::unusable(scratch, error))?);
         }
-        if files.is_log_cut && !replicas.iter().flatten().any(|one| files.has_records(one)) {
+        // After a crash, an empty database is no damage: a small node may have its writes only in the log.
+        let is_usable = |replica: &StoppedReplica| !is_clean || files.has_records(replica);
+        if files.is_log_cut && !replicas.iter().flatten().any(is_usable) {
             let problem =
                 "its log is damaged, and it has no sound database or snapshot: restore a backup";
             return Err(OpenError::unusable(dir, problem));

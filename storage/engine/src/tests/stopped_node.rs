@@ -71,3 +71,15 @@ async fn the_entries_before_the_damage_count_if_the_database_is_older() {
     let (count, is_damaged) = recover(dir.path()).unwrap();
     assert!((6..50).contains(&count) && is_damaged, "{count}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_entries_before_the_damage_count_after_a_crash_without_a_database() {
+    let dir = tempfile::tempdir().unwrap();
+    write_and_stop(dir.path(), 0..50).await;
+    fs::remove_dir_all(dir.path().join("state")).unwrap();
+    fs::remove_file(dir.path().join(crate::data_directory::CLEAN)).unwrap();
+    zero_the_middle_of_the_log(dir.path());
+
+    let (count, is_damaged) = recover(dir.path()).unwrap();
+    assert!((1..50).contains(&count) && is_damaged, "{count}");
+}
