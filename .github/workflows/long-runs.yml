@@ -34,6 +34,8 @@ jobs:
             command: tests/peers/provide pebble && tests/long/certificates
           - name: packages
             command: tests/long/packages
+            # Its machines have the release of the container, and docs/install.md names that release.
+            debian: bookworm
           - name: chart
             command: apt-get update && apt-get install --yes iproute2 && tests/long/chart
           - name: guides
