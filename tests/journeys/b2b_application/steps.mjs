@@ -159,8 +159,8 @@ async function arriveAndRemove(context, url) {
   const [user] = (await server.users.list({ email: admin.email })).users;
   await server.organizations.members.remove(organizationId, user.id);
   await sleep(CHECK_INTERVAL);
-  assert.equal(await admin.statusOf(`${url}/billing`), 403);
-  await admin.sees('No access');
+  await admin.page.goto(`${url}/billing`);
+  await admin.sees('Create your organization');
 }
 
 test('the application of a business', { concurrency: 2 }, async (context) => {
