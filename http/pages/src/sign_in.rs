@@ -103,6 +103,7 @@ async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error>
             Err(error) => error,
         }
     } else if page.frame.offers.has_mail() {
+        single_sign_on::keep_address(&mut page, &form.email).await?;
         match Box::pin(send_mail(&page, &call, &form.email, &form.proof)).await {
             Ok(response) => return Ok(response),
             Err(error) => error,

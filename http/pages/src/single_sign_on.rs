@@ -52,10 +52,9 @@ pub(crate) async fn connected<'a>(page: &Page, email: &'a str) -> Result<Option<
 }
 
 /// Keeps an email address with a connection in the flow, so that the next page offers single sign-on.
+/// Any other one clears the hint.
 pub(crate) async fn keep_address(page: &mut Page, email: &Email) -> Result<(), Error> {
-    if discover(page, email.as_sent()).await?.is_some() {
-        page.frame.flow.login_hint = Some(email.as_sent().into());
-    }
+    page.frame.flow.login_hint = connected(page, email.as_sent()).await?.map(str::to_owned);
     Ok(())
 }
 

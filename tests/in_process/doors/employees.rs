@@ -103,11 +103,12 @@ async fn an_employee_who_waits_for_an_email_is_offered_single_sign_on() {
     let scene = Scene::start().await;
     scene.connect(&scene.organization("acme", true).await, true).await;
     for (page, form) in [("/ui/forgot", "/ui/forgot"), ("/ui/magic-link", "/ui/magic-link/send")] {
-        let mut tab = scene.open(page).await;
+        let mut tab = scene.open(&format!("{page}?login_hint={ANN}")).await;
         tab.submit(form, &[("email", "ann@example.com")]).await;
         assert!(!tab.page.text.contains(BUTTON), "{page}");
         tab.go_to(page).await;
         tab.submit(form, &[("email", ANN)]).await;
+        assert!(tab.page.text.contains(&format!("<bdi>{ANN}</bdi>")), "{page}");
         tab.submit(SIGN_IN, &[("action", "sso")]).await;
         assert!(tab.redirect_target().contains("login_hint=ann%40acme.example"), "{page}");
     }
