@@ -177,7 +177,7 @@ async fn a_guest_links_the_connection_and_signs_in_with_it_on_the_pages() {
     visitor.go_to(&visitor.link("/ui/identities")).await;
     visitor.submit("/ui/link", &[]).await;
     return_from_provider(&mut visitor, &issuer, &claims).await;
-    visitor.go_to("/ui/identities").await;
+    visitor.expect_text("The provider was linked. acme requires you to sign in");
     visitor.submit("/ui/provider", &[]).await;
     return_from_provider(&mut visitor, &issuer, &claims).await;
     visitor.expect_heading("Signed in to one organization");

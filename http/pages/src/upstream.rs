@@ -32,7 +32,7 @@ use utoipa::ToSchema;
 
 use super::cookies::Cookie;
 use super::frame::Frame;
-use super::hosted_flow::parameter;
+use super::hosted_flow::{HostedFlow, parameter};
 use super::icons::Icon;
 use super::notice::{Anchor, Notice};
 use super::page::{Page, see_other};
@@ -73,6 +73,14 @@ struct Consent<'a> {
     page: &'a Frame,
     title: String,
     lead: String,
+}
+
+#[derive(Template)]
+#[template(path = "linked_connection.html")]
+struct LinkedConnection<'a> {
+    page: &'a Frame,
+    lead: String,
+    back: String,
 }
 
 /// A button that leads to an identity provider.
@@ -239,7 +247,12 @@ async fn complete_flow(call: Call) -> Result<Raw, Error> {
                 page.frame.flow.login_hint = None;
                 page.continue_login(&call, login_result).await
             }
-            Ok(ProviderLogin::Linked { .. }) => linked(&mut page, &call).await,
+            Ok(ProviderLogin::Linked { .. }) => {
+                match Box::pin(offer_required_login(&page, &call)).await? {
+                    Some(response) => Ok(response),
+                    None => linked(&mut page, &call).await,
+                }
+            }
             Err(RequestError::Rejected(hook @ Rejection::DeniedByHook(_), _)) => {
                 stopped(page, hook)
             }
@@ -251,6 +264,9 @@ async fn complete_flow(call: Call) -> Result<Raw, Error> {
         };
     }
     if parameter(&call.query, "linked").is_some() {
+        if let Some(response) = Box::pin(offer_required_login(&page, &call)).await? {
+            return Ok(response);
+        }
         // Any site can send the browser here, so an application receives its code only through a form.
         if page.frame.flow.return_to.is_none() && page.frame.flow.redirect.is_some() {
             page.frame.flow.provider = None;
@@ -277,6 +293,21 @@ fn stopped(mut page: Page, rejection: Rejection) -> Result<Raw, Error> {
         error.code().status(),
         &Notice::new(frame, &frame.t.problem_title, [lead]).with(sign_in),
     )
+}
+
+/// Offers the login through a connection that was just linked, if its organization requires that login.
+///
+/// Decision: it needs a click, because it replaces the session of a guest by a restricted one.
+async fn offer_required_login(page: &Page, call: &Call) -> Result<Option<Raw>, Error> {
+    let frame = &page.frame;
+    let id = frame.flow.provider.as_ref().and_then(|name| name.parse::<ConnectionId>().ok());
+    let Some(id) = id else { return Ok(None) };
+    let Some(caller) = page.session_at_login(call).await? else { return Ok(None) };
+    let name = Connections::of(&page.owner).required_by(id, &caller, call.client).await?;
+    let Some(name) = name else { return Ok(None) };
+    let lead = fill(&frame.t.openid.sso_lead, "organization", &name);
+    let back = HostedFlow { provider: None, ..frame.flow.clone() }.to("/ui/identities");
+    page.show(StatusCode::OK, &LinkedConnection { page: frame, lead, back }).map(Some)
 }
 
 /// Continues the flow after a provider was linked.

@@ -64,8 +64,8 @@ impl Scene {
         let earlier = notes.tokens(&mut tab, &[]).await;
         tab.open(&of_acme.address(&[])).await;
         let claims = json!({ "sub": "guest", "email": guest.email, "email_verified": true });
+        tab.follow_link("/ui/identities").await;
         for action in ["/ui/link", "/ui/provider"] {
-            tab.follow_link("/ui/identities").await;
             tab.submit(action, &[]).await;
             let back = issuer.approve(&tab.destination().parse().expect("a URL"), &claims);
             tab.open(back.as_str()).await;

@@ -1,8 +1,11 @@
 //! The connections that pages offer to visitors and members.
 
+use std::net::IpAddr;
+
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::ConnectionId;
+use janua_state::frame::command::Rejection;
 use janua_state::identity::single_sign_on::Connection;
 
 use super::Connections;
@@ -23,6 +26,24 @@ impl Connections<'_> {
             }
         }
         Ok(found)
+    }
+
+    /// Returns the name of a connection's organization, if its `ssoRequired` rejects the caller's session.
+    pub async fn required_by(
+        self,
+        id: ConnectionId,
+        caller: &SessionCaller,
+        address: IpAddr,
+    ) -> Result<Option<String>, RequestError> {
+        let Some(connection) = self.find(id).await? else { return Ok(None) };
+        match caller.organization(Some(connection.organization), Some(address), None).await {
+            Err(RequestError::Rejected(Rejection::SsoRequired, _)) => {
+                let listed = self.list_of_member(caller).await?;
+                Ok(listed.into_iter().find(|(one, _)| *one == id).map(|(_, name)| name))
+            }
+            Ok(_) | Err(RequestError::Rejected(..)) => Ok(None),
+            Err(error) => Err(error),
+        }
     }
 
     /// Lists the verified domains of the organization of a connection.
