@@ -74,6 +74,11 @@ impl Offers {
         self.magic_link || self.email_code
     }
 
+    /// True if an account without a provider can sign in only with a passkey.
+    pub(crate) fn needs_passkey(&self) -> bool {
+        self.passkey && !self.password && !self.has_mail()
+    }
+
     /// True if the account page at this path belongs to no disabled method.
     pub(crate) fn has_page(&self, path: &str) -> bool {
         (self.password || path != "/ui/password") && (self.passkey || path != "/ui/passkeys")

@@ -175,7 +175,7 @@ async fn act(call: Call, Form(form): Form<InvitationForm>) -> Result<Raw, Error>
             Some(caller) => accept(&page, &call, &caller, &token, &received.invitation).await,
             None => return sign_in(page, &call, &token, &received.invitation.email).await,
         },
-        "register" => register(&page, &call, &token, &form).await,
+        "register" => register(&mut page, &call, &token, &form).await,
         _ => return sign_in(page, &call, &token, &received.invitation.email).await,
     };
     match joined {
@@ -217,7 +217,7 @@ async fn accept(
 
 /// Creates the account of the invited person, who is signed in then.
 async fn register(
-    page: &Page,
+    page: &mut Page,
     call: &Call,
     token: &Secret,
     form: &InvitationForm,
@@ -232,14 +232,18 @@ async fn register(
     };
     let accepted =
         Invitations::of(&page.owner).register(&page.login_context(call), token, new).await?;
+    let needs_passkey = page.frame.offers.needs_passkey();
+    if needs_passkey {
+        page.frame.flow.return_page = Some(super::passkeys::PATH.into());
+    }
     match accepted.login {
-        Some(LoginResult::LoggedIn(LoggedIn { cookie: Some(cookie), .. })) => {
+        Some(LoginResult::LoggedIn(LoggedIn { cookie: Some(cookie), .. })) if !needs_passkey => {
             let session = (cookie.user, cookie.session, Some(cookie.hash));
             let Raw(response) = resume(page, call, session, token.expose()).await?;
             Ok(page.keep_session(call, response, &cookie))
         }
-        Some(unfinished) => {
-            let Raw(mut response) = page.continue_login(call, unfinished).await?;
+        Some(login) => {
+            let Raw(mut response) = page.continue_login(call, login).await?;
             keep_token(call, &mut response, token.expose());
             Ok(Raw(response))
         }

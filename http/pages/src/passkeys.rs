@@ -25,13 +25,14 @@ use utoipa::ToSchema;
 
 use super::account::confirmation::needs_login;
 use super::account::ignore_missing;
+use super::cookies::Cookie;
 use super::form_errors::FormErrors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::{Page, see_other};
-use super::sign_in;
+use super::{invitation, sign_in};
 
-const PATH: &str = "/ui/passkeys";
+pub(crate) const PATH: &str = "/ui/passkeys";
 
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
@@ -141,10 +142,8 @@ async fn act(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
     }
     match register(&call, &form.credential).await {
         Ok(cookie) => {
-            let flow = &page.frame.flow;
-            let is_step = flow.pending.is_some() || flow.sdk_application().is_some();
-            let next = if is_step { flow.next_page() } else { flow.with(PATH, "done=1") };
-            Ok(page.with_new_cookie(&call, see_other(&next)?, cookie))
+            let Raw(response) = continue_after_adding(&page, &call, cookie.as_ref()).await?;
+            Ok(page.with_new_cookie(&call, response, cookie))
         }
         Err(error) if needs_login(&error) => page.sign_in_again(),
         Err(error) => {
@@ -152,6 +151,28 @@ async fn act(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
             render(&page, &call, status, None).await
         }
     }
+}
+
+/// Continues the login or the invitation that has waited for a passkey. `cookie` replaces that of the browser.
+async fn continue_after_adding(
+    page: &Page,
+    call: &Call,
+    cookie: Option<&SessionCookie>,
+) -> Result<Raw, Error> {
+    let flow = &page.frame.flow;
+    if flow.pending.is_some() || flow.sdk_application().is_some() {
+        return see_other(&flow.next_page()).map(Raw);
+    }
+    let token = Cookie::Invitation.of(&call.app, &call.headers);
+    let Some(token) = token.filter(|_| page.frame.offers.needs_passkey()) else {
+        return page.go_to_with(PATH, "done=1").map(Raw);
+    };
+    let caller = call.session()?;
+    let session = match cookie {
+        Some(new) => (new.user, new.session, Some(new.hash)),
+        None => (caller.user(), caller.session(), caller.cookie()),
+    };
+    Box::pin(invitation::resume(page, call, session, &token)).await
 }
 
 /// Renames or removes a passkey.

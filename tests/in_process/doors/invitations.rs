@@ -1,5 +1,7 @@
 //! Invited people in a tenant with `registration: "invite"`.
 
+use janua_tests::authenticator::Authenticator;
+use janua_tests::node::answer;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -51,4 +53,22 @@ async fn the_sign_up_and_another_account_of_a_provider_lead_back_to_the_invitati
     let mut ann = scene.open(scene.last_mail(ANN).await.unwrap().page()).await;
     scene.issuer.sign_in(&mut ann, &claims("ann@home.example")).await;
     ann.expect_text("use the email address that received it");
+}
+
+#[tokio::test]
+async fn an_invited_person_adds_a_passkey_if_no_other_method_is_enabled() {
+    let (scene, _) = invite_ann().await;
+    scene.configure(json!({ "login": { "methods": ["passkey"] } })).await;
+    let mut ann = scene.open(scene.last_mail(ANN).await.unwrap().page()).await;
+    ann.submit(INVITATION, &[("action", "register")]).await;
+    ann.expect_heading("Passkeys");
+
+    let (_, rest) = ann.page.text.split_once(r#"name="formToken" value=""#).unwrap();
+    let begin = ann
+        .request(Method::POST, "/ui/passkeys/begin")
+        .header("content-type", "application/x-www-form-urlencoded")
+        .body(format!("formToken={}", rest.split_once('"').unwrap().0));
+    let credential = Authenticator::new().create_passkey(answer(begin).await.data());
+    ann.submit("/ui/passkeys", &[("credential", &credential.to_string())]).await;
+    ann.expect_text("You have joined the organization.");
 }
