@@ -44,6 +44,30 @@ async fn a_proxy_that_replaces_the_host_leads_to_a_page_with_the_cause() {
     assert_eq!(visit(&server, "a.example", &path).await.status, 200);
 }
 
+#[tokio::test]
+async fn no_page_is_served_if_a_proxy_reports_the_host_of_another_tenant() {
+    let server = start().await;
+    change(&server, "acme", json!({ "publicUrl": "https://b.example" })).await;
+    for (host, header, value, status) in [
+        ("janua:3000", "x-forwarded-host", "b.example", 421),
+        ("localhost:3000", "x-forwarded-host", "A.example:443, inner", 421),
+        ("janua:3000", "forwarded", r#"for=192.0.2.1;Host="b.example:443", host=inner"#, 421),
+        ("janua:3000", "x-forwarded-host", "localhost:3000", 200),
+        ("janua:3000", "forwarded", "for=b.example", 200),
+        ("B.example:443", "x-forwarded-host", "b.example", 200),
+        ("b.example", "x-forwarded-host", "a.example", 200),
+    ] {
+        let request = Request::get("/ui/sign-in").header("host", host).header(header, value);
+        assert_eq!(send(&server.app, request, "").await.status, status, "{host}: {value}");
+    }
+    for (request, status) in
+        [(Request::post("/ui/sign-in"), 421), (Request::get("/.well-known/jwks.json"), 200)]
+    {
+        let request = request.header("host", "janua").header("x-forwarded-host", "b.example");
+        assert_eq!(send(&server.app, request, "").await.status, status);
+    }
+}
+
 async fn log_in_at(server: &TestServer, host: &str) -> TestResponse {
     let body = json!({ "email": "alice@example.com", "password": "a password of acme" });
     server.send(Request::post("/auth/login").header("host", host), &body).await

@@ -1,6 +1,6 @@
 //! Redirects to the host of a tenant. Behind a proxy that replaces `Host`, they would repeat without end.
 //!
-//! Decision: no header reveals such a proxy. A redirect that one client repeats therefore gains a query parameter, which
+//! Decision: such a proxy may add no header. A redirect that one client repeats therefore gains a query parameter, which
 //! the right host ignores. A request that returns with it proves the loop, and receives a page. Other redirects keep
 //! their URL, so that the parameter stays out of bookmarks.
 
@@ -47,8 +47,7 @@ impl RecentRedirects {
 pub(crate) fn respond(app: &App, request: &RequestHead, url: &str) -> Result<Response, Error> {
     let marker = format!("janua_host={}", host_of(url));
     if request.uri.query().is_some_and(|query| query.ends_with(&marker)) {
-        let page = app.protocols.iter().find_map(|it| it.replaced_host_page(app, request));
-        return page.ok_or_else(Error::not_found);
+        return replaced_host_page(app, request);
     }
     let mut location = url.to_owned();
     if app.redirects.count(request, url, app.services.clock.now()) {
@@ -61,4 +60,10 @@ pub(crate) fn respond(app: &App, request: &RequestHead, url: &str) -> Result<Res
         if request.method.is_safe() { StatusCode::FOUND } else { StatusCode::TEMPORARY_REDIRECT };
     response.headers_mut().insert(LOCATION, location);
     Ok(response)
+}
+
+/// Returns the page that names the proxy as the cause.
+pub(crate) fn replaced_host_page(app: &App, request: &RequestHead) -> Result<Response, Error> {
+    let page = app.protocols.iter().find_map(|it| it.replaced_host_page(app, request));
+    page.ok_or_else(Error::not_found)
 }

@@ -29,7 +29,7 @@ use tokio::time::Instant;
 
 pub(crate) use self::context::RequestContext;
 use crate::app::{App, Listener};
-use crate::browser::{cors, fetch_destination, long_redirect, loopback};
+use crate::browser::{cors, fetch_destination, host_redirect, long_redirect, loopback};
 use crate::caller::has_local_token;
 use crate::checks;
 use crate::endpoint::Endpoint;
@@ -228,6 +228,10 @@ async fn handle<'a, B: Stream>(
     let (endpoint, parameters) = app.find(request.listener, &request.method, request.uri.path())?;
     context.endpoint = Some(endpoint);
     fetch_destination::check(endpoint, &request.headers)?;
+    if tenant_host::is_navigation(endpoint) && tenant_host::is_replaced(app, request) {
+        context.handled = true;
+        return host_redirect::replaced_host_page(app, request);
+    }
     if let Some(redirect) = loopback::redirect(app, endpoint, request) {
         return Ok(redirect);
     }

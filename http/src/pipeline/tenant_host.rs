@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use http::header::{HOST, SET_COOKIE};
+use http::header::{FORWARDED, HOST, SET_COOKIE};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Uri};
 use janua_actors::routing::hosts::Hosts;
@@ -62,6 +62,32 @@ pub(super) async fn find(app: &App, head: &Parts, arrival: Instant) -> Option<Ar
 /// Returns the host of a request. That of an absolute target replaces the header (RFC 9112 §3.2.2).
 fn name_in<'a>(target: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
     target.host().or_else(|| headers.get(HOST)?.to_str().ok()).map(host_of)
+}
+
+/// True if a proxy reports the host of a tenant, and `Host` does not belong to that tenant.
+///
+/// Decision: the sender need not be trusted, because a forged header only rejects its own request.
+pub(super) fn is_replaced(app: &App, request: &RequestHead) -> bool {
+    let tenant_at = |name: &str| {
+        let all = Hosts::of(app.runtime().ok()?.node()).all();
+        let host = all.get(&name.to_ascii_lowercase())?;
+        (!app.is_cluster_host(name)).then_some(host.number)
+    };
+    let Some(reported) = forwarded_names(&request.headers).find_map(tenant_at) else {
+        return false;
+    };
+    name_in(&request.uri, &request.headers).and_then(tenant_at) != Some(reported)
+}
+
+/// Returns the hosts that the first proxy reports in `X-Forwarded-Host` and `Forwarded` (RFC 7239).
+fn forwarded_names(headers: &HeaderMap) -> impl Iterator<Item = &str> {
+    let [plain, standard] = [headers.get("x-forwarded-host"), headers.get(FORWARDED)]
+        .map(|line| line?.to_str().ok()?.split(',').next());
+    let standard = standard.unwrap_or_default().split(';').find_map(|pair| {
+        let (name, value) = pair.trim().split_once('=')?;
+        name.eq_ignore_ascii_case("host").then_some(value)
+    });
+    plain.into_iter().chain(standard).map(|name| host_of(name.trim_matches([' ', '"'])))
 }
 
 /// Names the tenant of the host in a request. The error is for a request that this host does not serve.

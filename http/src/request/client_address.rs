@@ -1,6 +1,6 @@
 //! Client address of a request: the peer of the connection, or the client that a trusted proxy
 //! names. A server with a secret key names the client of its own user. `X-Forwarded-Proto` and
-//! `X-Forwarded-Host` are never used.
+//! `X-Forwarded-Host` never change a URL or the tenant.
 
 use std::net::{IpAddr, SocketAddr};
 
