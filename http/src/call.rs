@@ -22,7 +22,7 @@ use janua_state::frame::command::{Command, Rejection};
 use janua_state::identity::email_verification::AccountProof;
 use parking_lot::Mutex;
 
-use crate::app::App;
+use crate::app::{App, Listener};
 use crate::caller::{self, Caller, Credential};
 use crate::error::{Code, Error};
 use crate::limits::key::Network;
@@ -36,6 +36,8 @@ const PROOF: HeaderName = HeaderName::from_static("x-janua-proof");
 pub struct Call {
     /// The state of the HTTP layer.
     pub app: Arc<App>,
+    /// The listener that received the request.
+    pub listener: Listener,
     /// The verified caller.
     pub caller: Caller,
     /// The authorization for the operation that the request performs.

@@ -23,7 +23,7 @@ pub struct Settings {
     pub default_tenant: Option<TenantId>,
     /// True if a separate listener serves `/admin/*`, `/metrics` and the console.
     pub separate_admin: bool,
-    /// True if the public listener serves neither `/metrics` nor `/health/cluster`.
+    /// True if the public listener hides `/metrics`, `/health/cluster` and the warnings of `/health/ready`.
     pub hides_metrics: bool,
     /// Proxies whose `X-Forwarded-For` is trusted.
     pub trusted_proxies: Vec<IpNet>,

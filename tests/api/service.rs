@@ -79,6 +79,16 @@ async fn the_listener_of_a_scraper_serves_only_metrics_and_health() {
 }
 
 #[tokio::test]
+async fn the_warnings_of_the_readiness_are_hidden_with_the_metrics() {
+    let (address, store) = (janua_tests::cluster::free_address(), tempfile::tempdir().unwrap());
+    let setup = Node::with("http.metrics_listen", &address).with("backup.interval", "1h");
+    let node = setup.with("backup.directory", store.path().display()).start().await;
+    let private = answer(client().get(format!("http://{address}/health/ready"))).await;
+    assert!(private.text.contains("recovery key"), "{}", private.text);
+    assert_eq!(node.api.get("/health/ready").await.body, json!({ "status": "ready" }));
+}
+
+#[tokio::test]
 async fn an_admin_listener_takes_the_metrics_with_it() {
     let node = Node::with("http.admin_listen", "127.0.0.1:0").start().await;
     let listening = node.output().event("listening").expect("it printed where it listens");

@@ -8,6 +8,7 @@ use flate2::read::GzDecoder;
 use http::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use http::{HeaderValue, StatusCode};
 use janua_base::task;
+use janua_http::app::Listener;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Limit, get};
@@ -110,7 +111,9 @@ async fn live(_: Call, _: Empty) -> Result<Raw, Error> {
 async fn ready(call: Call, _: Empty) -> Result<Raw, Error> {
     let reasons = call.app.unready();
     if reasons.is_empty() {
-        let warnings = call.app.warnings();
+        // The first failure of the mail server reveals that a request has caused a mail.
+        let is_hidden = call.app.settings.hides_metrics && call.listener == Listener::Public;
+        let warnings = if is_hidden { Vec::new() } else { call.app.warnings() };
         return output::json(&Ready { status: "ready", warnings }).map(Raw);
     }
     let mut response = output::json(&Unready { status: "unready", reasons })?;

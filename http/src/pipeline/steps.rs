@@ -90,6 +90,7 @@ pub(super) async fn run<B: Stream>(
     };
     let call = Call {
         app: Arc::clone(app),
+        listener: request.listener,
         idempotency: idempotency::of(request, endpoint, &caller, &whole)?,
         operation: request.operation.filter(|_| !endpoint.idempotent),
         authorization,

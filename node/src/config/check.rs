@@ -397,7 +397,9 @@ pub fn advice(config: &Config) -> Vec<String> {
             "the console answers at the public URL: set http.admin_listen",
         ),
         (
-            !config.hides_metrics() && !config.http.public_url.is_loopback(),
+            !config.hides_metrics()
+                && config.http.admin_listen.is_none()
+                && !config.http.public_url.is_loopback(),
             "/metrics is public, and its counters reveal which accounts exist: set http.public_metrics = false",
         ),
     ];

@@ -274,10 +274,10 @@ sections! {
 }
 
 impl Config {
-    /// True if `http.listen` serves neither `/metrics` nor `/health/cluster`.
+    /// True if `http.listen` hides `/metrics`, `/health/cluster` and the warnings of `/health/ready`.
     pub(crate) fn hides_metrics(&self) -> bool {
         let http = &self.http;
-        !http.public_metrics || http.metrics_listen.is_some() || http.admin_listen.is_some()
+        !http.public_metrics || http.metrics_listen.is_some()
     }
 
     /// Returns the default public URL with the port of the listener.
