@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use http::Request;
 use janua_actors::cluster::bootstrap::Bootstrap;
 use janua_actors::cluster::restore::{Restore, RestoreRequest};
 use janua_actors::request::context::Context;
@@ -14,11 +15,15 @@ use janua_base::version::NEWEST;
 use janua_engine::{Components, Shards};
 use janua_services::clock::SystemClock;
 use janua_state::cluster::moves::{Advance, CopiedRecord};
+use janua_state::cluster::restores::{BeginRestore, Present, RestoredCopy};
 use janua_state::frame::record;
 use janua_state::frame::residence::Residence;
 use janua_state::identity::tenants::Tenant;
 use janua_storage::replication::StateMachine;
 use janua_tests::wait;
+
+use crate::support::send;
+use crate::test_server::{TestServer, bearing};
 
 const TENANT: TenantNumber = TenantNumber::DEFAULT;
 
@@ -76,4 +81,18 @@ async fn a_restore_continues_after_a_failed_handover() {
     set_generation(generation).await;
     wait::until("the copy serves", async || complete().await.unwrap()).await;
     assert_eq!(node.get_anywhere::<Tenant>(TENANT, ()).await.unwrap().unwrap().name, "Restored");
+}
+
+#[tokio::test]
+async fn a_tenant_is_shown_as_lost_after_an_interrupted_replacement() {
+    let server = TestServer::new().await;
+    let status = async || {
+        let request = bearing(Request::get("/admin/tenants/default"), &server.operator);
+        send(&server.app, request, "").await.json()["data"]["status"].take()
+    };
+    assert_eq!(status().await, "active");
+    let node = server.app.runtime().unwrap().node();
+    let copy = RestoredCopy { tenant: TENANT, generation: 9, present: Present::InTarget };
+    node.propose_to_shard(node.shards.of(TENANT), &BeginRestore(copy)).await.unwrap();
+    assert_eq!(status().await, "lost");
 }

@@ -230,7 +230,12 @@ async fn addressed(call: &Call) -> Result<TenantRef, Error> {
 /// Returns the tenant in the path, if it is lost.
 async fn lost(call: &Call) -> Result<Option<LostTenantInfo>, Error> {
     let (runtime, name) = (call.app.runtime()?, call.parameter("tenantId")?);
-    match runtime.tenant_by_id(&name).await {
+    let read = match runtime.tenant_by_id(&name).await {
+        // After an interrupted restore, a lost tenant is still in memory.
+        Ok(Some(tenant)) => tenant.cached().await.map(drop),
+        other => other.map(drop),
+    };
+    match read {
         Err(RequestError::TenantLost) => Ok(Some(Tenants::of(runtime).lost(&name).await?)),
         _ => Ok(None),
     }
