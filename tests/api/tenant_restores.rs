@@ -352,3 +352,18 @@ async fn a_restore_with_unreadable_records_changes_nothing_and_keeps_no_name() {
     post("/continue", json!({ "ticket": "AAAA" })).await.expect_error(400, "validation_error");
     run(&node, "tenant create acme").await;
 }
+
+#[tokio::test]
+async fn a_replacement_says_if_it_takes_the_keys_of_the_backup() {
+    let node = start(1).await;
+    run(&node, "tenant create acme").await;
+    let (backup, key) = (Backup::of(&node, node.directory()).await, node.directory().join("key"));
+    std::fs::write(&key, &backup.key).unwrap();
+    run(&node, "tenant delete acme --purge").await;
+    for is_absent in [true, false] {
+        let words = "tenant restore acme --replace --no-save --recovery-key-file";
+        let restore = Janua::command(words.split(' ')).and(&key).and(&backup.file).against(&node);
+        let report = restore.run().await.expect_success().stdout;
+        assert_eq!(report.contains("no keys to keep"), is_absent, "{report}");
+    }
+}

@@ -249,6 +249,9 @@ impl RestoreTenant {
         if self.copy.is_none() {
             lines.extend(missing_domain(&spool.domain.present, &restored));
         }
+        if self.replace && change.is_none() {
+            lines += "It had no keys to keep, and has those of the backup. If they have leaked, repeat this with --new-key.\n";
+        }
         if spool.has_saml_keys && change.as_ref().is_none_or(KeyChange::restores_saml_keys) {
             lines += "It signs with the SAML certificate of the backup. Applications that pin a later one reject it.\n";
         }
