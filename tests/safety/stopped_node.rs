@@ -85,6 +85,24 @@ async fn a_backup_and_a_recovery_use_the_database_if_the_log_is_damaged() {
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
+async fn a_recovery_changes_nothing_if_the_log_ends_before_the_founding() {
+    let node = Node::with("cluster.shards", 1).start().await;
+    node.register("alice").await;
+    node.kill_9();
+    fs::remove_dir_all(node.data_dir().join("state")).unwrap();
+    let log = node.data_dir().join("log/0000000000000001.raftlog");
+    let mut bytes = fs::read(&log).unwrap();
+    // Only the first entry stays, which names the voters.
+    bytes[240..1024].fill(0);
+    fs::write(log, bytes).unwrap();
+
+    let before = contents(&node);
+    offline(&node, "cluster recover --yes").run().await.expect_failure(1, "restore a backup");
+    assert!(contents(&node) == before, "the directory has changed");
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
 async fn the_tenants_of_a_missing_shard_are_named_and_lost() {
     let node = Node::start().await;
     let alice = node.register("alice").await;

@@ -12,13 +12,15 @@ use janua::serve::data_dir::{INCOMPLETE, REPLACED_FILES, make_private};
 use janua::serve::membership::known_secrets;
 use janua::serve::wiring;
 use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
 use janua_engine::recovery::{RecoveredShard, RecoveryTarget};
 use janua_engine::stopped_node::{RecoverableShard, StoppedNode};
 use janua_engine::{Options, shards_of};
 use janua_identity::tenants::ForkReport;
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::cluster::copies::Setback;
-use janua_state::cluster::{FOUNDER, nodes};
+use janua_state::cluster::{Cluster, FOUNDER, nodes};
+use janua_state::frame::view::View;
 use janua_storage::membership::liveness::{self, LiveMember};
 use janua_storage::membership::node_identity::{NodeIdentity, hex};
 use janua_storage::membership::recovery::DecidedDispute;
@@ -128,6 +130,10 @@ impl Forecast {
             times.insert(*shard, *time);
             let members = nodes(&shards[0])?;
             disputes.extend(DecidedDispute::of(*shard, findings, &members, |node| node != me));
+        }
+        if !View::new(&shards[0], TenantNumber::CLUSTER).contains::<Cluster>(())? {
+            let problem = "the log ends before the cluster was created: restore a backup";
+            return Err(StorageError::Damaged(problem.into()));
         }
         Ok(Self { setbacks: inventories(&shards)?.setbacks(&times), disputes })
     }
