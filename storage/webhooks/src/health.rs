@@ -44,7 +44,7 @@ pub(crate) fn list_failures(
         failures.push(DependencyFailure {
             organization,
             at,
-            ..DependencyFailure::new(Dependency::Webhook, id, cause)
+            ..DependencyFailure::new(Dependency::EventDelivery, id, cause)
         });
     }
     Ok(failures)

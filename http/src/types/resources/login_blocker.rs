@@ -65,7 +65,7 @@ impl From<Blocker> for LoginBlocker {
         let suspended = Code::AccountSuspended.as_str();
         match blocker {
             Blocker::Rule(rejection, id) => Self::of_rule(Code::from(&rejection), id),
-            Blocker::ScimDeactivation(organization) => {
+            Blocker::DirectoryDeactivation(organization) => {
                 let name = organization.as_ref().map_or("the tenant", |one| one.name.as_str());
                 let message = format!("The SCIM directory of {name} has deactivated the user");
                 let id = organization.map(|one| one.id);

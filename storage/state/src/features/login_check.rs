@@ -24,7 +24,7 @@ pub enum Blocker {
     /// A rule, with the organization that has set it.
     Rule(Rejection, Option<OrganizationId>),
     /// The SCIM directory of an organization, or else of the tenant, has deactivated the account.
-    ScimDeactivation(Option<NamedOrganization>),
+    DirectoryDeactivation(Option<NamedOrganization>),
     /// The account's entry in its LDAP directory is disabled, expired or missing.
     LdapDeactivation,
     /// The SCIM directory of an organization has deactivated the membership of a guest.
@@ -109,10 +109,10 @@ impl View<'_> {
         let mut found = Vec::new();
         for author in &user.suspended_by {
             found.extend(match *author {
-                SuspendedBy::Directory(Scope::Organization(id)) => {
-                    self.named_organization(id)?.map(|named| Blocker::ScimDeactivation(Some(named)))
-                }
-                SuspendedBy::Directory(Scope::Tenant) => Some(Blocker::ScimDeactivation(None)),
+                SuspendedBy::Directory(Scope::Organization(id)) => self
+                    .named_organization(id)?
+                    .map(|named| Blocker::DirectoryDeactivation(Some(named))),
+                SuspendedBy::Directory(Scope::Tenant) => Some(Blocker::DirectoryDeactivation(None)),
                 SuspendedBy::Ldap => Some(Blocker::LdapDeactivation),
                 SuspendedBy::Server | SuspendedBy::Import => None,
             });

@@ -21,7 +21,7 @@ janua_base::named_enum! {
         Mail = "mail",
         Sms = "sms",
         Hook = "hook",
-        Webhook = "webhook",
+        EventDelivery = "webhook",
         Certificate = "certificate",
         Backup = "backup",
     }
