@@ -20,6 +20,7 @@ mod email_verification;
 mod event_objects;
 mod events;
 mod examples;
+mod failures;
 mod fairness;
 mod groups;
 mod hooks;

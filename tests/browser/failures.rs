@@ -120,22 +120,6 @@ async fn a_mistyped_address_fails_only_its_invitation() {
     assert!(!owner.page.text.contains("Not delivered"));
 }
 
-#[tokio::test]
-async fn a_directory_fails_from_the_end_of_its_token_until_it_uses_the_new_one() {
-    let node = Node::start().await;
-    let acme = create(&node, "/organizations", json!({ "name": "Acme" })).await;
-    let read = async |token: String| {
-        let request = node.api.request(Method::GET, "/scim/v2/Users").bearer_auth(token);
-        assert_eq!(answer(request).await.status, 200);
-    };
-    read(issue_token(&node, &acme).await).await;
-    assert_eq!(failures(&node).await, json!([]));
-    let token = issue_token(&node, &acme).await;
-    expect_failure(&node, "directory", "Enter a new SCIM token").await;
-    read(token).await;
-    expect_end(&node, "directory").await;
-}
-
 /// A tenant with everything that it can depend on.
 struct TenantScene {
     node: Node,

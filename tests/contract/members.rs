@@ -54,7 +54,7 @@ async fn each_system_role_reaches_what_its_permissions_cover() {
     let organization = founder.session.creates_organization("Acme").await;
     let mut members = Vec::new();
     for role in SystemRole::ALL {
-        let user = node.register(role.name()).await;
+        let user = node.register_verified(role.name()).await;
         node.adds_member(&organization, &user, role.name()).await;
         members.push((role, user));
     }

@@ -31,16 +31,16 @@ async fn a_proxy_that_replaces_the_host_leads_to_a_page_with_the_cause() {
     let (server, first) = (start().await, "/ui/sign-in?tenant=acme");
     let mut path = first.to_owned();
     for _ in 0..4 {
-        let redirect = visit(&server, "127.0.0.1:3000", &path).await;
+        let redirect = visit(&server, "janua:3000", &path).await;
         path = redirect.header("location").strip_prefix("https://a.example").unwrap().into();
     }
-    let page = visit(&server, "127.0.0.1:3000", &path).await;
+    let page = visit(&server, "janua:3000", &path).await;
     assert_eq!(page.status, 421);
     let text = String::from_utf8_lossy(&page.body);
     assert!(text.contains("replaces the Host header") && text.contains("stylesheet"), "{text}");
 
     // A visitor who only repeats a link still arrives.
-    assert_eq!(visit(&server, "127.0.0.1:3000", first).await.status, 302);
+    assert_eq!(visit(&server, "janua:3000", first).await.status, 302);
     assert_eq!(visit(&server, "a.example", &path).await.status, 200);
 }
 
