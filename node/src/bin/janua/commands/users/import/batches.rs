@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::io::{IsTerminal, Write};
 
 use janua_importers::lines::{ExportedLine, Subject};
-use janua_importers::user::{Code, ExportedUser};
+use janua_importers::user::{Code, ExportedUser, ImportLine};
 use janua_services::clock::{Clock, SystemClock};
 use reqwest::{Method, RequestBuilder};
 
@@ -20,6 +20,9 @@ pub const TENANT_IMPORT: &str = "/tenant/import";
 pub const BATCH_LINES: usize = 2000;
 const BATCH_BYTES: usize = 4 * 1024 * 1024;
 
+/// Maximum number of users that are sorted together. It limits the memory of the command.
+const WINDOW_USERS: usize = 100_000;
+
 /// The lines on their way to a node.
 pub struct Batches<'a> {
     upload: &'a Upload,
@@ -28,10 +31,28 @@ pub struct Batches<'a> {
     /// Number of lines that the progress expects.
     total: u64,
     done: u64,
+    window: Window,
     batch: Batch,
     /// The earlier lines of a dry run that others can name, by their organization. The node has not stored them, so each
     /// batch repeats those that it needs.
     definitions: HashMap<Option<String>, Vec<Vec<u8>>>,
+}
+
+/// Consecutive users that can be sent in any order.
+///
+/// Decision: they are sent by organization. A node stores the members of an organization together, so it then rewrites
+/// far fewer blocks than for users in the order of their registration.
+#[derive(Default)]
+struct Window {
+    lines: Vec<ExportedLine>,
+    /// Ids, addresses and usernames. Two lines that share one keep their order.
+    names: HashSet<String>,
+}
+
+fn names_of(user: &ExportedUser) -> Vec<String> {
+    let ImportLine { external_id, email, username, .. } = &user.line;
+    let names = [Some(external_id), email.as_ref(), username.as_ref()].into_iter().flatten();
+    names.filter(|name| !name.is_empty()).map(|name| name.to_lowercase()).collect()
 }
 
 #[derive(Default)]
@@ -66,13 +87,47 @@ impl<'a> Batches<'a> {
             summary,
             total,
             done: 0,
+            window: Window::default(),
             batch: Batch::default(),
             definitions: HashMap::new(),
         }
     }
 
-    /// Adds a line, and sends a full batch.
-    pub async fn push(
+    /// Adds a line. It may wait for [`Self::flush`].
+    pub async fn push(&mut self, line: ExportedLine) -> Result<(), Failure> {
+        let names = match &line.subject {
+            Subject::User(user) if self.path == TENANT_IMPORT => names_of(user),
+            _ => {
+                self.close_window().await?;
+                return self.add_to_batch(line).await;
+            }
+        };
+        let is_repeated = names.iter().any(|name| self.window.names.contains(name));
+        if is_repeated || self.window.lines.len() >= WINDOW_USERS {
+            self.close_window().await?;
+        }
+        self.window.names.extend(names);
+        self.window.lines.push(line);
+        Ok(())
+    }
+
+    /// Sends all waiting lines, and adds their results to the summary.
+    pub async fn flush(&mut self) -> Result<(), Failure> {
+        self.close_window().await?;
+        self.send_batch().await
+    }
+
+    async fn close_window(&mut self) -> Result<(), Failure> {
+        let mut lines = std::mem::take(&mut self.window).lines;
+        lines.sort_by(|one, other| one.organizations.first().cmp(&other.organizations.first()));
+        for line in lines {
+            self.add_to_batch(line).await?;
+        }
+        Ok(())
+    }
+
+    /// Adds a line to the batch, and sends a full one.
+    async fn add_to_batch(
         &mut self,
         ExportedLine { subject, organizations, content }: ExportedLine,
     ) -> Result<(), Failure> {
@@ -93,13 +148,12 @@ impl<'a> Batches<'a> {
         self.batch.push(&content, Some(subject), organizations.len().max(1));
         self.done += 1;
         if self.batch.weight >= BATCH_LINES || self.batch.body.len() >= BATCH_BYTES {
-            self.flush().await?;
+            self.send_batch().await?;
         }
         Ok(())
     }
 
-    /// Sends the waiting lines, and adds their results to the summary.
-    pub async fn flush(&mut self) -> Result<(), Failure> {
+    async fn send_batch(&mut self) -> Result<(), Failure> {
         let Batch { body, subjects, .. } = std::mem::take(&mut self.batch);
         if subjects.is_empty() {
             return Ok(());
