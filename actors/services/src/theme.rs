@@ -64,11 +64,14 @@ impl Colour {
         if self.contrast(WHITE) >= ENOUGH { WHITE } else { INK }
     }
 
+    /// Returns the CSS value for links, which is readable in light and in dark mode.
+    pub fn link(self) -> String {
+        format!("light-dark({},{})", self.readable_on(PAPER, INK), self.readable_on(NIGHT, WHITE))
+    }
+
     /// Returns the style sheet that applies the colour to the pages.
     pub fn style_sheet(self) -> String {
-        let (day, night) = (self.readable_on(PAPER, INK), self.readable_on(NIGHT, WHITE));
-        let ink = self.ink();
-        format!(":root{{--accent:{self};--on-accent:{ink};--link:light-dark({day},{night})}}\n")
+        format!(":root{{--accent:{self};--on-accent:{};--link:{}}}\n", self.ink(), self.link())
     }
 }
 

@@ -7,6 +7,7 @@ mod limits;
 mod message;
 mod notices;
 mod render;
+mod safe_text;
 mod sample;
 pub(crate) mod status;
 pub(crate) mod stored;

@@ -4,7 +4,7 @@ use janua_services::texts::{Texts, fill};
 use janua_state::frame::notice::{Item, Notice, NoticeKind};
 
 use super::message::{MailContent, MailKind};
-use super::render::is_harmless;
+use super::safe_text::safe_name;
 use crate::tenant::TenantRef;
 
 impl TenantRef {
@@ -28,8 +28,7 @@ impl TenantRef {
 pub(super) fn lines(notice: &Notice, t: &Texts) -> Vec<String> {
     let mut lines = Vec::new();
     for section in &notice.sections {
-        let is_shown = is_harmless(&section.name) && !section.name.contains('\n');
-        let name = if is_shown { section.name.clone() } else { section.organization.to_string() };
+        let name = safe_name(&section.name).unwrap_or_else(|| section.organization.to_string());
         lines.extend(section.items.iter().map(|item| format!("{name}: {}", text(item, t))));
     }
     if notice.has_more {

@@ -6,12 +6,12 @@ use askama::Template;
 use janua_base::ids::MessageId;
 use janua_base::timestamp::Timestamp;
 use janua_services::smtp;
-use janua_services::texts::{Catalogue, MailTexts, Texts, count, fill};
+use janua_services::texts::{MailTexts, Texts, count, fill};
 use janua_services::theme::Colour;
 use janua_state::identity::users::User;
 use serde_json::{Value, json};
 
-use super::message::MailContent;
+use super::message::{InvitationText, MailContent};
 use crate::error::RequestError;
 use crate::settings::{Mail, Settings};
 
@@ -20,9 +20,6 @@ const SENDER: &str = "Janua <no-reply@localhost>";
 
 /// Maximum length of a name in a greeting, in characters.
 const MAX_NAME_LENGTH: usize = 60;
-
-/// Maximum number of digits in a text of an invitation. Telephone numbers have more.
-const MAX_DIGITS: usize = 6;
 
 /// Rendered mail, ready to be sent or read.
 pub struct Rendered {
@@ -70,8 +67,7 @@ struct Parts<'a> {
     lead: String,
     button: String,
     otherwise: String,
-    organization: Option<&'a str>,
-    message: Option<&'a str>,
+    message: Option<String>,
     list: &'a [String],
     link: &'a str,
     code: Option<&'a str>,
@@ -86,6 +82,8 @@ struct Html<'a> {
     subject: &'a str,
     /// URLs of the logo in light and in dark mode.
     logos: Option<(&'a str, &'a str)>,
+    /// True if the logo needs a light surface in dark mode.
+    lacks_dark_logo: bool,
     colour: Colour,
 }
 
@@ -114,14 +112,23 @@ pub(super) fn render_with_list(
 ) -> Result<Rendered, RequestError> {
     let brand = on_one_line(settings.brand());
     let kind = message.kind.name();
-    let part = |name: &str| match t.get(&format!("mail.{kind}.{name}")) {
-        Some(text) => Ok(fill(text, "brand", &brand)),
-        None => Err(RequestError::unavailable(format!("no text mail.{kind}.{name}"))),
-    };
     let invitation = message.invitation.as_ref();
     let sender = invitation.and_then(|invitation| invitation.sender.as_deref());
-    let organization = invitation.map(|invitation| invitation.organization.as_str());
-    let words = invitation.and_then(|invitation| invitation.message.as_deref());
+    let organization = invitation.and_then(InvitationText::shown_organization);
+    let complete = |text: &str| {
+        let name = organization.as_ref().unwrap_or(&t.mail.an_organization);
+        // The dot of "Inc." also ends the sentence.
+        let text = if name.ends_with('.') {
+            &text.replace("{organization}.", "{organization}")
+        } else {
+            text
+        };
+        fill(&fill(text, "organization", name), "brand", &brand)
+    };
+    let part = |name: &str| match t.get(&format!("mail.{kind}.{name}")) {
+        Some(text) => Ok(complete(text)),
+        None => Err(RequestError::unavailable(format!("no text mail.{kind}.{name}"))),
+    };
     let name = message.name.as_deref().filter(|name| is_plainly_a_name(name));
     let mail = &Parts {
         brand: brand.clone(),
@@ -130,7 +137,7 @@ pub(super) fn render_with_list(
             None => t.mail.greeting_unnamed.clone(),
         },
         lead: match sender {
-            Some(sender) => fill(&t.mail.invited_by, "name", sender),
+            Some(sender) => fill(&complete(&t.mail.invited_by), "name", sender),
             None if message.code.is_some() && !message.link.is_empty() => {
                 t.mail.code_with_link.clone()
             }
@@ -138,25 +145,17 @@ pub(super) fn render_with_list(
         },
         button: if message.link.is_empty() { String::new() } else { part("button")? },
         otherwise: part("otherwise")?,
-        organization: organization.filter(|name| is_harmless(name)),
-        message: words.filter(|words| is_harmless(words)),
+        message: invitation.and_then(InvitationText::shown_message),
         list,
         link: &message.link,
         code: message.code.as_deref(),
         validity: message.valid_ms.map(|valid| validity(&t.mail, valid)),
     };
-    let subject = part("subject")?;
-    let subject = on_one_line(&match mail.organization {
-        Some(name) => fill(&subject, "organization", name),
-        None if invitation.is_some() && subject.contains("{organization}") => {
-            let built_in = Catalogue::default().select([t.tag.as_str()]);
-            fill(built_in.get("mail.invitation.subject").unwrap_or_default(), "brand", &brand)
-        }
-        None => subject,
-    });
+    let subject = on_one_line(&part("subject")?);
     let (logos, colour) = (settings.branding.logos(), settings.branding.colour());
     let colour = colour.unwrap_or(Colour::DEFAULT);
-    let html = Html { mail, t, subject: &subject, logos, colour }.render();
+    let lacks_dark_logo = settings.branding.lacks_dark_logo();
+    let html = Html { mail, t, subject: &subject, logos, lacks_dark_logo, colour }.render();
     let text = Text { mail }.render();
     let broken = |error: askama::Error| RequestError::unavailable(format!("a template: {error}"));
     let variables = json!({
@@ -165,7 +164,7 @@ pub(super) fn render_with_list(
         "code": message.code,
         "name": name,
         "expiresIn": message.valid_ms.map(|valid| valid / 1000),
-        "organization": mail.organization,
+        "organization": organization,
         "invitedBy": sender,
         "message": mail.message,
         "items": list,
@@ -222,25 +221,10 @@ fn is_plainly_a_name(name: &str) -> bool {
     !name.trim().is_empty() && name.chars().count() <= MAX_NAME_LENGTH && name.chars().all(in_names)
 }
 
-/// True if a text of an invitation is safe in a mail.
-///
-/// Decision: anyone who registers can found an organization and invite strangers. A text is omitted if a mail program
-/// could turn a part of it into a link or a telephone number.
-pub(super) fn is_harmless(text: &str) -> bool {
-    let is_plain = |character: char| {
-        character.is_alphanumeric() || character == '\n' || " -'’\"&,;!?()".contains(character)
-    };
-    let parts = text.split('.').skip(1);
-    let has_domain = parts.into_iter().any(|part| part.starts_with(char::is_alphanumeric));
-    let digits = text.chars().filter(|character| character.is_numeric()).count();
-    let is_plain = text.chars().all(|character| character == '.' || is_plain(character));
-    is_plain && !has_domain && digits <= MAX_DIGITS && !text.trim().is_empty()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mail::message::{InvitationText, MailKind};
+    use crate::mail::message::MailKind;
 
     fn message(name: &str) -> MailContent {
         MailContent {
@@ -266,8 +250,10 @@ mod tests {
     #[test]
     fn an_invitation_contains_its_texts_unless_they_could_lead_elsewhere() {
         let mail = invitation("Acme Inc.", "Welcome to Acme Corp!");
-        assert_eq!(mail.matches("Acme Inc.").count(), 2, "{mail}");
+        assert!(mail.contains("invited to join Acme Inc.\n"), "{mail}");
+        assert!(mail.contains("<title>You are invited to Acme Inc. on Janua<"), "{mail}");
         assert_eq!(mail.matches("Welcome to Acme Corp!").count(), 2, "{mail}");
+        assert!(invitation("http://evil", "").contains("invited to join an organization."));
         for text in ["evil.example", "http://evil", "a@evil", "Call 1 800 555 0199", "\u{202e}moc"]
         {
             let mail = invitation(text, text);

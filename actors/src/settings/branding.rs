@@ -1,6 +1,6 @@
 //! Appearance of a tenant's hosted pages and mails.
 
-use janua_services::outbound::is_loopback;
+use janua_services::outbound::is_local;
 use janua_services::theme::Colour;
 use serde::{Deserialize, Serialize};
 use url::Url;
@@ -46,6 +46,11 @@ impl Branding {
         }
     }
 
+    /// True if the tenant has a logo but no dark one. Its lettering may be dark, so it needs a light surface.
+    pub fn lacks_dark_logo(&self) -> bool {
+        !self.logo_url.is_empty() && self.dark_logo_url.is_empty()
+    }
+
     pub(super) fn check(&self) -> Result<(), RequestError> {
         check_image("settings.branding.logoUrl", &self.logo_url)?;
         check_image("settings.branding.darkLogoUrl", &self.dark_logo_url)?;
@@ -66,9 +71,7 @@ impl Branding {
 
 fn check_image(field: &str, text: &str) -> Result<(), RequestError> {
     // A node in development serves its uploaded logos without TLS.
-    let is_local = Url::parse(text).is_ok_and(|url| {
-        is_loopback(&url) || url.domain().is_some_and(|name| name.ends_with(".localhost"))
-    });
+    let is_local = Url::parse(text).is_ok_and(|url| is_local(&url));
     if is_local { check_link(field, text) } else { check_url(field, text, &["https"]) }
 }
 

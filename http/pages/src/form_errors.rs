@@ -106,7 +106,7 @@ fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
         ("currentPassword", _) => ("currentPassword", t.password_missing.as_str()),
         ("confirmation", _) => ("confirmation", t.delete_unconfirmed.as_str()),
         ("phoneNumber", _) => ("phoneNumber", t.phone_invalid.as_str()),
-        ("avatar", _) => ("avatar", t.avatar_invalid.as_str()),
+        ("image", _) => ("image", t.picture_invalid.as_str()),
         ("firstName", _) => ("firstName", t.name_invalid.as_str()),
         ("lastName", _) => ("lastName", t.name_invalid.as_str()),
         ("name", Problem::Missing) => ("name", t.setup_required.as_str()),

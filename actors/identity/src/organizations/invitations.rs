@@ -274,6 +274,25 @@ impl<'a> Invitations<'a> {
         Ok(sent.await?.reply)
     }
 
+    /// Returns the texts that the mail of an invitation omits: `organization`, `message`, or both.
+    ///
+    /// Decision: like [`Self::limit_level`], it reads this node's replica and never fails.
+    pub fn omissions(
+        self,
+        organization: OrganizationId,
+        message: Option<String>,
+    ) -> Vec<&'static str> {
+        let records = self.tenant.shard().follow().ok();
+        let found =
+            records.and_then(|records| self.tenant.view(&records).get(organization).ok()?);
+        let text = |Organization { name, .. }| InvitationText {
+            organization: name,
+            sender: None,
+            message,
+        };
+        found.map(text).map(|text| text.omissions()).unwrap_or_default()
+    }
+
     /// Returns the state of `limits.invitations` for the principal of a request.
     ///
     /// Decision: it reads this node's replica and never fails. The mail was already sent, and an error would repeat the

@@ -62,7 +62,7 @@ impl TenantConfiguration<'_> {
         let english = editable(&Catalogue::default(), "en");
         for (key, text) in texts {
             let checked = match english.get(key) {
-                Some(original) => check_text(key, text, original),
+                Some(original) => check_text(text, original),
                 None => Err("is not known".into()),
             };
             checked.map_err(|rule| RequestError::field(&format!("texts.{key}"), rule))?;
@@ -71,16 +71,14 @@ impl TenantConfiguration<'_> {
     }
 }
 
-fn check_text(key: &str, text: &str, original: &str) -> Result<(), String> {
+fn check_text(text: &str, original: &str) -> Result<(), String> {
     if text.trim().is_empty() || text.chars().count() > MAX_TEXT_LENGTH {
         return Err(format!("must have 1 to {MAX_TEXT_LENGTH} characters"));
     }
     if text.matches('{').count() > MAX_PLACEHOLDERS {
         return Err(format!("must have at most {MAX_PLACEHOLDERS} placeholders"));
     }
-    let mut known = placeholders(original);
-    known.extend((key == "mail.invitation.subject").then_some("organization"));
-    match placeholders(text).difference(&known).next() {
+    match placeholders(text).difference(&placeholders(original)).next() {
         Some(name) => Err(format!("cannot have the placeholder {{{name}}}")),
         None => Ok(()),
     }

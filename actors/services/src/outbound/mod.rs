@@ -27,7 +27,7 @@ pub use self::delivery::{DeliveryClient, DeliveryRequest, DeliverySettings};
 pub use self::network::OutboundSettings;
 pub(crate) use self::network::root;
 pub use self::proxy::{InvalidProxy, Proxy};
-pub use self::urls::{is_loopback, is_web_url};
+pub use self::urls::{is_local, is_loopback, is_web_url};
 use crate::fair::{Pool, PoolError, Slot};
 use crate::trace;
 use janua_base::payer::Payer;

@@ -18,3 +18,8 @@ pub fn is_loopback(url: &Url) -> bool {
         None => false,
     }
 }
+
+/// True for a loopback address, and for a name below `localhost` (RFC 6761 §6.3).
+pub fn is_local(url: &Url) -> bool {
+    is_loopback(url) || url.domain().is_some_and(|name| name.ends_with(".localhost"))
+}
