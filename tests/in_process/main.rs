@@ -27,6 +27,7 @@ mod imports;
 mod lists;
 mod logout;
 mod pages;
+mod pictures;
 mod pipeline;
 mod proof_of_work;
 mod protocols;

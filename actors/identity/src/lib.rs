@@ -13,6 +13,7 @@ pub mod passkeys;
 pub mod password_reset;
 pub mod passwords;
 pub mod phones;
+pub mod pictures;
 pub mod reauthentication;
 pub mod roles;
 pub mod sessions;

@@ -266,7 +266,7 @@ impl Provider {
         let claims = self.check(|view| {
             let user = live.claims(view, &remaining, self.now())?;
             let mut claims = Claims::of_subject(view, &user)?;
-            claims.add_profile(&user, &remaining, live.client.settings.username);
+            claims.add_profile(&self.tenant, &user, &remaining, live.client.settings.username);
             Ok((claims, user))
         });
         let (mut claims, user) = claims.await?.into_result().map_err(|_| ended())?;

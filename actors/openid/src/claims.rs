@@ -1,5 +1,6 @@
 //! Claims about a user, as JSON.
 
+use janua_actors::tenant::TenantRef;
 use janua_actors::tokens::OrganizationClaims;
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
@@ -162,7 +163,13 @@ impl Claims {
     }
 
     /// Adds the claims of the scopes `profile`, `email` and `phone`.
-    pub fn add_profile(&mut self, user: &UserClaims, granted: &[String], username: Username) {
+    pub fn add_profile(
+        &mut self,
+        tenant: &TenantRef,
+        user: &UserClaims,
+        granted: &[String],
+        username: Username,
+    ) {
         let has = |scope: &str| granted.iter().any(|name| name == scope);
         let profile = &user.profile;
         if has(scopes::PROFILE) {
@@ -176,7 +183,7 @@ impl Claims {
             )
             .set("given_name", given)
             .set("family_name", family)
-            .set("picture", profile.avatar.as_deref())
+            .set("picture", tenant.picture_url(profile.avatar.clone()))
             .set("updated_at", user.updated.map(|time| time.unix_seconds()))
             .set("preferred_username", username.as_str())
             .set("nickname", username);

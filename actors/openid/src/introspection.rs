@@ -69,7 +69,7 @@ impl Provider {
             let user = live.claims(view, granted, self.now())?;
             let (mut claims, source) =
                 (Claims::of_subject(view, &user)?, live.client.settings.username);
-            claims.add_profile(&user, granted, source);
+            claims.add_profile(&self.tenant, &user, granted, source);
             // A stranger's client receives no email address without the user's consent.
             let is_visible =
                 !live.client.is_self_registered() || has(scopes::PROFILE) || has(scopes::EMAIL);

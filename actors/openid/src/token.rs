@@ -267,7 +267,7 @@ impl Provider {
         let mut tokens = self.access_token(request, content).await?;
         if scopes.iter().any(|name| name == scopes::OPENID) {
             let (settings, issued) = (&request.client.settings, user.issued.unix_seconds());
-            claims.add_profile(&user, &scopes, settings.username);
+            claims.add_profile(&self.tenant, &user, &scopes, settings.username);
             claims.add_custom(&custom, ClaimTarget::IdToken);
             self.add_realm_claims(&mut claims, &client.client_id(), "ID");
             claims

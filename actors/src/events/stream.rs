@@ -15,8 +15,10 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::event::{Event, EventType};
 use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::{SigningKey, Suspension};
+use janua_state::identity::audit;
+use janua_state::identity::tenants::{SigningKey, Suspension, TenantDomain};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
 use crate::error::RequestError;
@@ -24,6 +26,7 @@ use crate::events::notifier::Subscription;
 use crate::events::open_streams::StreamPermit;
 use crate::runtime::{LocalNode, Runtime};
 use crate::shard::ShardHandle;
+use crate::tenant::TenantUrls;
 
 /// Maximum number of events that a stream reads at once.
 const AT_ONCE: usize = 100;
@@ -59,6 +62,8 @@ pub struct EventStream {
     node: Arc<LocalNode>,
     request: StreamRequest,
     filter: EventFilter,
+    /// [`TenantUrls::tenant`] at the time of the last batch.
+    tenant_url: String,
     changes: Subscription,
     replica_leaves: BoxFuture<'static, ()>,
     _permit: StreamPermit,
@@ -97,7 +102,16 @@ impl Runtime {
             self.node().event_notifier.subscribe_stream(request.tenant, organization, user);
         let replica_leaves = self.node().shards.of(request.tenant).clone().replica_leaves().boxed();
         let node = self.node().clone();
-        Ok(EventStream { node, request, filter, changes, replica_leaves, _permit: permit })
+        let tenant_url = String::new();
+        Ok(EventStream {
+            node,
+            request,
+            filter,
+            tenant_url,
+            changes,
+            replica_leaves,
+            _permit: permit,
+        })
     }
 
     /// Ends all event streams of this node, because it stops. Their clients continue on another node.
@@ -115,6 +129,11 @@ impl EventStream {
     /// Returns the epoch to which the positions of the stream belong.
     pub fn epoch(&self) -> u64 {
         self.request.epoch
+    }
+
+    /// Returns an event of the last batch as the stream delivers it.
+    pub fn payload(&self, event: &Event) -> Value {
+        audit::to_payload(event, &self.tenant_url)
     }
 
     /// Waits for the next events. Returns none after a time without events, and `None` at the end of the stream.
@@ -203,6 +222,12 @@ impl EventStream {
         }
         if let Some(key) = self.request.signing_key {
             view.get::<SigningKey>(key)?.ok_or(Rejection::InvalidToken)?;
+        }
+        if !batch.events.is_empty()
+            && let Some(tenant) = view.tenant()?
+        {
+            let domain = view.get::<TenantDomain>(())?.unwrap_or_default();
+            self.tenant_url = TenantUrls::new(&self.node, &tenant.id, &domain).tenant;
         }
         self.request.after = batch.last;
         Ok(batch)

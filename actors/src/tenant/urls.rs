@@ -6,7 +6,11 @@
 use std::sync::Arc;
 
 use janua_base::ids::TenantId;
+use janua_state::frame::event::Event;
+use janua_state::identity::audit;
+use janua_state::identity::pictures::PictureId;
 use janua_state::identity::tenants::{PublicAddress, TenantDomain};
+use serde_json::Value;
 
 use super::TenantRef;
 use crate::runtime::LocalNode;
@@ -22,6 +26,8 @@ pub struct TenantUrls {
     pub base: String,
     /// Base of mailed links.
     pub links: String,
+    /// Base of the paths that name the tenant, such as those of uploaded pictures.
+    pub tenant: String,
     /// The OpenID issuer.
     pub issuer: String,
     /// The present base and the former ones. Earlier session tokens name them.
@@ -32,7 +38,7 @@ pub struct TenantUrls {
 }
 
 impl TenantUrls {
-    pub(super) fn new(node: &LocalNode, id: &TenantId, domain: &TenantDomain) -> Self {
+    pub(crate) fn new(node: &LocalNode, id: &TenantId, domain: &TenantDomain) -> Self {
         let base = |at: &PublicAddress| at.url.as_ref().unwrap_or(&node.public_url).clone();
         let issuer = |at: &PublicAddress| match &at.issuer_path {
             Some(path) => format!("{}{path}", base(at)),
@@ -44,6 +50,7 @@ impl TenantUrls {
             held: domain.held_urls.clone(),
             base: base(own),
             links: own.url.as_ref().unwrap_or(&node.mail.link_base_url).clone(),
+            tenant: format!("{}/tenants/{id}", base(own)),
             issuer: issuer(own),
             accepted_bases: domain.former.iter().chain([own]).map(base).collect(),
             accepted_issuers: domain.former.iter().chain([own]).map(issuer).collect(),
@@ -65,5 +72,21 @@ impl TenantRef {
             Some(cached) => cached.urls.clone(),
             None => Arc::new(TenantUrls::new(self.node(), self.id(), &TenantDomain::default())),
         }
+    }
+
+    /// Returns the URL for a stored `avatar` or `logo`.
+    pub fn picture_url(&self, field: Option<String>) -> Option<String> {
+        self.uploaded_picture_url(field.as_deref()).or(field)
+    }
+
+    /// Returns the URL for a stored `avatar` or `logo`, if it is an upload.
+    pub fn uploaded_picture_url(&self, field: Option<&str>) -> Option<String> {
+        let path = field.filter(|field| PictureId::of_field(field).is_some())?;
+        Some([&self.urls().tenant, path].concat())
+    }
+
+    /// Returns an event as webhooks and event streams deliver it.
+    pub fn event_payload(&self, event: &Event) -> Value {
+        audit::to_payload(event, &self.urls().tenant)
     }
 }

@@ -16,7 +16,6 @@ use janua_engine::View as ShardView;
 use janua_services::outbound::DeliveryRequest;
 use janua_services::trace;
 use janua_state::frame::event::Event;
-use janua_state::identity::audit;
 use janua_webhooks_state::{
     Attempt, AttemptResult, Cursor, Delivery, DeliveryId, DeliveryReport, Webhook, WebhookId,
 };
@@ -291,8 +290,8 @@ impl State {
 
     async fn send(&mut self, webhook: &Webhook, event: &Event) -> Result<Attempt, RequestError> {
         tracing::debug!(webhook = %webhook.id, event = %event.id, "sending an event");
-        let body = audit::to_payload(event).to_string();
         let webhooks = &self.arguments.webhooks;
+        let body = webhooks.tenant.event_payload(event).to_string();
         let cause = webhooks.tenant.node().recent_traces.of_event(webhooks.tenant.number(), event);
         let attempt =
             trace::scope(cause, webhooks.send(webhook, event.id, body, self.is_slow)).await?;

@@ -157,7 +157,7 @@ impl Webhooks {
                 body.clear();
             }
             let shown = event.and_then(|event| event.shown_to(webhook.organization));
-            let body = shown.as_ref().map(audit::to_payload);
+            let body = shown.map(|event| self.tenant.event_payload(&event));
             Ok(Some((delivery, body)))
         })
     }

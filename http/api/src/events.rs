@@ -16,7 +16,6 @@ use janua_http::streams::event_stream;
 use janua_http::types::event_query::{parse_types, type_names};
 use janua_identity::audit::Audit;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::audit;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -48,10 +47,10 @@ pub fn capability() -> Capability {
 async fn list(call: Call, Query(query): Query<EventsQuery>) -> Result<Data<Events>, Error> {
     let types = parse_types("types", query.types.as_deref(), |one| one.name)?;
     let (after, max) = (query.after.unwrap_or_default(), query.limit.unwrap_or(100) as usize);
-    let batch =
-        Audit::of(call.tenant()?).next_events(&call.authorization, types, after, max).await?;
+    let tenant = call.tenant()?;
+    let batch = Audit::of(tenant).next_events(&call.authorization, types, after, max).await?;
     Ok(Data(Events {
-        events: batch.events.iter().map(audit::to_payload).collect(),
+        events: batch.events.iter().map(|event| tenant.event_payload(event)).collect(),
         next: batch.last,
         has_more: batch.has_more,
         epoch: batch.epoch,

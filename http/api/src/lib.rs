@@ -20,6 +20,7 @@ mod passkeys;
 mod password_reset;
 mod passwords;
 mod phones;
+mod pictures;
 mod roles;
 pub mod service;
 mod sessions;
@@ -43,6 +44,7 @@ pub fn identity_capabilities() -> Vec<Capability> {
         impersonation::capability(),
         devices::capability(),
         phones::capability(),
+        pictures::capability(),
         email_verification::capability(),
         mfa::capability(),
         passkeys::capability(),

@@ -165,7 +165,7 @@ async fn check(
     let named = body.organization_id.map(|id| id.parse().map_err(|_| Code::OrganizationNotFound));
     let tenant = issuer_of(&call, &token).await?;
     let rights = tenant.session_rights(&token, named.transpose()?, call.client).await?;
-    Ok(SessionWithRights(CurrentUser(rights.active.clone(), tenant.node().clock.now()), rights))
+    Ok(SessionWithRights(CurrentUser::of(&tenant, rights.active.clone()), rights))
 }
 
 /// Returns the tenant of a refresh token. The key of an application accepts only the tokens of that application.
@@ -218,7 +218,7 @@ async fn current(call: Call, _: Empty) -> Result<ForUser<CheckedSession>, Error>
     let caller = call.session()?;
     let token = access_token(&call.headers).ok_or_else(Error::invalid_token)?;
     let rights = caller.present_rights(token, call.client).await?;
-    let user = CurrentUser(caller.active.clone(), caller.tenant.node().clock.now());
+    let user = CurrentUser::of(&caller.tenant, caller.active.clone());
     Ok(ForUser(CheckedSession(user, rights), caller.user().to_string()))
 }
 

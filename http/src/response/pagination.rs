@@ -73,10 +73,19 @@ impl ListId {
 
     /// Separates the items of a page from the fields that describe it.
     pub fn split<T, U: From<T>>(&self, page: pagination::Page<T>) -> (Vec<U>, PageInfo) {
+        self.split_with(page, U::from)
+    }
+
+    /// Like [`Self::split`], with a function that converts each item.
+    pub fn split_with<T, U>(
+        &self,
+        page: pagination::Page<T>,
+        convert: impl Fn(T) -> U,
+    ) -> (Vec<U>, PageInfo) {
         let next_cursor = page.next.map(|cursor| format!("{}{cursor}", self.0));
         let info =
             PageInfo { total_count: page.total, has_more: next_cursor.is_some(), next_cursor };
-        (page.items.into_iter().map(U::from).collect(), info)
+        (page.items.into_iter().map(convert).collect(), info)
     }
 }
 

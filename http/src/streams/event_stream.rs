@@ -15,7 +15,6 @@ use http::{Extensions, HeaderName, HeaderValue};
 use janua_actors::error::RequestError;
 use janua_actors::events::stream::{EventStream, StreamRequest};
 use janua_state::frame::event::{Event, EventType};
-use janua_state::identity::audit;
 use utoipa::openapi::schema::{SchemaType, Type};
 use utoipa::openapi::{Object, ObjectBuilder};
 
@@ -116,7 +115,7 @@ async fn next(
     let messages = match stream.next().await {
         Ok(Some(events)) if events.is_empty() => KEEP_ALIVE.into(),
         Ok(Some(events)) => {
-            events.iter().map(|event| message(stream.epoch(), event)).collect::<String>().into()
+            events.iter().map(|event| message(&stream, event)).collect::<String>().into()
         }
         Ok(None) => return None,
         Err(error) => {
@@ -133,8 +132,8 @@ fn opening(stream: &EventStream) -> String {
     format!("id: {}-{}\nretry: 1000\n\n", stream.epoch(), stream.position())
 }
 
-fn message(epoch: u64, event: &Event) -> String {
-    format!("id: {epoch}-{}\ndata: {}\n\n", event.sequence, audit::to_payload(event))
+fn message(stream: &EventStream, event: &Event) -> String {
+    format!("id: {}-{}\ndata: {}\n\n", stream.epoch(), event.sequence, stream.payload(event))
 }
 
 /// Returns the schema of an event as lists and streams deliver it.

@@ -65,7 +65,7 @@ impl From<&EventType> for DescribedType {
             audit_type: event_type.audit_name,
             description: event_type.description,
             fields: fields.map(DescribedField::from).collect(),
-            example: audit::to_payload(&event_type.example()),
+            example: audit::to_payload(&event_type.example(), ""),
         }
     }
 }

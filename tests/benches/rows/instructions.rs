@@ -11,7 +11,7 @@ use janua_tests::node::Setup;
 use janua_tests::oauth_client::{OAuthClient, path};
 use janua_tests::proxied_site::ProxiedSite;
 use janua_tests::requirements::{Requirement, require};
-use janua_tests::{Node, program};
+use janua_tests::{Node, Session, program};
 use serde_json::json;
 
 use super::clients::{Me, Refresh};
@@ -35,10 +35,12 @@ pub async fn measure(table: &mut Table) {
     let mut callgrind = Callgrind::start(cheap_logins()).await;
     let checks = checks(&callgrind.node).await;
     let mut session = callgrind.node.register("refresher").await.session;
-    let mut new_tokens = Vec::new();
+    let mut pictured = register_with_picture(&callgrind.node, "portrayed").await;
+    let (mut new_tokens, mut pictured_tokens) = (Vec::new(), Vec::new());
     for _ in 0..NEW_TOKENS {
-        session = session.refresh_tokens().await;
+        (session, pictured) = (session.refresh_tokens().await, pictured.refresh_tokens().await);
         new_tokens.push(session.access_token.clone());
+        pictured_tokens.push(pictured.access_token.clone());
     }
     let refresh = Refresh::with(vec![session.refresh_token]);
     callgrind.control(&["instrumentation", "on"]);
@@ -46,10 +48,17 @@ pub async fn measure(table: &mut Table) {
     for (name, check) in checks {
         counts.push((name, callgrind.count(check, &profiles.join(name.replace(' ', "-"))).await));
     }
-    callgrind.reset();
-    run_at(&callgrind.node, vec![Me::once_with(new_tokens)], UNTIL_DONE).await;
-    let count = callgrind.save(&profiles.join("new-token"));
-    counts.push(("session check with a new token", (NEW_TOKENS as f64, count)));
+    for (name, tokens) in [
+        ("session check with a new token", new_tokens),
+        ("session check with a new token and a picture", pictured_tokens),
+    ] {
+        callgrind.reset();
+        run_at(&callgrind.node, vec![Me::once_with(tokens)], UNTIL_DONE).await;
+        counts.push((
+            name,
+            (NEW_TOKENS as f64, callgrind.save(&profiles.join(name.replace(' ', "-")))),
+        ));
+    }
     counts.push(("refresh", callgrind.count(refresh, &profiles.join("refresh")).await));
     callgrind.reset();
     // This pause is the measurement of the idle node.
@@ -68,10 +77,18 @@ pub async fn measure(table: &mut Table) {
     eprintln!("  profiles for callgrind_annotate: {}", profiles.display());
 }
 
+async fn register_with_picture(node: &Node, name: &str) -> Session {
+    let session = node.register(name).await.session;
+    let image = json!({ "image": "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptV" });
+    session.put("/users/me/avatar", image).await.expect_ok(200);
+    session
+}
+
 /// Returns the checks with their names. Only the user of the last two is in an organization.
-async fn checks(node: &Node) -> [(&'static str, Repeat); 7] {
+async fn checks(node: &Node) -> [(&'static str, Repeat); 8] {
     node.configure(json!({ "accessKeys": { "enabled": true } })).await;
     let user = node.register("user").await;
+    let pictured = register_with_picture(node, "face").await;
     let mut browser = node.signed_in(&user).await;
     let client = OAuthClient::create(node, json!({})).await;
     let tokens = client.tokens(&mut browser, "openid email profile").await;
@@ -95,6 +112,10 @@ async fn checks(node: &Node) -> [(&'static str, Repeat); 7] {
     at_host.headers_mut().insert("host", host.parse().expect("a header"));
     [
         ("session check", Repeat(get("/users/me", &user.session.access_token), "\"email\"")),
+        (
+            "session check with a picture",
+            Repeat(get("/users/me", &pictured.access_token), "/pictures/"),
+        ),
         ("session check at the host of a tenant", Repeat(at_host, "\"email\"")),
         ("userinfo", userinfo),
         ("introspection", introspection),

@@ -46,7 +46,7 @@ fn the_schema_of_a_field_type_accepts_every_valid_value() {
         mismatches::<fields::Domains>(&values),
         mismatches::<fields::Email>(&values),
         mismatches::<fields::ExternalId>(&values),
-        mismatches::<fields::HttpsUrl>(&values),
+        mismatches::<fields::PictureUrl>(&values),
         mismatches::<fields::IpRange>(&values),
         mismatches::<fields::IpRanges>(&values),
         mismatches::<fields::Metadata>(&values),

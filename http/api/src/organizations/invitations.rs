@@ -1,6 +1,7 @@
 //! Invitations to an organization.
 
 use garde::Validate;
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::OrganizationId;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
@@ -101,7 +102,7 @@ async fn list_own(
     let caller = call.session()?;
     let list = ListId::new(&call, "own invites", &caller.user());
     let found = Invitations::of(&caller.tenant).list_received(caller, list.request(page)?).await?;
-    let (invites, page) = list.split(found);
+    let (invites, page) = list.split_with(found, |one| OwnInvitation::of(&caller.tenant, one));
     Ok(Data(OwnInvitations { invites, page }))
 }
 
@@ -119,13 +120,17 @@ async fn invite(
     };
     let (invitations, context) = (Invitations::of(call.tenant()?), call.context());
     let invited = invitations.create(&context, call.organization()?, new).await?;
-    Ok(Counted(Created(invited.into()), invitations.limit_level(&context)))
+    Ok(Counted(
+        Created(SentInvitation::of(invitations, invited)),
+        invitations.limit_level(&context),
+    ))
 }
 
 async fn resend(call: Call, _: Empty) -> Result<Counted<Data<SentInvitation>>, Error> {
     let (organization, id) = (call.organization()?, call.parameter("inviteId")?);
-    let sent = Invitations::of(call.tenant()?).resend(&call.context(), organization, id).await?;
-    Ok(Counted(Data(sent.into()), Invitations::of(call.tenant()?).limit_level(&call.context())))
+    let (invitations, context) = (Invitations::of(call.tenant()?), call.context());
+    let sent = invitations.resend(&context, organization, id).await?;
+    Ok(Counted(Data(SentInvitation::of(invitations, sent)), invitations.limit_level(&context)))
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
@@ -137,7 +142,7 @@ async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
 async fn show(call: Call, _: Empty) -> Result<Data<ShownInvitation>, Error> {
     let token = Secret::given(&call.parameter::<String>("token")?);
     let tenant = call.tenant_of(&token, Purpose::Invitation).await?;
-    Ok(Data(Invitations::of(&tenant).by_token(&token).await?.into()))
+    Ok(Data(ShownInvitation::of(&tenant, Invitations::of(&tenant).by_token(&token).await?)))
 }
 
 async fn accept(
@@ -249,6 +254,11 @@ pub struct SentInvitation {
     redirect_url: Option<String>,
     /// Time at which the invitation expires, seven days after it was last sent.
     expires_at: Timestamp,
+    /// The texts that the email lacks, because they have a URL or a telephone number: `organization`, `message`, or
+    /// both. Absent if it has all, and in lists.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>, required = false, example = json!(["message"]))]
+    omitted_from_email: Vec<&'static str>,
 }
 
 /// An invitation in a list.
@@ -367,7 +377,21 @@ pub struct JoinedOrganization {
 impl From<storage::Invitation> for SentInvitation {
     fn from(invitation: storage::Invitation) -> Self {
         let storage::Invitation { id, email, role, redirect_url, expires, .. } = invitation;
-        Self { invite_id: id, email, role: role.name(), redirect_url, expires_at: expires }
+        Self {
+            invite_id: id,
+            email,
+            role: role.name(),
+            redirect_url,
+            expires_at: expires,
+            omitted_from_email: Vec::new(),
+        }
+    }
+}
+
+impl SentInvitation {
+    fn of(invitations: Invitations<'_>, mut sent: storage::Invitation) -> Self {
+        let omitted_from_email = invitations.omissions(sent.organization, sent.message.take());
+        Self { omitted_from_email, ..sent.into() }
     }
 }
 
@@ -386,12 +410,12 @@ impl From<storage::Invitation> for Invitation {
     }
 }
 
-impl From<ReceivedInvitation> for ShownInvitation {
-    fn from(received: ReceivedInvitation) -> Self {
+impl ShownInvitation {
+    pub(crate) fn of(tenant: &TenantRef, received: ReceivedInvitation) -> Self {
         let ReceivedInvitation { invitation, organization, role, .. } = received;
         let storage::Organization { id, name, slug, logo, .. } = organization;
         Self {
-            organization: InvitingOrganization { id, name, slug, logo },
+            organization: InvitingOrganization { id, name, slug, logo: tenant.picture_url(logo) },
             email: invitation.email,
             role: invitation.role.name(),
             role_name: role,
@@ -402,9 +426,9 @@ impl From<ReceivedInvitation> for ShownInvitation {
     }
 }
 
-impl From<ReceivedInvitation> for OwnInvitation {
-    fn from(received: ReceivedInvitation) -> Self {
-        Self { invite_id: received.invitation.id, shown: received.into() }
+impl OwnInvitation {
+    pub(crate) fn of(tenant: &TenantRef, received: ReceivedInvitation) -> Self {
+        Self { invite_id: received.invitation.id, shown: ShownInvitation::of(tenant, received) }
     }
 }
 

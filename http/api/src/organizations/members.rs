@@ -1,6 +1,7 @@
 //! Members of an organization.
 
 use garde::Validate;
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -69,15 +70,17 @@ async fn list(
 ) -> Result<Data<MemberList>, Error> {
     let list = ListId::new(&call, "members", &query);
     let (organization, filter) = (call.organization()?, query.try_into()?);
-    let found =
-        Members::of(call.tenant()?).list(organization, &filter, &list.request(page)?).await?;
-    let (members, page) = list.split(found);
+    let tenant = call.tenant()?;
+    let found = Members::of(tenant).list(organization, &filter, &list.request(page)?).await?;
+    let (members, page) = list.split_with(found, |info| Member::of(tenant, info));
     Ok(Data(MemberList { members, page }))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Member>, Error> {
     let (organization, user) = (call.organization()?, call.parameter("userId")?);
-    Ok(Data(Members::of(call.tenant()?).get(organization, user).await?.into()))
+    let tenant = call.tenant()?;
+    let info = Members::of(tenant).get(organization, user).await?;
+    Ok(Data(Member::of(tenant, info)))
 }
 
 async fn add(call: Call, Json(body): Json<AddMemberRequest>) -> Result<Created<Member>, Error> {
@@ -89,7 +92,7 @@ async fn add(call: Call, Json(body): Json<AddMemberRequest>) -> Result<Created<M
     let added = Members::of(call.tenant()?)
         .add(&call.context(), organization, user, role, permissions)
         .await?;
-    Ok(Created(added.into()))
+    Ok(Created(Member::of(call.tenant()?, added)))
 }
 
 async fn set_role(call: Call, Json(body): Json<MemberRoleRequest>) -> Result<Data<Member>, Error> {
@@ -98,7 +101,7 @@ async fn set_role(call: Call, Json(body): Json<MemberRoleRequest>) -> Result<Dat
     let permissions = body.permissions.value()?;
     let changed =
         Members::of(call.tenant()?).set_role(&call.context(), user, role, permissions).await?;
-    Ok(Data(changed.into()))
+    Ok(Data(Member::of(call.tenant()?, changed)))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
@@ -186,8 +189,8 @@ pub struct Member {
     last_active_at: Timestamp,
 }
 
-impl From<MemberInfo> for Member {
-    fn from(info: MemberInfo) -> Self {
+impl Member {
+    pub(crate) fn of(tenant: &TenantRef, info: MemberInfo) -> Self {
         let MemberInfo { member, user, permissions } = info;
         let is_suspended = member.is_suspended;
         Self {
@@ -196,7 +199,7 @@ impl From<MemberInfo> for Member {
             username: user.profile.username,
             first_name: user.profile.first_name,
             last_name: user.profile.last_name,
-            avatar: user.profile.avatar,
+            avatar: tenant.picture_url(user.profile.avatar),
             role: member.role.name(),
             roles: member.roles().map(RoleId::name).collect(),
             permissions,

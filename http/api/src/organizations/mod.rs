@@ -6,6 +6,7 @@ mod members;
 pub(crate) mod requests;
 
 use garde::Validate;
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -97,10 +98,10 @@ async fn list(
 ) -> Result<Data<OrganizationList>, Error> {
     let caller = call.session().ok();
     let list = ListId::new(&call, "organizations", &(caller.map(|caller| caller.user()), &query));
-    let page = Organizations::of(call.tenant()?)
-        .list(caller, query.try_into()?, list.request(page)?)
-        .await?;
-    let (organizations, page) = list.split(page);
+    let tenant = call.tenant()?;
+    let page =
+        Organizations::of(tenant).list(caller, query.try_into()?, list.request(page)?).await?;
+    let (organizations, page) = list.split_with(page, |info| OrganizationSummary::of(tenant, info));
     let is_allowed = match caller {
         Some(caller) => Organizations::of(&caller.tenant).allows_creation(caller).await?,
         None => true,
@@ -119,7 +120,9 @@ async fn create(
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Organization>, Error> {
-    Ok(Data(Organizations::of(call.tenant()?).get(call.organization()?).await?.into()))
+    let tenant = call.tenant()?;
+    let info = Organizations::of(tenant).get(call.organization()?).await?;
+    Ok(Data(Organization::of(tenant, info)))
 }
 
 async fn update(
@@ -127,7 +130,9 @@ async fn update(
     Json(body): Json<UpdateOrganizationRequest>,
 ) -> Result<Data<Organization>, Error> {
     let changes = body.try_into()?;
-    Ok(Data(Organizations::of(call.tenant()?).update(&call.context(), changes).await?.into()))
+    let tenant = call.tenant()?;
+    let info = Organizations::of(tenant).update(&call.context(), changes).await?;
+    Ok(Data(Organization::of(tenant, info)))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
@@ -140,7 +145,9 @@ async fn transfer(
     Json(body): Json<TransferRequest>,
 ) -> Result<Data<Organization>, Error> {
     let user = body.user_id.value()?;
-    Ok(Data(Organizations::of(call.tenant()?).transfer(&call.context(), user).await?.into()))
+    let tenant = call.tenant()?;
+    let info = Organizations::of(tenant).transfer(&call.context(), user).await?;
+    Ok(Data(Organization::of(tenant, info)))
 }
 
 async fn leave(call: Call, _: Empty) -> Result<Done, Error> {
@@ -222,8 +229,8 @@ pub struct OrganizationSummary {
     server_fields: ServerFields,
 }
 
-impl From<OrganizationInfo> for OrganizationSummary {
-    fn from(info: OrganizationInfo) -> Self {
+impl OrganizationSummary {
+    pub(crate) fn of(tenant: &TenantRef, info: OrganizationInfo) -> Self {
         let OrganizationInfo { organization, member_count, seats_used, membership, .. } = info;
         let roles =
             membership.as_ref().map(|one| one.roles.iter().map(|role| role.name()).collect());
@@ -233,7 +240,7 @@ impl From<OrganizationInfo> for OrganizationSummary {
             id: organization.id,
             name: organization.name,
             slug: organization.slug,
-            logo: organization.logo,
+            logo: tenant.picture_url(organization.logo),
             plan: organization.plan,
             user_role: role,
             user_roles: roles,
@@ -386,8 +393,8 @@ pub struct OrganizationSettings {
     allowed_ip_ranges: Vec<String>,
 }
 
-impl From<OrganizationInfo> for Organization {
-    fn from(info: OrganizationInfo) -> Self {
+impl Organization {
+    pub(crate) fn of(tenant: &TenantRef, info: OrganizationInfo) -> Self {
         let OrganizationInfo { organization, member_count, seats_used, storage, .. } = info;
         let settings = organization.settings.clone();
         Self {
@@ -396,7 +403,7 @@ impl From<OrganizationInfo> for Organization {
             name: organization.name,
             slug: organization.slug,
             domain: organization.domain,
-            logo: organization.logo,
+            logo: tenant.picture_url(organization.logo),
             plan: organization.plan,
             settings: OrganizationSettings {
                 allowed_domains: settings.allowed_domains,

@@ -4,7 +4,7 @@ use garde::Validate;
 use janua_http::error::Error;
 use janua_http::request::json;
 use janua_http::types::fields::{
-    self, Domain, Domains, ExternalId, FieldValue, HttpsUrl, IpRanges, Metadata, Name,
+    self, Domain, Domains, ExternalId, FieldValue, IpRanges, Metadata, Name, PictureUrl,
     RequiredName, Slug,
 };
 use janua_state::frame::feature_set::{Feature, Features};
@@ -39,7 +39,7 @@ pub struct CreateOrganizationRequest {
     domain: Option<Domain>,
     /// HTTPS URL of the organization's logo.
     #[garde(dive)]
-    logo: Option<HttpsUrl>,
+    logo: Option<PictureUrl>,
     /// Rules for the members of the organization. Absent settings have their defaults.
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
@@ -93,7 +93,7 @@ pub struct UpdateOrganizationRequest {
     /// HTTPS URL of the organization's logo; `null` removes it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(dive)]
-    logo: Option<Option<HttpsUrl>>,
+    logo: Option<Option<PictureUrl>>,
     /// Changes to the rules for members. Absent settings stay unchanged, and `null` restores the
     /// default of one.
     #[serde(default, deserialize_with = "json::object")]

@@ -117,12 +117,16 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 async fn assign(call: Call, Json(body): Json<AssignRoleRequest>) -> Result<Data<Member>, Error> {
     let role = call.parameter("roleId")?;
     let user = body.user_id.value()?;
-    Ok(Data(Roles::of(call.tenant()?).assign(&call.context(), role, user).await?.into()))
+    let tenant = call.tenant()?;
+    let info = Roles::of(tenant).assign(&call.context(), role, user).await?;
+    Ok(Data(Member::of(tenant, info)))
 }
 
 async fn unassign(call: Call, _: Empty) -> Result<Data<Member>, Error> {
     let (role, user) = (call.parameter("roleId")?, call.parameter("userId")?);
-    Ok(Data(Roles::of(call.tenant()?).unassign(&call.context(), role, user).await?.into()))
+    let tenant = call.tenant()?;
+    let info = Roles::of(tenant).unassign(&call.context(), role, user).await?;
+    Ok(Data(Member::of(tenant, info)))
 }
 
 /// Request to create a role.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use garde::Validate;
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::UserId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
@@ -40,15 +41,22 @@ async fn export(
     if body.organizations
         && let Ok(after) = cursor.map(str::parse).transpose()
     {
-        return Ok(Data(Organizations::of(&tenant).export(after).await?.into()));
+        let mut page = Organizations::of(&tenant).export(after).await?;
+        for exported in &mut page.organizations {
+            link_upload(&tenant, &mut exported.organization.logo, &mut page.omissions);
+        }
+        return Ok(Data(page.into()));
     }
     let invalid =
         |_| Error::invalid(vec![Detail::new("cursor", "must be a nextCursor of this export")]);
     let after = cursor.filter(|cursor| *cursor != FIRST_USERS).map(str::parse::<UserId>);
     let after = after.transpose().map_err(invalid)?;
-    let (users, next) =
+    let (mut users, next) =
         Users::of(&tenant).export(&call.context(), after, body.organizations).await?;
     let mut omissions = Omissions::default();
+    for exported in &mut users {
+        link_upload(&tenant, &mut exported.user.profile.avatar, &mut omissions);
+    }
     for (name, count) in
         users.iter().flat_map(|user| &user.memberships).flat_map(|it| &it.omissions.0)
     {
@@ -60,6 +68,14 @@ async fn export(
         omitted: omissions.0,
         next_cursor: next.map(|id| id.to_string()),
     }))
+}
+
+/// Replaces an uploaded picture by its URL. The export lacks the file.
+fn link_upload(tenant: &TenantRef, field: &mut Option<String>, omissions: &mut Omissions) {
+    if let Some(url) = tenant.uploaded_picture_url(field.as_deref()) {
+        *field = Some(url);
+        omissions.add("files of uploaded pictures", 1);
+    }
 }
 
 impl From<OrganizationExport> for ExportedUsers {
@@ -217,7 +233,7 @@ pub struct ExportedUsers {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>, example = json!([{ "type": "permission", "id": "projects:read" }]))]
     resources: Vec<Value>,
-    /// With `organizations`, the numbers of things that the lines of this page lack.
+    /// The numbers of things that the lines of this page lack. Without `organizations`, it counts only pictures.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schema(value_type = BTreeMap<String, u32>, example = json!({ "connections": 2 }))]
     omitted: BTreeMap<&'static str, usize>,

@@ -1,16 +1,17 @@
 //! The logos that a tenant uploads, and their public addresses.
 
 use base64::Engine;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use garde::Validate;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use http::{HeaderValue, StatusCode};
 use janua_actors::tenant::TenantRef;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, put};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Json, Schemas};
 use janua_http::response::output::{Data, Done, Raw, Response};
+use janua_http::types::fields::{FieldValue, Image};
 use janua_identity::tenants::{TenantConfiguration, parse_logo};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::tenants::{Logo, RemoveLogo, SetLogo};
@@ -40,7 +41,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         // Pages and mails of any origin show the image, often through one proxy for many readers.
         get("/tenants/{tenantId}/logos/{scheme}", Access::Service, Limit::Free, show)
             .describes("Get an uploaded logo of a tenant")
-            .sends(StatusCode::OK, "image/*", file)
+            .sends(StatusCode::OK, "image/*", image_schema)
             .errors(&[Code::ResourceNotFound, Code::TenantSuspended]),
     ]
 }
@@ -49,11 +50,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 #[derive(Deserialize, Validate, ToSchema)]
 pub struct UploadLogoRequest {
     /// A PNG, JPEG or WebP file of at most 128 KiB, in Base64.
-    #[garde(skip)]
-    #[schema(
-        example = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGNgAAAAAgABSK+kcQAAAABJRU5ErkJggg=="
-    )]
-    image: String,
+    #[garde(dive)]
+    image: Image,
 }
 
 /// An uploaded logo.
@@ -69,9 +67,7 @@ async fn upload(
     Json(body): Json<UploadLogoRequest>,
 ) -> Result<Data<UploadedLogo>, Error> {
     let (tenant, scheme) = (call.tenant()?, scheme(&call)?);
-    let invalid = |_| Error::invalid(vec![Detail::new("image", "must be in Base64")]);
-    let image = STANDARD.decode(body.image).map_err(invalid)?;
-    let logo = parse_logo("image", image)?;
+    let logo = parse_logo("image", body.image.value()?)?;
     let url = url(tenant, scheme, &logo);
     require_unmanaged(&call, scheme).await?;
     call.propose(SetLogo { scheme: scheme.into(), logo }).await?;
@@ -80,7 +76,7 @@ async fn upload(
 
 /// Returns the public URL of a logo.
 pub(crate) fn url(tenant: &TenantRef, scheme: &str, logo: &Logo) -> String {
-    format!("{}/tenants/{}/logos/{scheme}?{}", tenant.urls().base, tenant.id(), query(logo))
+    format!("{}/logos/{scheme}?{}", tenant.urls().tenant, query(logo))
 }
 
 /// Returns the query of a logo's URL. It differs between images, so that browsers load a new one.
@@ -107,11 +103,20 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let tenant = addressed(&call).await?;
     tenant.require_active().await?;
     let (media_type, image) = TenantConfiguration::of(&tenant).logo(scheme(&call)?).await?;
+    Ok(image_response(media_type, image, "public, max-age=86400"))
+}
+
+/// Returns an image file with a value of `Cache-Control`.
+pub(crate) fn image_response(
+    media_type: &'static str,
+    image: Vec<u8>,
+    caching: &'static str,
+) -> Raw {
     let mut response = Response::new(bytes::Bytes::from(image).into());
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=86400"));
-    Ok(Raw(response))
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static(caching));
+    Raw(response)
 }
 
 fn scheme(call: &Call) -> Result<&str, Error> {
@@ -120,7 +125,7 @@ fn scheme(call: &Call) -> Result<&str, Error> {
     scheme.ok_or_else(|| Error::not_found().with_message("The scheme is light, dark or favicon"))
 }
 
-fn file(_: &mut Schemas) -> RefOr<Schema> {
+pub(crate) fn image_schema(_: &mut Schemas) -> RefOr<Schema> {
     let binary = SchemaFormat::KnownFormat(KnownFormat::Binary);
     let file = ObjectBuilder::new().schema_type(Type::String).format(Some(binary));
     file.description(Some("The image.")).into()

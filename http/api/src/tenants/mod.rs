@@ -80,7 +80,7 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::ResourceNotFound, Code::TenantSuspended]),
         get("/auth/tenant", Access::Public, Limit::Api, identify)
             .counted_for(CountedFor::NobodyOnReload)
-            .describes("Get the id of the tenant that the API key selects"),
+            .describes("Get the id and the colour of the tenant that the API key selects"),
         get("/admin/tenants", Access::OperatorOr(Role::Viewer), Limit::Api, list)
             .describes("List or search the tenants; an administrator sees those of the own roles"),
         post("/admin/tenants", Access::Operator, Limit::Api, create)
@@ -115,10 +115,35 @@ pub struct SelectedTenant {
     /// Id of the tenant, as in the claim `tid` and in the parameter `tenant` of hosted pages.
     #[schema(example = "default")]
     id: String,
+    /// The tenant's colour for your own components. Absent without `branding.primaryColor`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    colors: Option<TenantColors>,
+}
+
+/// The colour of a tenant with its readable variants, as CSS values.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TenantColors {
+    /// Background of buttons.
+    #[schema(example = "#2f5bd8")]
+    accent: String,
+    /// Text on that background.
+    #[schema(example = "#ffffff")]
+    on_accent: String,
+    /// Links and focus rings, on a light and on a dark page.
+    #[schema(example = "light-dark(#2f5bd8,#7893e6)")]
+    link: String,
 }
 
 async fn identify(call: Call, _: Empty) -> Result<Data<SelectedTenant>, Error> {
-    Ok(Data(SelectedTenant { id: call.tenant()?.id().to_string() }))
+    let tenant = call.tenant()?;
+    let colors = tenant.settings().await?.branding.colour().map(|colour| TenantColors {
+        accent: colour.to_string(),
+        on_accent: colour.ink().to_string(),
+        link: colour.link(),
+    });
+    Ok(Data(SelectedTenant { id: tenant.id().to_string(), colors }))
 }
 
 async fn jwks(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -224,7 +249,7 @@ async fn revoke_signing_keys(call: Call, _: Empty) -> Result<Data<SigningKey>, E
 }
 
 /// Returns the tenant whose id or slug is in the path.
-async fn addressed(call: &Call) -> Result<TenantRef, Error> {
+pub(crate) async fn addressed(call: &Call) -> Result<TenantRef, Error> {
     call.app.tenant(&call.parameter("tenantId")?).await
 }
 

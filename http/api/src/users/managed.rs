@@ -12,7 +12,7 @@ use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::types::fields::{
-    Email, ExternalUserId, FieldValue, HttpsUrl, Locale, Metadata, Name, Password, Phone, Time,
+    Email, ExternalUserId, FieldValue, Locale, Metadata, Name, Password, Phone, PictureUrl, Time,
     Username, email_or_username,
 };
 use janua_http::types::resources::{ManagedUser, UserStatus};
@@ -84,8 +84,9 @@ async fn list(
     Filtered(query, page): Filtered<UserQuery>,
 ) -> Result<Data<UserList>, Error> {
     let list = ListId::new(&call, "users", &query);
-    let found = Users::of(call.tenant()?).search(query.try_into()?, list.request(page)?).await?;
-    let (users, page) = list.split(found);
+    let tenant = call.tenant()?;
+    let found = Users::of(tenant).search(query.try_into()?, list.request(page)?).await?;
+    let (users, page) = list.split_with(found, |user| ManagedUser::of(tenant, user));
     Ok(Data(UserList { users, page }))
 }
 
@@ -114,12 +115,12 @@ async fn create(
         sends_welcome: body.send_welcome.unwrap_or_default(),
     };
     let user = Users::of(call.tenant()?).create(&call.context(), new).await?;
-    Ok(Created(ManagedUser(user)))
+    Ok(Created(ManagedUser::of(call.tenant()?, user)))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
     let user = Users::of(call.tenant()?).get(call.parameter("userId")?).await?;
-    Ok(Data(ManagedUser(user)))
+    Ok(Data(ManagedUser::of(call.tenant()?, user)))
 }
 
 async fn update(
@@ -130,7 +131,7 @@ async fn update(
     let user_update = body.try_into()?;
     let context = call.context();
     let user = Users::of(call.tenant()?).update(&context, user, user_update).await?;
-    Ok(Data(ManagedUser(user)))
+    Ok(Data(ManagedUser::of(call.tenant()?, user)))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
@@ -145,12 +146,12 @@ async fn suspend(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
 
 async fn reactivate(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
     let user = call.parameter("userId")?;
-    Ok(Data(ManagedUser(call.propose(Reactivate { user }).await?)))
+    Ok(Data(ManagedUser::of(call.tenant()?, call.propose(Reactivate { user }).await?)))
 }
 
 async fn unlock(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
     let user = call.parameter("userId")?;
-    Ok(Data(ManagedUser(call.propose(Unlock { user }).await?)))
+    Ok(Data(ManagedUser::of(call.tenant()?, call.propose(Unlock { user }).await?)))
 }
 
 async fn reset(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
@@ -164,7 +165,7 @@ async fn reset_mfa(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
 async fn manage(call: &Call, action: Action) -> Result<Data<ManagedUser>, Error> {
     let user = call.parameter("userId")?;
     let managed = call.propose(Manage { user, action }).await?;
-    Ok(Data(ManagedUser(managed)))
+    Ok(Data(ManagedUser::of(call.tenant()?, managed)))
 }
 
 async fn sessions(call: Call, Query(page): Query<PageQuery>) -> Result<Data<SessionList>, Error> {
@@ -291,7 +292,7 @@ pub struct CreateUserRequest {
     phone_number: Option<Phone>,
     /// HTTPS URL of the profile picture.
     #[garde(dive)]
-    avatar: Option<HttpsUrl>,
+    avatar: Option<PictureUrl>,
     /// Language of the user's emails, as a BCP 47 tag such as `pt-BR`.
     #[garde(dive)]
     locale: Option<Locale>,
@@ -343,7 +344,7 @@ pub struct UpdateUserRequest {
     /// HTTPS URL of the profile picture; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
-    avatar: Option<Option<HttpsUrl>>,
+    avatar: Option<Option<PictureUrl>>,
     /// Language of the user's emails, as a BCP 47 tag such as `pt-BR`; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]

@@ -7,8 +7,8 @@ mod managed;
 mod support;
 
 use garde::Validate;
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::UserId;
-use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::checks::ForUser;
@@ -20,7 +20,7 @@ use janua_http::request::input::{Empty, Json};
 use janua_http::request::json;
 use janua_http::response::output::{Data, Done, DoneWith};
 use janua_http::types::fields::{
-    self, Confirmation, Email, FieldValue, HttpsUrl, Locale, Metadata, Name, Password, Phone,
+    self, Confirmation, Email, FieldValue, Locale, Metadata, Name, Password, Phone, PictureUrl,
 };
 use janua_http::types::resources::CurrentUser;
 use janua_identity::passwords::Passwords;
@@ -73,7 +73,7 @@ fn endpoints() -> Vec<Endpoint> {
 
 async fn me(call: Call, _: Empty) -> Result<ForUser<CurrentUser>, Error> {
     let caller = call.session()?;
-    let profile = CurrentUser(caller.active.clone(), caller.tenant.node().clock.now());
+    let profile = CurrentUser::of(&caller.tenant, caller.active.clone());
     Ok(ForUser(profile, caller.user().to_string()))
 }
 
@@ -92,7 +92,7 @@ async fn update(
     let context = call.context();
     let profile =
         Users::of(&caller.tenant).update_own(&context, caller, body.try_into()?, email).await?;
-    Ok(Data(UpdatedProfile::of(profile, call.app.services.clock.now())))
+    Ok(Data(UpdatedProfile::of(&caller.tenant, profile)))
 }
 
 async fn remove(call: Call, Json(body): Json<DeleteRequest>) -> Result<Done, Error> {
@@ -157,7 +157,7 @@ pub struct UpdateRequest {
     /// HTTPS URL of the profile picture; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
-    avatar: Option<Option<HttpsUrl>>,
+    avatar: Option<Option<PictureUrl>>,
     /// Language of the user's emails, as a BCP 47 tag such as `pt-BR`; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
@@ -267,7 +267,8 @@ impl TryFrom<UpdateRequest> for Changes {
 }
 
 impl UpdatedProfile {
-    fn of(profile: users::Profile, now: Timestamp) -> Self {
+    fn of(tenant: &TenantRef, profile: users::Profile) -> Self {
+        let now = tenant.node().clock.now();
         Self {
             pending_email: profile.pending_email(now).map(str::to_owned),
             id: profile.id,
@@ -276,7 +277,7 @@ impl UpdatedProfile {
             first_name: profile.first_name,
             last_name: profile.last_name,
             phone_number: profile.phone_number,
-            avatar: profile.avatar,
+            avatar: tenant.picture_url(profile.avatar),
         }
     }
 }

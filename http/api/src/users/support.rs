@@ -75,12 +75,16 @@ async fn overview(call: Call, _: Empty) -> Result<Data<UserOverview>, Error> {
     let sessions = sessions.try_filter_map(|one| Session::of(&call, one, None).map(Some))?;
     let organizations = organizations_of(&call, id, PageRequest::all()).await?;
     Ok(Data(UserOverview {
-        user: ManagedUser(user),
+        user: ManagedUser::of(tenant, user),
         mfa: methods.factors.into(),
         passkeys: methods.passkeys.into_iter().map(Into::into).collect(),
         identities: methods.identities.into_iter().map(Into::into).collect(),
         sessions: sessions.items,
-        organizations: organizations.items.into_iter().map(Into::into).collect(),
+        organizations: organizations
+            .items
+            .into_iter()
+            .map(|info| OrganizationSummary::of(tenant, info))
+            .collect(),
         codes_locked_until: failures.codes_locked_until,
         last_failed_login: failures.last.map(FailedLogin::from),
         last_connection_failure: failures.connection.as_ref().and_then(FailedConnectionLogin::of),
@@ -139,10 +143,12 @@ async fn organizations(
 ) -> Result<Data<OrganizationList>, Error> {
     let user = call.parameter("userId")?;
     // An unknown user is an error.
-    Users::of(call.tenant()?).get(user).await?;
+    let tenant = call.tenant()?;
+    Users::of(tenant).get(user).await?;
     let list = ListId::new(&call, "organizations", &user);
+    let found = organizations_of(&call, user, list.request(page)?).await?;
     let (organizations, page) =
-        list.split(organizations_of(&call, user, list.request(page)?).await?);
+        list.split_with(found, |info| OrganizationSummary::of(tenant, info));
     Ok(Data(OrganizationList { organizations, can_create: None, page }))
 }
 

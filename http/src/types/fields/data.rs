@@ -2,6 +2,7 @@
 
 use base64::Engine;
 use base64::alphabet::URL_SAFE;
+use base64::engine::general_purpose::STANDARD;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use janua_base::timestamp::Timestamp;
 use janua_state::identity::users::MAX_METADATA_BYTES;
@@ -40,6 +41,32 @@ impl Rule for TimeRule {
     fn schema() -> impl Into<Schema> {
         let format = SchemaFormat::KnownFormat(KnownFormat::DateTime);
         string("2025-01-15T10:30:00Z").format(Some(format))
+    }
+}
+
+/// An image file in Base64. Its use case checks the format and the size.
+pub type Image = Field<ImageRule>;
+
+/// Rule of [`Image`].
+pub struct ImageRule;
+
+impl Rule for ImageRule {
+    type Sent = String;
+    type Value = Vec<u8>;
+
+    fn parse(text: &String) -> Result<Vec<u8>, Violation> {
+        not_empty(text)?;
+        // The program `base64` breaks its output into lines.
+        let text = text.replace(['\r', '\n'], "");
+        STANDARD
+            .decode(text)
+            .map_err(|_| Violation::new("must be in Base64, without a prefix such as data:"))
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string(
+            "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGNgAAAAAgABSK+kcQAAAABJRU5ErkJggg==",
+        )
     }
 }
 

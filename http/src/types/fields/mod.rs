@@ -32,12 +32,12 @@ mod secrets;
 
 pub use self::claims::{ClaimFailure, CustomClaim};
 pub use self::contact::{Email, Locale, Phone, Username, email_or_username};
-pub use self::data::{Binary, Confirmation, Metadata, OptionalBinary, Time};
+pub use self::data::{Binary, Confirmation, Image, Metadata, OptionalBinary, Time};
 pub(crate) use self::field::SCHEMA_PREFIX;
 pub use self::field::{Field, FieldValue, check};
 pub use self::ids::{ExternalId, ExternalUserId, TenantId, UserId};
 pub use self::names::{Name, RequiredName, Slug, is_provider_name};
-pub use self::network::{Domain, Domains, HttpsUrl, IpRange, IpRanges};
+pub use self::network::{Domain, Domains, IpRange, IpRanges, PictureUrl};
 pub use self::permissions::{
     MAX_PERMISSIONS, NonEmptyPermissions, Permissions, Role, SinglePermission, SystemRoles,
     TenantRoleKey,

@@ -5,6 +5,9 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use janua_base::email::EmailDomain;
+use janua_services::outbound::is_local;
+use janua_state::identity::pictures::PictureId;
+use url::Url;
 use utoipa::openapi::{ArrayBuilder, RefOr, Schema};
 
 use super::{Field, Rule, Violation, string};
@@ -86,19 +89,24 @@ impl<R: Rule<Value: PartialEq>> Rule for SetRule<R> {
     }
 }
 
-/// An HTTPS URL, such as that of an image.
-pub type HttpsUrl = Field<HttpsUrlRule>;
+/// The HTTPS URL of an avatar or logo.
+pub type PictureUrl = Field<PictureUrlRule>;
 
-/// Rule of [`HttpsUrl`].
-pub struct HttpsUrlRule;
+/// Rule of [`PictureUrl`].
+pub struct PictureUrlRule;
 
-impl Rule for HttpsUrlRule {
+impl Rule for PictureUrlRule {
     type Sent = String;
     type Value = String;
 
     fn parse(text: &String) -> Result<String, Violation> {
         let is_https = |uri: http::Uri| uri.scheme_str() == Some("https") && uri.host().is_some();
-        if text.len() > MAX_URL_LENGTH || !text.parse().is_ok_and(is_https) {
+        // A node in development serves its uploads without TLS, and a client may send such a URL back.
+        let is_local_upload = || {
+            PictureId::of_url(text).is_some()
+                && Url::parse(text).is_ok_and(|url| url.scheme() == "http" && is_local(&url))
+        };
+        if text.len() > MAX_URL_LENGTH || !(text.parse().is_ok_and(is_https) || is_local_upload()) {
             return Err(Violation::new("must be an https URL of at most 2048 characters"));
         }
         Ok(text.clone())
@@ -139,11 +147,11 @@ mod tests {
 
     #[test]
     fn only_https_urls_are_accepted() {
-        assert!(HttpsUrl::new("https://example.com/avatar.jpg").detail("url").is_none());
+        assert!(PictureUrl::new("https://example.com/avatar.jpg").detail("url").is_none());
         let long = format!("https://a.example/{}", "x".repeat(2048));
         for bad in ["http://example.com/a.jpg", "javascript:alert(1)", "/a.jpg", "https://", &long]
         {
-            assert!(HttpsUrl::new(bad).detail("url").is_some(), "{bad}");
+            assert!(PictureUrl::new(bad).detail("url").is_some(), "{bad}");
         }
     }
 }

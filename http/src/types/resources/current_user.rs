@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use http::StatusCode;
 use janua_actors::session::ActiveSession;
+use janua_actors::tenant::TenantRef;
 use janua_base::timestamp::Timestamp;
 
 use super::Profile;
@@ -13,13 +14,25 @@ use crate::error::Error;
 use crate::request::input::Schemas;
 use crate::response::output::{Data, Output, Response, envelope};
 
-/// 200 with the profile of a session's user at this time, serialized directly from the cached record.
-pub struct CurrentUser(pub Arc<ActiveSession>, pub Timestamp);
+/// 200 with the profile of a session's user, serialized directly from the cached record.
+pub struct CurrentUser {
+    active: Arc<ActiveSession>,
+    now: Timestamp,
+    /// URL of the user's uploaded picture.
+    upload: Option<String>,
+}
 
 impl CurrentUser {
+    /// Describes the user of a session at the present time.
+    pub fn of(tenant: &TenantRef, active: Arc<ActiveSession>) -> Self {
+        let upload = tenant.uploaded_picture_url(active.user.profile.avatar.as_deref());
+        Self { active, now: tenant.node().clock.now(), upload }
+    }
+
     pub(super) fn profile(&self) -> Profile<'_> {
-        let user = &self.0.user;
-        Profile::of(&user.profile, user.password.is_some(), self.1)
+        let user = &self.active.user;
+        Profile::of(&user.profile, user.password.is_some(), self.now)
+            .with_upload(self.upload.as_deref())
     }
 }
 

@@ -92,7 +92,7 @@ impl Exported {
         let devices =
             export.devices.iter().map(|one| ExportedDevice::of(one, &export.device_tokens));
         Ok(Self {
-            user: ManagedUser(export.user),
+            user: ManagedUser::of(call.tenant()?, export.user),
             former_login_names: export.former_names,
             accepted_terms: export.accepted_terms,
             groups: export.groups,

@@ -18,5 +18,5 @@ pub use self::login_blocker::LoginBlocker;
 pub use self::passkey::{Passkey, PasskeyList};
 pub use self::second_factors::SecondFactorStatus;
 pub use self::session::{OwnSessions, Session};
-pub use self::user::{ManagedUser, Profile};
+pub use self::user::{ManagedUser, OwnProfile, Profile};
 pub use self::user_status::UserStatus;

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use http::StatusCode;
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_state::identity::users;
@@ -10,6 +12,9 @@ use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 use super::UserStatus;
+use crate::error::Error;
+use crate::request::input::Schemas;
+use crate::response::output::{Data, Output, Response, envelope};
 use crate::response::serialize;
 
 /// Profile of the current user.
@@ -66,7 +71,7 @@ pub struct Profile<'a> {
 
 impl<'a> Profile<'a> {
     /// Converts a profile. A request for another address is omitted if it has expired at `now`.
-    pub fn of(profile: &'a users::Profile, has_password: bool, now: Timestamp) -> Self {
+    pub(super) fn of(profile: &'a users::Profile, has_password: bool, now: Timestamp) -> Self {
         Self {
             id: profile.id,
             email: profile.email(),
@@ -86,10 +91,15 @@ impl<'a> Profile<'a> {
             metadata: &profile.metadata,
         }
     }
+
+    /// Replaces the path of an uploaded picture by its URL.
+    pub(super) fn with_upload(self, url: Option<&'a str>) -> Self {
+        Self { avatar: url.or(self.avatar), ..self }
+    }
 }
 
 /// A user, with the fields that administrators can read.
-pub struct ManagedUser(pub users::ManagedUser);
+pub struct ManagedUser(users::ManagedUser);
 
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
@@ -137,9 +147,17 @@ struct ManagedUserBody<'a> {
     app_metadata: &'a str,
 }
 
-impl From<users::ManagedUser> for ManagedUser {
-    fn from(user: users::ManagedUser) -> Self {
+impl ManagedUser {
+    /// Converts a user of a tenant.
+    pub fn of(tenant: &TenantRef, mut user: users::ManagedUser) -> Self {
+        user.profile.avatar = tenant.picture_url(user.profile.avatar);
         Self(user)
+    }
+
+    /// Returns the fields that the user can read too.
+    fn profile(&self) -> Profile<'_> {
+        // Expired requests for another address are removed already.
+        Profile::of(&self.0.profile, self.0.has_password, Timestamp::default())
     }
 }
 
@@ -147,8 +165,7 @@ impl Serialize for ManagedUser {
     fn serialize<S: Serializer>(&self, json: S) -> Result<S::Ok, S::Error> {
         let user = &self.0;
         let shown = ManagedUserBody {
-            // Expired requests for another address are removed already.
-            profile: Profile::of(&user.profile, user.has_password, Timestamp::default()),
+            profile: self.profile(),
             status: user.status.into(),
             locked_until: user.locked_until,
             session_count: user.sessions,
@@ -181,5 +198,18 @@ impl ToSchema for ManagedUser {
     fn schemas(schemas: &mut Vec<(String, RefOr<Schema>)>) {
         schemas.push((Profile::name().into_owned(), Profile::schema()));
         ManagedUserBody::schemas(schemas);
+    }
+}
+
+/// 200 with the fields of a user that the user can read.
+pub struct OwnProfile(pub ManagedUser);
+
+impl Output for OwnProfile {
+    fn respond(self) -> Result<Response, Error> {
+        envelope(StatusCode::OK, None, Some(self.0.profile()))
+    }
+
+    fn describe(schemas: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
+        Data::<Profile<'static>>::describe(schemas)
     }
 }

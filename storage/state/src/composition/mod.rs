@@ -14,7 +14,7 @@ use crate::frame::{
 };
 use crate::identity::{
     api_keys, applications, audit, authorship, configuration, device_tokens, email_verification,
-    failures, groups, linked_accounts, organizations, passwords, proofs, roles, sessions,
+    failures, groups, linked_accounts, organizations, passwords, pictures, proofs, roles, sessions,
     single_sign_on, statistics, tenants, users,
 };
 use crate::space;
@@ -67,6 +67,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &authorship::CAPABILITY,
     &configuration::CAPABILITY,
     &failures::CAPABILITY,
+    &pictures::CAPABILITY,
     #[cfg(test)]
     &crate::testing::CAPABILITY,
 ];

@@ -18,6 +18,7 @@ pub mod login_policy;
 mod notices;
 pub mod organizations;
 pub mod passwords;
+pub mod pictures;
 pub mod proofs;
 pub mod reset;
 pub mod roles;

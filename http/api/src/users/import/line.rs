@@ -7,7 +7,7 @@ use garde::Validate;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_http::error::{Detail, Error};
 use janua_http::types::fields::{
-    Binary, Email, Field, FieldValue, HttpsUrl, Locale, Metadata, Name, Phone, Rule, Time,
+    Binary, Email, Field, FieldValue, Locale, Metadata, Name, Phone, PictureUrl, Rule, Time,
     Username, Violation, email_or_username, is_provider_name, string, string_or_integer,
 };
 use janua_identity::mfa::Seed;
@@ -255,7 +255,7 @@ pub struct ImportLine {
     phone_verified: Option<bool>,
     /// HTTPS URL of the profile picture.
     #[garde(dive)]
-    avatar: Option<HttpsUrl>,
+    avatar: Option<PictureUrl>,
     /// Language of the user's emails, as a BCP 47 tag such as `pt-BR`.
     #[garde(dive)]
     locale: Option<Locale>,

@@ -70,7 +70,7 @@ fn the_events_of_a_group_list_only_the_users_who_have_joined_or_left() {
     world.save_group(Some(1), "Developers", &[2, 4, 9], &[1, 3]);
     world.provision(vec![Change::DeleteUser { id: user(4), expected: 1 }]).expect("a deletion");
     let events = world.all_events().into_iter().filter(|event| event.name.starts_with("group."));
-    let objects = events.map(|event| audit::to_payload(&event)["data"]["object"].clone());
+    let objects = events.map(|event| audit::to_payload(&event, "")["data"]["object"].clone());
     let lists: Vec<Value> =
         objects.map(|one| json!([one["addedMembers"], one["removedMembers"]])).collect();
     let [two, three, four] = [2, 3, 4].map(|number| user(number).to_string());

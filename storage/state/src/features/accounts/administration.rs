@@ -13,6 +13,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::notice::{Notice, NoticeKind};
 use crate::identity::organizations::suspensions;
+use crate::identity::pictures::{self, Avatar};
 use crate::identity::reset::{self, ResetCause};
 use crate::identity::sessions::EndReason;
 use crate::identity::users::{
@@ -140,6 +141,11 @@ impl Command for UpdateAccount {
         {
             return Err(Rejection::InvalidInput.into());
         }
+        pictures::release::<Avatar>(
+            context,
+            before.avatar.as_deref(),
+            user.profile.avatar.as_deref(),
+        );
         search::update(context, &before, &user.profile)?;
         let email_verified = self.email_verified.filter(|_| user.profile.email.is_some());
         set("emailVerified", &mut user.profile.email_verified, email_verified, &mut fields);

@@ -15,6 +15,7 @@ use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
+use crate::identity::pictures::{self, Avatar};
 use crate::identity::users::{Changes, Profile, UPDATED, search};
 
 /// Registration of the capability.
@@ -58,6 +59,11 @@ impl Command for Update {
         context.view().login_policy()?.account.admit(&self.changes, &user.profile)?;
         let before = user.profile.clone();
         let fields = self.changes.merge_into(&mut user.profile);
+        pictures::release::<Avatar>(
+            context,
+            before.avatar.as_deref(),
+            user.profile.avatar.as_deref(),
+        );
         search::update(context, &before, &user.profile)?;
         if fields.contains(&"phoneNumber") {
             phones::withdraw(context, user.profile.id)?;

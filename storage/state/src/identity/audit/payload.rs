@@ -4,6 +4,7 @@ use serde_json::{Map, Value, json};
 
 use crate::frame::event::{Detail, Event, Personal};
 use crate::frame::event_type::EventType;
+use crate::identity::pictures::PictureId;
 
 /// Version of the payload of webhooks and event streams.
 pub const API_VERSION: &str = "2025-01-15";
@@ -23,8 +24,8 @@ pub fn to_json(event: &Event) -> Value {
     })
 }
 
-/// The event as webhooks and event streams deliver it.
-pub fn to_payload(event: &Event) -> Value {
+/// The event as webhooks and event streams deliver it. The URLs of uploaded pictures begin with `tenant_url`.
+pub fn to_payload(event: &Event, tenant_url: &str) -> Value {
     let event_type = EventType::by_name(&event.name);
     let mut object = details(event);
     let user = event.user.map(|user| Value::String(user.to_string()));
@@ -41,6 +42,13 @@ pub fn to_payload(event: &Event) -> Value {
         let value = object.entry(name.as_str()).or_insert(Value::Null);
         if value.is_null() {
             *value = serde_json::from_str(json).unwrap_or_default();
+        }
+    }
+    for name in ["avatar", "logo"] {
+        if let Some(Value::String(field)) = object.get_mut(name)
+            && PictureId::of_field(field).is_some()
+        {
+            field.insert_str(0, tenant_url);
         }
     }
     object.insert("id".into(), id.unwrap_or_default());
@@ -82,16 +90,16 @@ mod tests {
 
     #[test]
     fn a_payload_names_its_object() {
-        let created = to_payload(&users::CREATED.example());
+        let created = to_payload(&users::CREATED.example(), "");
         assert_eq!(created["type"], "user.created");
         assert_eq!(created["data"]["object"]["email"], "user@example.com");
         let id = created["data"]["object"]["id"].as_str().expect("an id");
         assert!(id.starts_with("usr_"), "{id}");
-        let login = to_payload(&sessions::LOGGED_IN.example());
+        let login = to_payload(&sessions::LOGGED_IN.example(), "");
         assert_eq!(login["type"], "auth.login");
-        let deleted = to_payload(&organizations::DELETED.example());
+        let deleted = to_payload(&organizations::DELETED.example(), "");
         assert_eq!(deleted["data"]["object"]["id"], deleted["organizationId"]);
-        let ended = to_payload(&sessions::REVOKED.example());
+        let ended = to_payload(&sessions::REVOKED.example(), "");
         let id = ended["data"]["object"]["id"].as_str().expect("an id");
         assert!(id.starts_with("sess_"), "{id}");
     }

@@ -13,6 +13,7 @@ use super::{
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::feature_set::Features;
+use crate::identity::pictures::{self, OrganizationLogo, is_present_upload};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::User;
 use crate::space;
@@ -185,6 +186,8 @@ impl Command for Update {
             context
                 .record(updated.with("fields", changed(&before, &organization).join(",").as_str()));
             context.put::<Organization>(organization.id, &organization)?;
+            let logo = organization.logo.as_deref();
+            pictures::release::<OrganizationLogo>(context, before.logo.as_deref(), logo);
             IpRanges::update(context, &organization, &before.settings.allowed_ip_ranges)?;
             seats_v1::queue_indexing(context, organization.id)?;
         }
@@ -248,11 +251,13 @@ impl Organization {
 
 impl Changes {
     pub(crate) fn merge_into(self, organization: Organization) -> Organization {
+        let present = organization.logo.as_deref();
+        let logo = self.logo.filter(|new| !is_present_upload(present, new.as_deref()));
         Organization {
             name: self.name.unwrap_or(organization.name),
             slug: self.slug.unwrap_or(organization.slug),
             domain: self.domain.unwrap_or(organization.domain),
-            logo: self.logo.unwrap_or(organization.logo),
+            logo: logo.unwrap_or(organization.logo),
             plan: self.plan.unwrap_or(organization.plan),
             subscription_status: self
                 .subscription_status
@@ -337,6 +342,7 @@ pub(super) fn delete(
     if let Some(id) = &organization.external_id {
         context.delete::<ExternalIdOwner>(id);
     }
+    pictures::release::<OrganizationLogo>(context, organization.logo.as_deref(), None);
     context.delete::<Organization>(organization.id);
     space::organizations::end(context, organization.id);
     context.erase_organization(organization.id)?;

@@ -37,7 +37,7 @@ pub struct Organization<Text = String> {
     pub slug: Text,
     /// The main domain of the organization, as its owner has entered it.
     pub domain: Option<Text>,
-    /// URL of its logo.
+    /// URL of its logo, or the path of an uploaded one.
     pub logo: Option<Text>,
     /// Name of its subscription plan.
     pub plan: Text,

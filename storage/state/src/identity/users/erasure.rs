@@ -20,6 +20,7 @@ use crate::frame::subject_index::Subject;
 use crate::frame::{idempotency, subject_index};
 use crate::identity::audit::index::Criterion;
 use crate::identity::organizations::{INVITE_CREATED, INVITE_REVOKED};
+use crate::identity::pictures::{self, Avatar};
 use crate::identity::sessions::EndReason;
 use crate::identity::{audit, passwords, sessions};
 
@@ -185,6 +186,7 @@ pub fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Result<(), 
         context.delete::<FormerIdHolder>(former);
     }
     search::remove(context, &user.profile);
+    pictures::release::<Avatar>(context, user.profile.avatar.as_deref(), None);
     context.delete::<User>(id);
     // The erasure leaves this id, by which receivers find their copy. An id that contains an address is omitted.
     let snapshot = Snapshot::default().with_external_id(&user, |id| !id.contains('@'));

@@ -40,6 +40,7 @@ use crate::frame::event::EventType;
 use crate::frame::event_type::details::{EMAIL, FIELDS, METHOD, PROVIDER};
 use crate::identity::audit::resources;
 use crate::identity::passwords::confirmed_user;
+use crate::identity::pictures::is_present_upload;
 use crate::identity::{email_verification, groups, linked_accounts, organizations, proofs};
 
 /// Registration of the capability.
@@ -149,7 +150,9 @@ impl Changes {
         set("firstName", &mut profile.first_name, self.first_name);
         set("lastName", &mut profile.last_name, self.last_name);
         set("phoneNumber", &mut profile.phone_number, self.phone_number);
-        set("avatar", &mut profile.avatar, self.avatar);
+        let avatar =
+            self.avatar.filter(|new| !is_present_upload(profile.avatar.as_deref(), new.as_deref()));
+        set("avatar", &mut profile.avatar, avatar);
         set("locale", &mut profile.locale, self.locale);
         if changed.contains(&"phoneNumber") {
             profile.phone_verified = false;

@@ -42,7 +42,7 @@ pub struct Profile {
     pub phone_number: Option<String>,
     /// True if the user has verified the number.
     pub phone_verified: bool,
-    /// URL of a picture.
+    /// URL of a picture, or the path of an uploaded one.
     pub avatar: Option<String>,
     /// Language of mails, as a BCP 47 tag.
     pub locale: Option<String>,

@@ -63,7 +63,7 @@ fn an_organization_receives_the_account_of_a_hidden_member_when_the_user_selects
         world.set_role(2, 1, ADMIN).expect("a member");
     });
     assert_eq!(names(&seen), ["user.updated", "organization.role_changed"]);
-    assert!(seen.iter().all(|event| !audit::to_payload(event).to_string().contains("Secret")));
+    assert!(seen.iter().all(|event| !audit::to_payload(event, "").to_string().contains("Secret")));
     let access = AccessGrant { token_id: [0; 16], ttl_ms: 1000 };
     let seen = world.seen_by(1, |world| {
         world.act(mail_reader(1), SelectOrganization { access }).expect("a token");
@@ -93,5 +93,5 @@ fn neither_the_tenant_nor_another_organization_reads_the_id_of_a_directory() {
     assert!(!world.payloads().contains("dir-1"));
     event.audience.push((other, Visibility::Full));
     let shown = event.shown_to(Some(other)).expect("an event");
-    assert_eq!(audit::to_payload(&shown)["data"]["object"]["externalId"], Value::Null);
+    assert_eq!(audit::to_payload(&shown, "")["data"]["object"]["externalId"], Value::Null);
 }

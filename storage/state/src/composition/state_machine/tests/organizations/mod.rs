@@ -7,6 +7,7 @@ mod grants;
 mod guests;
 mod invitations;
 mod lists;
+mod pictures;
 mod rules;
 mod strangers;
 mod tenant_roles;

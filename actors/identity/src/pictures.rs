@@ -1,0 +1,87 @@
+//! Uploaded pictures: the avatars of users, and the logos of organizations.
+//!
+//! Decision: Janua reads only the header of an image, and serves the file unchanged. A decoder would be a large target
+//! for every user who can register. The hosted pages shrink a photo in the browser instead.
+
+use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::UserId;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::pictures::{
+    NewPicture, PictureId, RemoveAvatar, RemoveOrganizationLogo, SetAvatar, SetOrganizationLogo,
+};
+use janua_state::identity::users::ManagedUser;
+
+use crate::tenants::image_media_type;
+
+const MAX_BYTES: usize = 32 * 1024;
+
+/// Maximum width and height, in pixels.
+const MAX_SIDE: usize = 1024;
+
+/// The uploaded pictures of a tenant.
+#[derive(Clone, Copy)]
+pub struct Pictures<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Pictures<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
+    /// Replaces the avatar of a user by an image file, or clears it. Without `user`, it changes the current user.
+    ///
+    /// # Errors
+    /// An invalid field `image` unless the file is a PNG, JPEG or WebP of at most 32 KiB and 1,024 pixels a side.
+    /// `SelfServiceDisabled` for the current user if `account.editable` lacks `avatar`.
+    pub async fn set_avatar(
+        self,
+        context: &Context,
+        user: Option<UserId>,
+        image: Option<Vec<u8>>,
+    ) -> Result<ManagedUser, RequestError> {
+        let Some(image) = image else {
+            return self.tenant.propose(context, RemoveAvatar { user }).await;
+        };
+        self.tenant.propose(context, SetAvatar { user, picture: self.parse(image)? }).await
+    }
+
+    /// Replaces the logo of the organization of the request by an image file, or clears it.
+    ///
+    /// # Errors
+    /// An invalid field `image`, as for an avatar. A rejection by the storage quota of the organization.
+    pub async fn set_logo(
+        self,
+        context: &Context,
+        image: Option<Vec<u8>>,
+    ) -> Result<(), RequestError> {
+        let Some(image) = image else {
+            return self.tenant.propose(context, RemoveOrganizationLogo).await.map(drop);
+        };
+        let command = SetOrganizationLogo { picture: self.parse(image)? };
+        self.tenant.propose(context, command).await.map(drop)
+    }
+
+    /// Reads a picture. Returns its media type and its content.
+    pub async fn get(self, id: PictureId) -> Result<(&'static str, Vec<u8>), RequestError> {
+        let records = self.tenant.read().await?;
+        let image = self.tenant.view(&records).picture(id)?.ok_or(Rejection::NotFound)?;
+        Ok((image_media_type(&image).ok_or(Rejection::NotFound)?, image))
+    }
+
+    fn parse(self, image: Vec<u8>) -> Result<NewPicture, RequestError> {
+        let invalid = |rule| RequestError::field("image", rule);
+        if image.len() > MAX_BYTES {
+            return Err(invalid("must have at most 32 KiB"));
+        }
+        let size = image_media_type(&image).and_then(|_| imagesize::blob_size(&image).ok());
+        let size = size.ok_or_else(|| invalid("must be a PNG, JPEG or WebP file"))?;
+        if ![size.width, size.height].iter().all(|side| (1..=MAX_SIDE).contains(side)) {
+            return Err(invalid("must have 1 to 1,024 pixels a side"));
+        }
+        Ok(NewPicture { id: PictureId::from_bytes(self.tenant.node().clock.random()), image })
+    }
+}

@@ -1,0 +1,187 @@
+//! Uploaded avatars and logos.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use http::request::Builder;
+use http::{Request, Uri};
+use serde_json::{Value, json};
+
+use crate::support::{TestResponse, send};
+use crate::test_server::{TestServer, bearing, token};
+
+/// The header of a PNG file, followed by any bytes.
+fn png(width: u32, height: u32, rest: &[u8]) -> Vec<u8> {
+    [&b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR"[..], &width.to_be_bytes(), &height.to_be_bytes(), rest]
+        .concat()
+}
+
+fn jpeg(side: u16) -> Vec<u8> {
+    [
+        &b"\xff\xd8\xff\xc0\0\x0b\x08"[..],
+        &side.to_be_bytes(),
+        &side.to_be_bytes(),
+        b"\x01\x01\x11\0",
+    ]
+    .concat()
+}
+
+fn webp(side: u32) -> Vec<u8> {
+    let side = &(side - 1).to_le_bytes()[..3];
+    [b"RIFF\x16\0\0\0WEBPVP8X\x0a\0\0\0\0\0\0\0", side, side].concat()
+}
+
+impl TestServer {
+    async fn upload(&self, path: &str, token: &str, image: &[u8]) -> TestResponse {
+        self.send(bearing(Request::put(path), token), &json!({ "image": STANDARD.encode(image) }))
+            .await
+    }
+
+    /// Returns the `data` of a request that succeeds.
+    async fn data_of(&self, request: Builder, token: &str, body: Value) -> Value {
+        let response = self.send(bearing(request, token), &body).await;
+        assert!((200..300).contains(&response.status), "{response:?}");
+        response.json()["data"].take()
+    }
+
+    async fn download(&self, url: &Value) -> TestResponse {
+        let url: Uri = url.as_str().unwrap().parse().unwrap();
+        let host = url.authority().unwrap().as_str();
+        send(&self.app, Request::get(url.path()).header("host", host), "").await
+    }
+}
+
+#[tokio::test]
+async fn only_a_small_image_is_accepted_and_no_file_becomes_a_page() {
+    let server = TestServer::new().await;
+    let ada = token(&server.register("ada@example.com").await);
+    let svg = b"<svg xmlns='http://www.w3.org/2000/svg' onload='alert(1)'/>".to_vec();
+    let html = b"\x89PNG\r\n\x1a\n<html><script>alert(1)</script></html>".to_vec();
+    let too_long = png(1, 1, &[0; 32 * 1024 - 23]);
+    for file in [
+        svg,
+        html,
+        too_long,
+        png(60_000, 1, b""),
+        png(1, 1025, b""),
+        png(0, 1, b""),
+        jpeg(60_000),
+        webp(60_000),
+        Vec::new(),
+    ] {
+        server.upload("/users/me/avatar", &ada, &file).await.expect_error(400, "validation_error");
+    }
+    for (file, media_type) in [
+        (png(1024, 1024, &[0; 32 * 1024 - 24]), "image/png"),
+        (png(1, 1, b"<script>alert(1)</script>"), "image/png"),
+        (jpeg(1024), "image/jpeg"),
+        (webp(1024), "image/webp"),
+    ] {
+        let user = server.upload("/users/me/avatar", &ada, &file).await.json();
+        let shown = server.download(&user["data"]["avatar"]).await;
+        assert_eq!((shown.header("content-type"), &*shown.body), (media_type, &*file));
+        assert_eq!(shown.header("x-content-type-options"), "nosniff");
+        assert!(shown.header("content-security-policy").starts_with("default-src 'none'"));
+    }
+}
+
+#[tokio::test]
+async fn every_response_has_the_url_at_the_present_host() {
+    let server = TestServer::new().await;
+    let registered = server.register("ada@example.com").await;
+    let (ada, user) = (token(&registered), registered["user"]["id"].as_str().unwrap());
+    let created =
+        server.data_of(Request::post("/organizations"), &ada, json!({ "name": "Acme" })).await;
+    let organization = format!("/organizations/{}", created["id"].as_str().unwrap());
+    let image = png(1, 1, b"secret pixels");
+    server.upload(&format!("/users/{user}/avatar"), &server.secret, &image).await;
+    server.upload(&format!("{organization}/logo"), &ada, &image).await;
+    server.get("/users/me", &ada).await;
+    let change = json!({ "publicUrl": "https://id.example" });
+    server.data_of(Request::patch("/admin/tenants/default"), &server.operator, change).await;
+
+    let key = &server.secret;
+    for (path, token) in [
+        ("/users/me", &ada),
+        ("/users/me/export", &ada),
+        ("/sessions/current", &ada),
+        ("/organizations", &ada),
+        (&organization, &ada),
+        (&format!("{organization}/members"), &ada),
+        ("/users", key),
+        (&format!("/users/{user}/overview"), key),
+        ("/events", key),
+    ] {
+        let text = server.get(path, token).await.json().to_string();
+        let urls = text.matches("\"https://id.example/tenants/default/pictures/pic_").count();
+        assert!(urls > 0 && urls == text.matches("/pictures/").count(), "{path}: {text}");
+        assert!(!text.contains(&STANDARD.encode(&image)) && !text.contains("secret pixels"));
+    }
+    let url = server.get("/users/me", &ada).await.json()["data"]["avatar"].take();
+    assert_eq!(server.download(&url).await.body, image);
+}
+
+#[tokio::test]
+async fn a_picture_stays_if_its_url_is_sent_back_and_leaves_with_its_user() {
+    let server = TestServer::new().await;
+    let registered = server.register("ada@example.com").await;
+    let ada = token(&registered);
+    let upload = async || {
+        server.upload("/users/me/avatar", &ada, &jpeg(1)).await.json()["data"]["avatar"].take()
+    };
+    let (first, second) = (upload().await, upload().await);
+    let sent_back =
+        server.data_of(Request::put("/users/me"), &ada, json!({ "avatar": second })).await;
+    assert_eq!(sent_back["avatar"], second);
+    assert_eq!(server.download(&first).await.status, 404);
+    assert_eq!(server.download(&second).await.status, 200);
+    let cleared = server.data_of(Request::delete("/users/me/avatar"), &ada, json!({})).await;
+    assert_eq!(cleared["avatar"], Value::Null);
+    assert_eq!(server.download(&second).await.status, 404);
+
+    let third = upload().await;
+    let path = format!("/users/{}", registered["user"]["id"].as_str().unwrap());
+    server.data_of(Request::delete(path), &server.secret, json!({})).await;
+    assert_eq!(server.download(&third).await.status, 404);
+}
+
+#[tokio::test]
+async fn an_upload_needs_the_right_to_change_its_field() {
+    let server = TestServer::new().await;
+    let (ada, bob) =
+        (server.register("ada@example.com").await, server.register("bob@example.com").await);
+    let created = server
+        .data_of(Request::post("/organizations"), &token(&ada), json!({ "name": "Acme" }))
+        .await;
+    let organization = format!("/organizations/{}", created["id"].as_str().unwrap());
+    let member = json!({ "userId": bob["user"]["id"] });
+    server.data_of(Request::post(format!("{organization}/members")), &server.secret, member).await;
+    let settings = json!({ "settings": { "account": { "editable": ["name"] } } });
+    server.data_of(Request::patch("/tenant"), &server.secret, settings).await;
+    let of_ada = format!("/users/{}/avatar", ada["user"]["id"].as_str().unwrap());
+    for path in ["/users/me/avatar", &of_ada, &format!("{organization}/logo")] {
+        assert_eq!(server.upload(path, &token(&bob), &jpeg(1)).await.status, 403, "{path}");
+        let removal = bearing(Request::delete(path), &token(&bob));
+        assert_eq!(send(&server.app, removal, "").await.status, 403, "{path}");
+    }
+    assert_eq!(server.upload(&of_ada, &server.secret, &jpeg(1)).await.status, 200);
+}
+
+#[tokio::test]
+async fn the_inviter_learns_what_the_mail_omits() {
+    let server = TestServer::new().await;
+    let ada = token(&server.register("ada@example.com").await);
+    for (name, message, omitted) in [
+        ("Noord B.V.", "Welcome to Noord B.V.!", Value::Null),
+        ("Plan.io", "See plan.example/start", json!(["message"])),
+        ("Call 0800 123 4567", "", json!(["organization"])),
+    ] {
+        let created =
+            server.data_of(Request::post("/organizations"), &ada, json!({ "name": name })).await;
+        let path = format!("/organizations/{}/invites", created["id"].as_str().unwrap());
+        let body = json!({ "email": "bob@example.com", "message": message });
+        assert_eq!(
+            server.data_of(Request::post(path), &ada, body).await["omittedFromEmail"],
+            omitted
+        );
+    }
+}
