@@ -74,15 +74,17 @@ async fn the_account_page_shows_picture_and_state() {
     let mut visitor = sign_in(&node, &alice.email).await;
     visitor.expect_text("Unverified");
     assert_eq!(visitor.page.text.matches("Not set up").count(), 3);
-    for (avatar, images) in [
-        ("https://a.example;script-src/me.png", "img-src data:;"),
-        ("https://a.example/me.png", "img-src data: https://a.example;"),
+    let image = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptV";
+    for (path, body, images) in [
+        ("/users/me", json!({ "avatar": "https://a.example/me.png" }), "img-src data:;"),
+        ("/users/me/avatar", json!({ "image": image }), "img-src data: 'self';"),
     ] {
-        alice.session.put("/users/me", json!({ "avatar": avatar })).await.expect_ok(200);
+        alice.session.put(path, body).await.expect_ok(200);
         alice.session.register_passkey().await;
         visitor.go_to("/ui/account").await;
-        assert!(visitor.page.header("content-security-policy").contains(images), "{avatar}");
+        assert!(visitor.page.header("content-security-policy").contains(images), "{path}");
+        assert!(!visitor.page.text.contains("a.example"));
     }
-    visitor.expect_text("<img src=\"https://a.example/me.png\"");
+    visitor.expect_text("<img src=\"/tenants/default/pictures/pic_");
     visitor.expect_text("2 passkeys");
 }

@@ -1,5 +1,5 @@
 // What a page needs a script for: passkeys, proof of work, showing a password, copy buttons, updating lists, local times,
-// the description of a role, and keeping mailed tokens out of the browser's history. Everything else works without.
+// the description of a role, uploading pictures, and keeping mailed tokens out of the browser's history. Everything else works without.
 
 const address = new URL(location.href);
 if (address.searchParams.has("token") || address.searchParams.has("code")) {
@@ -87,6 +87,39 @@ document.addEventListener("submit", (event) => {
   if (event.timeStamp - sent < 1000) event.preventDefault();
   else sent = event.timeStamp;
 });
+
+// Returns a square picture of at most 32 KiB in Base64. The canvas turns a photo upright, and drops its metadata.
+const shrink = async (file, fit) => {
+  const photo = await createImageBitmap(file);
+  for (const side of [256, 128, 64]) {
+    const canvas = Object.assign(document.createElement("canvas"), { width: side, height: side });
+    const pen = canvas.getContext("2d");
+    const scale = side / Math[fit === "cover" ? "min" : "max"](photo.width, photo.height);
+    const [width, height] = [photo.width * scale, photo.height * scale];
+    pen.fillStyle = "#fff";
+    pen.fillRect(0, 0, side, side);
+    pen.imageSmoothingQuality = "high";
+    pen.drawImage(photo, (side - width) / 2, (side - height) / 2, width, height);
+    // Safari writes PNG in place of WebP.
+    for (const type of ["image/webp", "image/jpeg"]) {
+      const [, text] = canvas.toDataURL(type, 0.9).split(",");
+      if (text.length <= 43_000) return text;
+    }
+  }
+};
+
+for (const button of document.querySelectorAll("[data-upload]")) {
+  const { form } = button;
+  const input = form.querySelector("[type=file]");
+  button.hidden = false;
+  button.addEventListener("click", () => input.click());
+  input.addEventListener("change", async () => {
+    form.elements.image.value = await shrink(input.files[0], input.dataset.fit).catch(() => "");
+    input.value = "";
+    if (form.elements.image.value) form.querySelector("[value=upload]").click();
+    else say(form, form.querySelector("[data-invalid]").dataset.invalid);
+  });
+}
 
 const fromHex = (text) => Uint8Array.from(text.match(/../g), (pair) => parseInt(pair, 16));
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use janua_actors::settings::{AssignedBy, BotProtection, Settings};
 use janua_base::timestamp::Timestamp;
 use janua_state::identity::login_policy::{LoginMethod, Registration};
+use janua_state::identity::pictures::PictureId;
 use url::Url;
 
 use super::account::navigation::Entry;
@@ -29,6 +30,8 @@ pub struct PageBranding {
     pub logo: Option<String>,
     /// URL of the logo in dark mode, if it is another one.
     pub dark_logo: Option<String>,
+    /// True if the logo needs a light surface in dark mode.
+    pub lacks_dark_logo: bool,
     /// URL of the icon in the browser's tab.
     pub favicon: Option<String>,
     /// URL of the terms of service.
@@ -158,6 +161,8 @@ pub struct Frame {
     pub navigation: Vec<Entry>,
     /// URLs of further images that the page may load.
     pub images: Vec<String>,
+    /// Path below which the tenant has its uploaded pictures.
+    pub tenant_path: String,
     /// `light` or `dark`, in place of the visitor's preference.
     pub scheme: Option<&'static str>,
     /// The style sheet of a preview, which loads no file and takes no focus.
@@ -179,6 +184,7 @@ impl PageBranding {
         Self {
             logo: logos.map(|(light, _)| light.into()),
             dark_logo: logos.filter(|(light, dark)| light != dark).map(|(_, dark)| dark.into()),
+            lacks_dark_logo: branding.lacks_dark_logo(),
             favicon: given(&branding.favicon_url),
             terms: given(&branding.terms_url),
             privacy: given(&branding.privacy_url),
@@ -211,6 +217,7 @@ impl Frame {
             is_email_optional: false,
             passkey_origins: String::new(),
             visitor: None,
+            tenant_path: String::new(),
             unverified_owner_of: None,
             impersonation: None,
             navigation: Vec::new(),
@@ -258,12 +265,19 @@ impl Frame {
         }
     }
 
-    /// Returns the origins of the page's images.
+    /// Returns the address for a stored `avatar` or `logo`, if it is an upload.
+    ///
+    /// Decision: no other URL is loaded. A user chooses it, and could log the IP addresses of visitors there.
+    pub fn picture(&self, field: Option<&str>) -> Option<String> {
+        let id = PictureId::of_field(field?)?;
+        Some(format!("{}{}", self.tenant_path, id.path()))
+    }
+
+    /// Returns the origins of the page's images, without the uploaded pictures.
     pub fn image_origins(&self) -> BTreeSet<String> {
         let PageBranding { logo, dark_logo, favicon, .. } = &self.branding;
-        let avatar = self.visitor.iter().flat_map(|visitor| &visitor.avatar);
         let images = [logo, dark_logo, favicon].into_iter().flatten();
-        images.chain(avatar).chain(&self.images).filter_map(|url| origin_of(url)).collect()
+        images.chain(&self.images).filter_map(|url| origin_of(url)).collect()
     }
 
     /// Returns the page and the name of the application from which the visitor came, else of the tenant's.

@@ -61,6 +61,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 struct InvitationPage<'a> {
     page: &'a Frame,
     token: &'a str,
+    logo: &'a Option<String>,
     title: String,
     lead: String,
     /// Sentence that names the inviting person; `None` if that is unknown.
@@ -330,6 +331,7 @@ async fn render(
     let template = InvitationPage {
         page: frame,
         token: &form.token,
+        logo: &organization.logo,
         title: fill(&t.invitation_title, "organization", &organization.name),
         lead: fill(&lead, "email", &invitation.email),
         sender: sender.as_ref().map(|sender| fill(&t.invitation_sender, "name", sender)),

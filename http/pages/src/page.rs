@@ -140,7 +140,8 @@ impl Page {
             flow,
             path,
             form_token: cookie.unwrap_or_else(draw),
-            visitor: session.map(|caller| Person::visitor(&caller.active.user.profile)),
+            visitor: session.map(|caller| Person::of(&caller.active.user.profile)),
+            tenant_path: format!("/tenants/{}", owner.id()),
             navigation: navigation.unwrap_or_default(),
             ..Frame::of(&settings, texts)
         };
@@ -341,6 +342,7 @@ pub fn html(
     let text = template
         .render()
         .map_err(|error| Error::internal(format!("a page could not be rendered: {error}")))?;
+    let own = if text.contains("<img src=\"/") { " 'self'" } else { "" };
     let mut response = Response::new(text.into());
     *response.status_mut() = status;
     let headers = response.headers_mut();
@@ -353,7 +355,7 @@ pub fn html(
     let images: String =
         frame.image_origins().iter().flat_map(|origin| [" ", origin.as_str()]).collect();
     let policy = format!(
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:{images}; \
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:{own}{images}; \
          connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
     );
     let policy = HeaderValue::try_from(policy)

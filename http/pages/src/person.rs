@@ -9,21 +9,15 @@ pub struct Person {
     pub name: String,
     /// Email address, or the username if the user has no email address.
     pub login_name: String,
-    /// URL of the picture.
+    /// The stored field `avatar`. [`Frame::picture`](crate::frame::Frame::picture) returns its address.
     pub avatar: Option<String>,
 }
 
 impl Person {
-    /// Describes the signed-in user who views the page.
-    pub fn visitor(profile: &Profile) -> Self {
-        Self { avatar: profile.avatar.clone(), ..Self::other(profile) }
-    }
-
-    /// Describes another user.
-    ///
-    /// Decision: the picture is omitted. The other user chooses its URL, and could log the visitor's IP address there.
-    pub fn other(profile: &Profile) -> Self {
-        Self { name: profile.full_name(), login_name: profile.login_name().into(), avatar: None }
+    /// Describes a user.
+    pub fn of(profile: &Profile) -> Self {
+        let (name, login_name) = (profile.full_name(), profile.login_name().into());
+        Self { name, login_name, avatar: profile.avatar.clone() }
     }
 
     /// Returns the full name, or the login name if the full name is empty.

@@ -38,7 +38,7 @@ impl Visitor {
         let flow = HostedFlow { login_hint: None, ..frame.flow.clone() };
         Self {
             id: profile.id.to_string(),
-            person: Person::other(profile),
+            person: Person::of(profile),
             switch: flow.to("/ui/sign-in"),
         }
     }

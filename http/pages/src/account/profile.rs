@@ -7,11 +7,10 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
-use janua_http::types::fields::{
-    self, Email, FieldValue, HttpsUrl, Locale, Name, OneTimeCode, Phone,
-};
+use janua_http::types::fields::{self, Email, FieldValue, Image, Locale, Name, OneTimeCode, Phone};
 use janua_identity::email_verification::EmailVerification;
 use janua_identity::phones::Phones;
+use janua_identity::pictures::Pictures;
 use janua_identity::users::{NewEmail, Users};
 use janua_state::identity::users::{AccountField, Changes, Profile};
 use serde::Deserialize;
@@ -58,13 +57,13 @@ struct ProfilePage<'a> {
 #[serde(rename_all = "camelCase", default)]
 pub struct ProfileForm {
     form_token: String,
-    /// Action: `save`, `change-email`, `verify-email`, `send-code` or `verify-phone`.
+    /// Action: `save`, `upload`, `remove-picture`, `change-email`, `verify-email`, `send-code` or `verify-phone`.
     action: String,
     first_name: Name,
     last_name: Name,
     phone_number: String,
-    /// URL of a picture.
-    avatar: String,
+    /// The picture that the script has shrunk.
+    image: Image,
     /// Language of mails; empty for the default.
     locale: String,
     email: Email,
@@ -96,6 +95,11 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
         "save" => {
             let email = None;
             Users::of(&caller.tenant).update_own(&context, caller, form.changes()?, email).await?;
+            Ok("saved")
+        }
+        action @ ("upload" | "remove-picture") => {
+            let image = (action == "upload").then(|| form.image.checked("image")).transpose()?;
+            Pictures::of(&caller.tenant).set_avatar(&context, None, image).await?;
             Ok("saved")
         }
         "change-email" => {
@@ -184,18 +188,15 @@ impl ProfileForm {
         let is_separator =
             |character: char| !character.is_alphanumeric() && !"+,;#*".contains(character);
         let number = optional(&self.phone_number.replace(is_separator, "")).map(Phone::new);
-        let avatar = optional(&self.avatar).map(HttpsUrl::new);
         fields::check([
             self.first_name.detail("firstName"),
             self.last_name.detail("lastName"),
             number.detail("phoneNumber"),
-            avatar.detail("avatar"),
         ])?;
         Ok(Changes {
             first_name: Some(optional(&self.first_name.value()?)),
             last_name: Some(optional(&self.last_name.value()?)),
             phone_number: Some(number.value()?.map(String::from)),
-            avatar: Some(avatar.value()?),
             locale: Some(optional(&self.locale).map(Locale::new).checked("locale")?),
             ..Changes::default()
         })
@@ -215,7 +216,6 @@ impl ProfileForm {
             form.first_name = Name::new(present(&profile.first_name));
             form.last_name = Name::new(present(&profile.last_name));
             form.phone_number = present(&profile.phone_number);
-            form.avatar = present(&profile.avatar);
             form.locale = present(&profile.locale);
         }
         form

@@ -126,7 +126,7 @@ impl OrganizationForm for MemberForm {
         let chosen = if is_rejected { &self.permissions } else { &held };
         let relevant = RelevantPermissions::of(&selected.call, page, id).await?;
         let permissions = relevant.checkboxes(&selected.permissions, chosen);
-        let person = Person::other(&user.profile);
+        let person = Person::of(&user.profile);
         let done = selected.done().and_then(|done| match done.as_str() {
             "save" => Some(frame.t.member_saved.as_str()),
             "assign" => Some(frame.t.member_role_assigned.as_str()),

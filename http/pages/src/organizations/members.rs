@@ -181,7 +181,7 @@ impl OrganizationForm for MembersForm {
             let row = |info: MemberInfo| {
                 let edit = selected.address(member::PATH, &format!("&user={}", info.member.user));
                 let edit = selected.allows(WRITE).then_some(edit);
-                let person = Person::other(&info.user.profile);
+                let person = Person::of(&info.user.profile);
                 let is_deactivated = info.member.is_suspended || info.user.is_deactivated_by(id);
                 MemberRow {
                     is_self: info.member.user == user,
@@ -270,7 +270,7 @@ async fn confirmation(selected: &Selected) -> Result<Option<String>, Error> {
                 return Ok(None);
             };
             let owner =
-                Person::other(&Members::of(tenant).get(organization.id, id).await?.user.profile);
+                Person::of(&Members::of(tenant).get(organization.id, id).await?.user.profile);
             Some(fill(&t.member_transferred, "name", owner.title()))
         }
         _ => None,

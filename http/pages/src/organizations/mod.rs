@@ -83,6 +83,7 @@ struct OrganizationsPage<'a> {
 struct OrganizationRow {
     id: String,
     name: String,
+    logo: Option<String>,
     roles: String,
     members: String,
     /// Address of its page.
@@ -175,6 +176,7 @@ async fn render(
         organizations.push(OrganizationRow {
             id: id.to_string(),
             name: info.organization.name,
+            logo: info.organization.logo,
             roles: titles.join(", "),
             members: count(&t.organization_members, info.member_count as usize),
             address: page.frame.flow.with(members::PATH, &format!("organization={id}")),

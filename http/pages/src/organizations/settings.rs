@@ -5,8 +5,11 @@ use http::StatusCode;
 use janua_base::secret::Secret;
 use janua_http::error::{Detail, Error};
 use janua_http::response::output::{Raw, Response};
-use janua_http::types::fields::{self, Confirmation, Domains, FieldValue, IpRanges, RequiredName};
+use janua_http::types::fields::{
+    self, Confirmation, Domains, FieldValue, Image, IpRanges, RequiredName,
+};
 use janua_identity::organizations::{Lockout, Organizations};
+use janua_identity::pictures::Pictures;
 use janua_identity::single_sign_on::Connections;
 use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::pagination::PageRequest;
@@ -36,6 +39,7 @@ struct OrganizationSettings<'a> {
     page: &'a Frame,
     tabs: Vec<Tab>,
     name: &'a str,
+    logo: &'a Option<String>,
     organization: String,
     done: Option<&'a str>,
     changes_settings: bool,
@@ -60,9 +64,11 @@ pub struct SettingsForm {
     form_token: String,
     /// Id of the organization.
     organization: String,
-    /// Action: `save`, `connect` or `delete`.
+    /// Action: `save`, `upload`, `remove-picture`, `connect` or `delete`.
     action: String,
     name: String,
+    /// The logo that the script has shrunk.
+    image: Image,
     /// Domains, separated by spaces or commas.
     allowed_domains: String,
     /// Address ranges, separated by spaces or commas.
@@ -102,6 +108,14 @@ impl OrganizationForm for SettingsForm {
                 };
                 selected.page.show(StatusCode::OK, &template).map(|Raw(response)| response)
             }
+            action @ ("upload" | "remove-picture") => {
+                let image =
+                    (action == "upload").then(|| self.image.checked("image")).transpose()?;
+                Pictures::of(&selected.page.owner)
+                    .set_logo(&selected.context(WRITE), image)
+                    .await?;
+                selected.go_to(PATH, "&done=saved")
+            }
             "delete" => {
                 self.confirmation.checked("confirmation")?;
                 Organizations::of(&selected.page.owner).delete(&selected.context(DELETE)).await?;
@@ -117,7 +131,12 @@ impl OrganizationForm for SettingsForm {
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
         let present = Self::of(selected);
         // The other forms on the page do not contain the settings.
-        let fields = if matches!(&*self.action, "connect" | "delete") { &present } else { self };
+        let fields = if matches!(&*self.action, "connect" | "delete" | "upload" | "remove-picture")
+        {
+            &present
+        } else {
+            self
+        };
         selected.page.show(status, &OrganizationSettings::of(selected, fields).await?)
     }
 }
@@ -198,6 +217,7 @@ impl<'a> OrganizationSettings<'a> {
             page: &selected.page.frame,
             tabs: selected.tabs(PATH),
             name: &selected.organization.name,
+            logo: &selected.organization.logo,
             organization: selected.organization.id.to_string(),
             done: selected.done().map(|_| selected.page.frame.t.settings_saved.as_str()),
             changes_settings: selected.allows(WRITE),
