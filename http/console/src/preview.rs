@@ -56,6 +56,8 @@ struct PreviewQuery {
     tenant: Option<String>,
     brand: Option<String>,
     logo_url: Option<String>,
+    /// It counts only with `logoUrl`.
+    dark_logo_url: String,
     primary_color: Option<String>,
     /// `light` or `dark`; by default, the preference of the browser.
     scheme: String,
@@ -87,7 +89,7 @@ impl PreviewQuery {
         }
         if let Some(url) = &self.logo_url {
             settings.branding.logo_url.clone_from(url);
-            settings.branding.dark_logo_url.clear();
+            settings.branding.dark_logo_url.clone_from(&self.dark_logo_url);
         }
         if let Some(colour) = &self.primary_color {
             settings.branding.primary_color.clone_from(colour);

@@ -90,22 +90,34 @@ export function Notice({ tone, action, children }) {
 }
 
 /**
- * Decision: initials only. A picture would show the administrator's IP address to a host that a user has chosen.
- * @param {{ name: string, kind?: string }} props
+ * Returns the path of an uploaded picture.
+ *
+ * Decision: only the console's own server is asked. Another host, which a user has chosen, would see the administrator's
+ * IP address.
+ * @param {string | null} [url]
  */
-export function Avatar({ name, kind = '' }) {
+const uploadPath = (url) => url?.match(/\/tenants\/[\w-]+\/pictures\/pic_\w+$/)?.[0];
+
+/**
+ * An uploaded picture, or initials.
+ * @param {{ name: string, kind?: string, url?: string | null }} props
+ */
+export function Avatar({ name, kind = '', url }) {
   const initials = name.split(/\s+/, 2).map((word) => word.match(/[\p{L}\p{N}]/u)?.[0] ?? '');
-  return html`<span class="avatar ${kind}" aria-hidden="true">${initials.join('').toUpperCase()}</span>`;
+  const path = uploadPath(url);
+  const image = path && html`<img src="..${path}" alt="" />`;
+  return html`<span class="avatar ${kind}" aria-hidden="true">${initials.join('').toUpperCase()}${image}</span>`;
 }
 
 /**
- * The first cell of a row: initials or an icon, a name and a second line.
- * @param {{ name: string, detail?: Markup, href?: string, icon?: IconName }} subject
+ * The first cell of a row: a picture, initials or an icon, a name and a second line.
+ * @param {{ name: string, detail?: Markup, href?: string, icon?: IconName, avatar?: string | null, logo?: string | null }} subject
  */
-export function subject({ name, detail, href, icon }) {
+export function subject({ name, detail, href, icon, avatar, logo }) {
+  const picture = html`<${Avatar} name=${name} url=${avatar ?? logo} kind=${logo === undefined ? '' : 'square'} />`;
   return html`
     <div class="person">
-      ${icon ? html`<span class="tile"><${Icon} name=${icon} /></span>` : html`<${Avatar} name=${name} />`}
+      ${icon ? html`<span class="tile"><${Icon} name=${icon} /></span>` : picture}
       <div>
         ${href ? html`<a class="name" href=${href}>${name}</a>` : html`<span class="name">${name}</span>`}
         ${detail && html`<div class="hint">${detail}</div>`}
@@ -114,12 +126,12 @@ export function subject({ name, detail, href, icon }) {
 }
 
 /**
- * @param {Pick<Api.ManagedUser, 'email' | 'firstName' | 'lastName'> & { username?: string | null }} user
+ * @param {Pick<Api.ManagedUser, 'email' | 'firstName' | 'lastName'> & { username?: string | null, avatar?: string | null }} user
  * @param {string} href
  */
 export function person(user, href) {
   const name = fullName(user);
-  return subject({ name: name || loginName(user), detail: name && loginName(user), href });
+  return subject({ name: name || loginName(user), detail: name && loginName(user), href, avatar: user.avatar });
 }
 
 /**

@@ -42,7 +42,7 @@ import { SingleSignOn } from './single-sign-on.js';
 const COLUMNS = [
   {
     label: t('Organization'),
-    cell: ({ id, name, slug }) => subject({ name, detail: slug, href: link(`organizations/${id}`) }),
+    cell: ({ id, name, slug, logo }) => subject({ name, detail: slug, logo, href: link(`organizations/${id}`) }),
   },
   { label: t('Members'), cell: (organization) => formatNumber(organization.memberCount) },
   { label: t('Plan'), cell: (organization) => capitalize(organization.plan) },
@@ -116,7 +116,7 @@ export function Organization({ tenant, id, tab, params }) {
     <${Page}
       title=${shown?.name ?? t('Organization')}
       lead=${shown && html`<div class="actions">${members}${seats && ` · ${seats}`}<${Id} value=${id} /></div>`}
-      picture=${shown && html`<${Avatar} name=${shown.name} kind="large" />`}
+      picture=${shown && html`<${Avatar} name=${shown.name} url=${shown.logo} kind="large square" />`}
       parent=${{ href: link('organizations'), label: t('Organizations') }}
       actions=${html`<a class="button plain" href=${link('audit', { organization: id })}>${t('View events')}</a>`}
     >

@@ -98,12 +98,14 @@ export function Branding({ tenant, params }) {
  * @param {{ tenant: string, page: string, scheme: string }} view
  */
 function previewUrl({ mail, branding }, view) {
-  const logo = (view.scheme === 'dark' && branding.darkLogoUrl) || branding.logoUrl;
+  const valid = (/** @type {string} */ url) =>
+    /^(https:\/\/.|http:\/\/(localhost|127\.0\.0\.1)[:/])/.test(url) && URL.canParse(url) ? url : '';
   const query = new URLSearchParams({
     ...view,
     lang: language,
     brand: mail.brand ?? '',
-    logoUrl: /^(https:\/\/.|http:\/\/(localhost|127\.0\.0\.1)[:/])/.test(logo) && URL.canParse(logo) ? logo : '',
+    logoUrl: valid(branding.logoUrl),
+    darkLogoUrl: valid(branding.darkLogoUrl),
     primaryColor: /^#[\da-f]{6}$/i.test(branding.primaryColor) ? branding.primaryColor : '',
   });
   return `preview?${query}`;

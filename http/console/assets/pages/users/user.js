@@ -52,7 +52,7 @@ import { REQUIRED_ACTIONS, userStatus } from './list.js';
 const ORGANIZATION_COLUMNS = [
   {
     label: t('Organization'),
-    cell: ({ id, name, slug }) => subject({ name, detail: slug, icon: 'building', href: link(`organizations/${id}`) }),
+    cell: ({ id, name, slug, logo }) => subject({ name, detail: slug, logo, href: link(`organizations/${id}`) }),
   },
   { label: t('Role'), cell: ({ userRoles }) => userRoles?.map((role) => roleName(role)).join(', ') },
 ];
@@ -74,7 +74,7 @@ function Overview({ id, tenant }) {
   const logins = sessions.filter(({ browserSessionId }) => !sessions.some(({ id }) => id === browserSessionId));
   const actions = userActions({ ...user, sessionCount: logins.length }, tenant.settings);
   const name = fullName(user) || loginName(user);
-  const picture = html`<${Avatar} name=${name} kind="large" />`;
+  const picture = html`<${Avatar} name=${name} url=${user?.avatar} kind="large" />`;
   const lead = html`<div class="actions">${name !== loginName(user) && loginName(user)}${userStatus(user)}</div>`;
   const endSessions = sessions.length > 0 && actionButton(actions.endSessions, 'plain small');
   /** @type {[string, Markup][]} */
