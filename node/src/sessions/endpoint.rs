@@ -37,6 +37,8 @@ pub(crate) struct CheckReply {
     pub actor: Option<String>,
     pub first_name: Option<String>,
     pub last_name: Option<String>,
+    /// URL of the uploaded picture.
+    pub avatar: Option<String>,
     #[serde(default)]
     pub rights: Rights,
 }
@@ -119,6 +121,7 @@ async fn check(call: Call, _: Empty) -> Result<Raw, Error> {
         actor: caller.active.session.impersonator.clone(),
         first_name: profile.first_name.clone(),
         last_name: profile.last_name.clone(),
+        avatar: caller.tenant.uploaded_picture_url(profile.avatar.as_deref()),
         rights: standing.into(),
     };
     let mut response = output::json(&reply)?;

@@ -61,6 +61,9 @@ pub struct SessionUser {
     pub first_name: Option<String>,
     /// Family name.
     pub last_name: Option<String>,
+    /// URL of the picture, if the user has uploaded one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub avatar: Option<String>,
 }
 
 /// The organization of a [`Session`].
@@ -87,6 +90,7 @@ impl Session {
                 username: reply.username.clone(),
                 first_name: reply.first_name.clone(),
                 last_name: reply.last_name.clone(),
+                avatar: reply.avatar.clone(),
             },
             organization: match &reply.rights {
                 Rights::Member { organization, .. } => Some(organization.clone()),

@@ -12,7 +12,8 @@ use janua_http::browser::cookies;
 use janua_http::error::Code;
 use janua_pages::cookies::Cookie;
 use janua_pages::hosted_flow::{HostedFlow, parameter};
-use serde::Deserialize;
+use janua_state::identity::pictures::PictureId;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tower_service::Service as _;
 
@@ -173,11 +174,15 @@ async fn switch(State(sessions): State<Sessions>, head: Parts) -> Response {
 async fn show_session(State(sessions): State<Sessions>, head: Parts) -> Response {
     let view = async {
         let visitor = Visitor::of(&sessions, &head).await?;
-        let view = match (visitor.caller(), visitor.credential) {
+        let mut view = match (visitor.caller(), visitor.credential) {
             (Some(Caller::Session(session)), _) => view_of(&sessions, &session).await,
             (_, Credential::Refused(error)) if error.is_transient() => return Err(error),
             _ => json!({ "user": null }),
         };
+        let tenant = sessions.client().call(Method::GET, "/auth/tenant").send().await;
+        if let Ok(SelectedTenant { colors: Some(colors) }) = tenant {
+            view["colors"] = colors;
+        }
         let json = HeaderValue::from_static("application/json");
         let headers =
             [(CONTENT_TYPE, json), (CACHE_CONTROL, PRIVATE), (X_CONTENT_TYPE_OPTIONS, NO_SNIFF)];
@@ -186,11 +191,26 @@ async fn show_session(State(sessions): State<Sessions>, head: Parts) -> Response
     respond(&head, view.await)
 }
 
+/// The reply of `GET /auth/tenant`.
+#[derive(Deserialize)]
+struct SelectedTenant {
+    colors: Option<Value>,
+}
+
+/// An organization as the elements show it.
+#[derive(Clone, Serialize, Deserialize)]
+struct ShownOrganization {
+    #[serde(flatten)]
+    names: SessionOrganization,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    logo: Option<String>,
+}
+
 /// The reply of `GET /organizations`.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct OwnOrganizations {
-    organizations: Vec<SessionOrganization>,
+    organizations: Vec<ShownOrganization>,
     can_create: Option<bool>,
 }
 
@@ -204,9 +224,10 @@ struct OwnInvitations {
 /// Returns the session as the elements show it. If a list fails, the user stays signed in.
 async fn view_of(sessions: &Sessions, session: &Session) -> Value {
     let client = session.client();
-    let (own, invitations) = if session.restricted_to.is_some() {
+    let current = session.organization.clone().map(|names| ShownOrganization { names, logo: None });
+    let (mut own, invitations) = if session.restricted_to.is_some() {
         // A restricted session can read only its own organization.
-        let organizations = session.organization.iter().cloned().collect();
+        let organizations = current.iter().cloned().collect();
         (Some(OwnOrganizations { organizations, can_create: Some(false) }), None)
     } else {
         // A user has at most 100 memberships.
@@ -214,10 +235,18 @@ async fn view_of(sessions: &Sessions, session: &Session) -> Value {
         let invitations = client.call(Method::GET, "/users/me/invitations?limit=1").send().await;
         (own.ok(), invitations.ok())
     };
+    // Only this server is asked for a logo. Any other would see who views the page.
+    let tenant_url = format!("{}/tenants/{}", sessions.0.public_url, sessions.0.tenant);
+    for ShownOrganization { logo, .. } in own.iter_mut().flat_map(|own| &mut own.organizations) {
+        *logo =
+            logo.as_deref().and_then(PictureId::of_url).map(|id| tenant_url.clone() + &id.path());
+    }
+    let mut listed = own.iter().flat_map(|own| &own.organizations);
+    let listed = listed.find(|one| Some(&one.names) == session.organization.as_ref());
     let flow = HostedFlow { tenant: Some(sessions.0.tenant.clone()), ..HostedFlow::default() };
     let mut view = json!({
         "user": session.user,
-        "organization": session.organization,
+        "organization": listed.or(current.as_ref()),
         "organizations": own.as_ref().map(|own| &own.organizations),
         "permissions": session.permissions(),
         "invitationCount": invitations.map_or(0, |it: OwnInvitations| it.total_count),

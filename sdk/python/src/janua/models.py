@@ -810,7 +810,7 @@ class ExportedUsers(Model):
     next_cursor: str | None = Field(None, alias="nextCursor")
     """Value of `cursor` for the next page, if there may be one."""
     omitted: dict[str, int] | None = None
-    """With `organizations`, the numbers of things that the lines of this page lack."""
+    """The numbers of things that the lines of this page lack. Without `organizations`, it counts only pictures."""
     resources: list[dict[str, Any]] | None = None
     """Permissions, roles and organizations. Each is a line for `POST /tenant/import`."""
     users: list[dict[str, Any]]
@@ -1736,13 +1736,6 @@ class ScimState(Model):
     """Number of members that were provisioned by SCIM."""
 
 
-class SelectedTenant(Model):
-    """The tenant of a request."""
-
-    id: str
-    """Id of the tenant, as in the claim `tid` and in the parameter `tenant` of hosted pages."""
-
-
 class SentEmailCode(Model):
     """A requested code. The response is the same if no mail was sent."""
 
@@ -1761,6 +1754,11 @@ class SentInvitation(Model):
     """Time at which the invitation expires, seven days after it was last sent."""
     invite_id: str = Field(..., alias="inviteId")
     """Unique id of the invitation."""
+    omitted_from_email: list[str] | None = Field(None, alias="omittedFromEmail")
+    """
+    The texts that the email lacks, because they have a URL or a telephone number: `organization`, `message`, or
+    both. Absent if it has all, and in lists.
+    """
     redirect_url: str | None = Field(None, alias="redirectUrl")
     """Page of your application at which the new member arrives; absent for the tenant's default."""
     role: str
@@ -1927,6 +1925,17 @@ class SwitchedSession(Model):
     """New access token that names the organization. It expires no later than the previous one."""
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
     """Expiry time of the access token."""
+
+
+class TenantColors(Model):
+    """The colour of a tenant with its readable variants, as CSS values."""
+
+    accent: str
+    """Background of buttons."""
+    link: str
+    """Links and focus rings, on a light and on a dark page."""
+    on_accent: str = Field(..., alias="onAccent")
+    """Text on that background."""
 
 
 class TenantFailure(Model):
@@ -3432,6 +3441,15 @@ class SecondFactorStatus(Model):
     """Number of passkeys that the user has registered."""
     totp: TotpStatus
     """State of the user's authenticator app."""
+
+
+class SelectedTenant(Model):
+    """The tenant of a request."""
+
+    colors: TenantColors | None = None
+    """The tenant's colour for your own components. Absent without `branding.primaryColor`."""
+    id: str
+    """Id of the tenant, as in the claim `tid` and in the parameter `tenant` of hosted pages."""
 
 
 class SessionCheck(Model):

@@ -148,6 +148,11 @@ class SentInvitation(TypedDict):
     """Time at which the invitation expires, seven days after it was last sent."""
     inviteId: str
     """Unique id of the invitation."""
+    omittedFromEmail: NotRequired[list[str]]
+    """
+    The texts that the email lacks, because they have a URL or a telephone number: `organization`, `message`, or
+    both. Absent if it has all, and in lists.
+    """
     redirectUrl: NotRequired[str]
     """Page of your application at which the new member arrives; absent for the tenant's default."""
     role: str

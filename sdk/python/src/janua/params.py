@@ -2202,6 +2202,13 @@ class UploadLogoRequest(TypedDict):
     """A PNG, JPEG or WebP file of at most 128 KiB, in Base64."""
 
 
+class UploadPictureRequest(TypedDict):
+    """A picture of a user, or a logo of an organization."""
+
+    image: str
+    """A PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64. Janua serves it unchanged."""
+
+
 class UserLine(TypedDict):
     """A user to be imported. A line with an unknown field fails. An absent field removes nothing."""
 

@@ -7,7 +7,7 @@ import { covers } from '../claims.js';
 import { localPath } from '../login.js';
 import { LABEL_ATTRIBUTES, labelsOf, languageOf } from './labels.js';
 import { command, element, icon, link, menu } from './menu.js';
-import type { OrganizationName, SessionSource, SessionUser, SessionView } from './source.js';
+import type { SessionSource, SessionUser, SessionView, ShownOrganization } from './source.js';
 import { STYLES } from './styles.js';
 
 /** Milliseconds until a failed request for the session is repeated. */
@@ -21,11 +21,14 @@ const connected = new Set<{ render(): void }>();
 let source: SessionSource;
 let view: SessionView | undefined;
 let loads = 0;
+/** The tenant's colour. The properties `--janua-…` of the page come first. */
+let theme: CSSStyleSheet;
 
 /** Defines the elements, and shows the session of a source in them. Call it again when that session has changed. */
 export function showSession(next: SessionSource): void {
   source = next;
   if (customElements.get('janua-user-button')) return void load();
+  theme = new CSSStyleSheet();
   define('janua-user-button', STYLES, userButton);
   define('janua-organization-switcher', STYLES, organizationSwitcher);
   define('janua-signed-in', ':host(:not([hidden])) { display: contents; }', signedIn);
@@ -43,6 +46,9 @@ async function load(): Promise<void> {
   // An open menu stays open.
   if (JSON.stringify(next) === JSON.stringify(view)) return;
   view = next;
+  const { colors } = next;
+  const properties = colors && `--_brand: ${colors.accent}; --_on-brand: ${colors.onAccent}; --_link: ${colors.link}`;
+  theme.replaceSync(`:host { ${properties ?? ''} }`);
   renderAll();
 }
 
@@ -59,7 +65,7 @@ function define(name: string, styles: string, content: (view: SessionView, host:
       super();
       const sheet = new CSSStyleSheet();
       sheet.replaceSync(styles);
-      this.#root.adoptedStyleSheets = [sheet];
+      this.#root.adoptedStyleSheets = [sheet, theme];
       // A router changes the page without a new rendering.
       this.#root.addEventListener('beforetoggle', () => this.#completeLinks(), { capture: true });
     }
@@ -113,10 +119,11 @@ function userButton(view: SessionView, host: HTMLElement): Node[] {
   }
   const { names, detail } = namesOf(view.user);
   const name = names.join(' ');
+  const face = () => picture(names, view.user?.avatar);
   const lines = [element('div', { class: 'name' }, name), detail && element('div', { class: 'detail' }, detail)];
   return menu(
-    element('button', { class: 'avatar', 'aria-label': `${label('account')}: ${name}` }, initials(names)),
-    element('div', { class: 'person' }, initials(names), element('div', { class: 'text' }, ...lines)),
+    element('button', { class: 'avatar', 'aria-label': `${label('account')}: ${name}` }, face()),
+    element('div', { class: 'person' }, face(), element('div', { class: 'text' }, ...lines)),
     [
       link(view.accountUrl, icon('user'), label('manage-account')),
       command(source.signOut, label('failure'), {}, icon('signOut'), label('sign-out')),
@@ -129,8 +136,8 @@ function organizationSwitcher(view: SessionView, host: HTMLElement): Node[] {
   const { organization: current, organizations, invitationCount } = view;
   const label = labelsOf(host);
   const text = (name: string) => element('span', { class: 'text' }, name);
-  const title = ({ name }: OrganizationName) => [initials([name], 'square'), text(name)];
-  const choice = (one: OrganizationName) => {
+  const title = ({ name, logo }: ShownOrganization) => [picture([name], logo, 'square'), text(name)];
+  const choice = (one: ShownOrganization) => {
     const isCurrent = one.id === current?.id;
     const attributes = { role: 'menuitemradio', 'aria-checked': String(isCurrent) };
     const run = () => isCurrent || select(one.id);
@@ -182,8 +189,11 @@ function namesOf({ firstName, lastName, email, username }: SessionUser): { names
   return names.length > 0 ? { names, detail: identifier } : { names: [identifier] };
 }
 
-/** The style draws the letters, like a picture. They are no part of the label that a user speaks or copies. */
-function initials(names: string[], shape = ''): HTMLElement {
+/** Returns an uploaded picture, or initials. The style draws these, so they are no part of the label that a user speaks. */
+function picture(names: string[], url: string | undefined, shape = ''): HTMLElement {
   const letters = names.map(([first = '']) => first.toUpperCase()).join('');
-  return element('span', { class: `initials ${shape}`, 'aria-hidden': 'true', 'data-letters': letters });
+  const image = url && element('img', { src: url, alt: '', referrerpolicy: 'no-referrer' });
+  // The content security policy of the page may forbid the image.
+  if (image) image.onerror = () => image.remove();
+  return element('span', { class: `initials ${shape}`, 'aria-hidden': 'true', 'data-letters': letters }, image);
 }

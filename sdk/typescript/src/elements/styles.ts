@@ -1,13 +1,13 @@
 /** Styles of the menus. The default colours are those of the hosted pages, in the `color-scheme` of the page. */
 export const STYLES = `
 :host {
-  --_accent: var(--janua-accent, #2f5bd8);
-  --_on-accent: var(--janua-on-accent, #fff);
+  --_accent: var(--janua-accent, var(--_brand, #2f5bd8));
+  --_on-accent: var(--janua-on-accent, var(--_on-brand, #fff));
   --_background: var(--janua-background, light-dark(#fff, #1a1d24));
   --_text: var(--janua-text, light-dark(#16181d, #eceef2));
   --_muted: var(--janua-muted, light-dark(#5b616e, #a3a9b6));
   --_border: var(--janua-border, light-dark(#e5e7eb, #2b303a));
-  --_focus: var(--janua-accent, light-dark(#2f5bd8, #8fabff));
+  --_focus: var(--janua-accent, var(--_link, light-dark(#2f5bd8, #8fabff)));
   --_radius: var(--janua-radius, .5rem);
   --_hover: color-mix(in srgb, currentColor 7%, transparent);
   display: inline-flex; min-width: 0; min-height: 2rem; vertical-align: middle;
@@ -28,10 +28,13 @@ svg {
 .text { flex: 1; min-width: 0; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
 
 .initials {
-  display: grid; flex: none; place-items: center; width: 2rem; height: 2rem; border-radius: 50%;
+  position: relative; display: grid; flex: none; place-items: center; width: 2rem; height: 2rem; border-radius: 50%;
   background: var(--_accent) linear-gradient(transparent, rgb(0 0 0 / .18)); color: var(--_on-accent);
   box-shadow: inset 0 0 0 1px rgb(255 255 255 / .12); font-size: .75rem; font-weight: 600;
 }
+.initials:has(img) { background: none; }
+img { position: absolute; width: 100%; height: 100%; border-radius: inherit; object-fit: cover; background: #fff; }
+.square img { object-fit: contain; }
 [data-letters]::before { content: attr(data-letters); }
 .square { width: 1.5rem; height: 1.5rem; border-radius: calc(var(--_radius) * .75); }
 .count {

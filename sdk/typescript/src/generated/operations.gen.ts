@@ -21,6 +21,7 @@ export interface Operations {
   'DELETE /organizations/{orgId}/connections/{connectionId}': { input: types.DeleteOrganizationsOrgIdConnectionsConnectionIdData; output: types.DeleteOrganizationsOrgIdConnectionsConnectionIdResponse };
   'DELETE /organizations/{orgId}/domains/{domain}': { input: types.DeleteOrganizationsOrgIdDomainsDomainData; output: types.DeleteOrganizationsOrgIdDomainsDomainResponse };
   'DELETE /organizations/{orgId}/invites/{inviteId}': { input: types.DeleteOrganizationsOrgIdInvitesInviteIdData; output: types.DeleteOrganizationsOrgIdInvitesInviteIdResponse };
+  'DELETE /organizations/{orgId}/logo': { input: types.DeleteOrganizationsOrgIdLogoData; output: types.DeleteOrganizationsOrgIdLogoResponse };
   'DELETE /organizations/{orgId}/members/{userId}': { input: types.DeleteOrganizationsOrgIdMembersUserIdData; output: types.DeleteOrganizationsOrgIdMembersUserIdResponse };
   'DELETE /organizations/{orgId}/members/{userId}/resources/{resourceId}': { input: types.DeleteOrganizationsOrgIdMembersUserIdResourcesResourceIdData; output: types.DeleteOrganizationsOrgIdMembersUserIdResourcesResourceIdResponse };
   'DELETE /organizations/{orgId}/scim/token': { input: types.DeleteOrganizationsOrgIdScimTokenData; output: types.DeleteOrganizationsOrgIdScimTokenResponse };
@@ -41,12 +42,14 @@ export interface Operations {
   'DELETE /trusted-issuers/{issuerId}': { input: types.DeleteTrustedIssuersIssuerIdData; output: types.DeleteTrustedIssuersIssuerIdResponse };
   'DELETE /users/me': { input: types.DeleteUsersMeData; output: types.DeleteUsersMeResponse };
   'DELETE /users/me/access-keys/{accessKeyId}': { input: types.DeleteUsersMeAccessKeysAccessKeyIdData; output: types.DeleteUsersMeAccessKeysAccessKeyIdResponse };
+  'DELETE /users/me/avatar': { input: types.DeleteUsersMeAvatarData; output: types.DeleteUsersMeAvatarResponse };
   'DELETE /users/me/devices/{deviceId}': { input: types.DeleteUsersMeDevicesDeviceIdData; output: types.DeleteUsersMeDevicesDeviceIdResponse };
   'DELETE /users/me/grants/{grantId}': { input: types.DeleteUsersMeGrantsGrantIdData; output: types.DeleteUsersMeGrantsGrantIdResponse };
   'DELETE /users/me/identities/{provider}': { input: types.DeleteUsersMeIdentitiesProviderData; output: types.DeleteUsersMeIdentitiesProviderResponse };
   'DELETE /users/me/mfa/totp': { input: types.DeleteUsersMeMfaTotpData; output: types.DeleteUsersMeMfaTotpResponse };
   'DELETE /users/{userId}': { input: types.DeleteUsersUserIdData; output: types.DeleteUsersUserIdResponse };
   'DELETE /users/{userId}/access-keys/{accessKeyId}': { input: types.DeleteUsersUserIdAccessKeysAccessKeyIdData; output: types.DeleteUsersUserIdAccessKeysAccessKeyIdResponse };
+  'DELETE /users/{userId}/avatar': { input: types.DeleteUsersUserIdAvatarData; output: types.DeleteUsersUserIdAvatarResponse };
   'DELETE /users/{userId}/grants/{grantId}': { input: types.DeleteUsersUserIdGrantsGrantIdData; output: types.DeleteUsersUserIdGrantsGrantIdResponse };
   'DELETE /users/{userId}/identities/{provider}': { input: types.DeleteUsersUserIdIdentitiesProviderData; output: types.DeleteUsersUserIdIdentitiesProviderResponse };
   'DELETE /users/{userId}/mfa': { input: types.DeleteUsersUserIdMfaData; output: types.DeleteUsersUserIdMfaResponse };
@@ -147,6 +150,7 @@ export interface Operations {
   'GET /tenant/texts/{language}': { input: types.GetTenantTextsLanguageData; output: types.GetTenantTextsLanguageResponse };
   'GET /tenants/{tenantId}/.well-known/jwks.json': { input: types.GetTenantsTenantIdWellKnownJwksJsonData; output: types.GetTenantsTenantIdWellKnownJwksJsonResponse };
   'GET /tenants/{tenantId}/logos/{scheme}': { input: types.GetTenantsTenantIdLogosSchemeData; output: types.GetTenantsTenantIdLogosSchemeResponse };
+  'GET /tenants/{tenantId}/pictures/{pictureId}': { input: types.GetTenantsTenantIdPicturesPictureIdData; output: types.GetTenantsTenantIdPicturesPictureIdResponse };
   'GET /trusted-issuers': { input: types.GetTrustedIssuersData; output: types.GetTrustedIssuersResponse };
   'GET /trusted-issuers/{issuerId}': { input: types.GetTrustedIssuersIssuerIdData; output: types.GetTrustedIssuersIssuerIdResponse };
   'GET /users': { input: types.GetUsersData; output: types.GetUsersResponse };
@@ -331,6 +335,7 @@ export interface Operations {
   'PUT /groups/{groupId}/members/{userId}': { input: types.PutGroupsGroupIdMembersUserIdData; output: types.PutGroupsGroupIdMembersUserIdResponse };
   'PUT /hooks/{point}': { input: types.PutHooksPointData; output: types.PutHooksPointResponse };
   'PUT /organizations/{orgId}': { input: types.PutOrganizationsOrgIdData; output: types.PutOrganizationsOrgIdResponse };
+  'PUT /organizations/{orgId}/logo': { input: types.PutOrganizationsOrgIdLogoData; output: types.PutOrganizationsOrgIdLogoResponse };
   'PUT /organizations/{orgId}/members/{userId}/resources/{resourceId}': { input: types.PutOrganizationsOrgIdMembersUserIdResourcesResourceIdData; output: types.PutOrganizationsOrgIdMembersUserIdResourcesResourceIdResponse };
   'PUT /scim/v2/Groups/{groupId}': { input: types.PutScimV2GroupsGroupIdData; output: types.PutScimV2GroupsGroupIdResponse };
   'PUT /scim/v2/Users/{userId}': { input: types.PutScimV2UsersUserIdData; output: types.PutScimV2UsersUserIdResponse };
@@ -338,6 +343,8 @@ export interface Operations {
   'PUT /tenant/logos/{scheme}': { input: types.PutTenantLogosSchemeData; output: types.PutTenantLogosSchemeResponse };
   'PUT /tenant/texts/{language}': { input: types.PutTenantTextsLanguageData; output: types.PutTenantTextsLanguageResponse };
   'PUT /users/me': { input: types.PutUsersMeData; output: types.PutUsersMeResponse };
+  'PUT /users/me/avatar': { input: types.PutUsersMeAvatarData; output: types.PutUsersMeAvatarResponse };
+  'PUT /users/{userId}/avatar': { input: types.PutUsersUserIdAvatarData; output: types.PutUsersUserIdAvatarResponse };
   'PUT /webhooks/{webhookId}': { input: types.PutWebhooksWebhookIdData; output: types.PutWebhooksWebhookIdResponse };
 }
 

@@ -5196,7 +5196,7 @@ export type ExportedUsers = {
      */
     nextCursor?: string;
     /**
-     * With `organizations`, the numbers of things that the lines of this page lack.
+     * The numbers of things that the lines of this page lack. Without `organizations`, it counts only pictures.
      */
     omitted?: {
         [key: string]: number;
@@ -9296,6 +9296,10 @@ export type SecondFactorStatus = {
  */
 export type SelectedTenant = {
     /**
+     * The tenant's colour for your own components. Absent without `branding.primaryColor`.
+     */
+    colors?: TenantColors;
+    /**
      * Id of the tenant, as in the claim `tid` and in the parameter `tenant` of hosted pages.
      */
     id: string;
@@ -9408,6 +9412,11 @@ export type SentInvitation = {
      * Unique id of the invitation.
      */
     inviteId: string;
+    /**
+     * The texts that the email lacks, because they have a URL or a telephone number: `organization`, `message`, or
+     * both. Absent if it has all, and in lists.
+     */
+    omittedFromEmail?: Array<string>;
     /**
      * Page of your application at which the new member arrives; absent for the tenant's default.
      */
@@ -10426,6 +10435,24 @@ export type TenantBackupRequest = {
      * Public key: 32 bytes (RFC 7748), base64url without padding.
      */
     publicKey: string;
+};
+
+/**
+ * The colour of a tenant with its readable variants, as CSS values.
+ */
+export type TenantColors = {
+    /**
+     * Background of buttons.
+     */
+    accent: string;
+    /**
+     * Links and focus rings, on a light and on a dark page.
+     */
+    link: string;
+    /**
+     * Text on that background.
+     */
+    onAccent: string;
 };
 
 /**
@@ -11669,6 +11696,16 @@ export type UpdatedProfile = {
 export type UploadLogoRequest = {
     /**
      * A PNG, JPEG or WebP file of at most 128 KiB, in Base64.
+     */
+    image: string;
+};
+
+/**
+ * A picture of a user, or a logo of an organization.
+ */
+export type UploadPictureRequest = {
+    /**
+     * A PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64. Janua serves it unchanged.
      */
     image: string;
 };
@@ -17355,6 +17392,54 @@ export type PostOrganizationsOrgIdLeaveResponses = {
 
 export type PostOrganizationsOrgIdLeaveResponse = PostOrganizationsOrgIdLeaveResponses[keyof PostOrganizationsOrgIdLeaveResponses];
 
+export type DeleteOrganizationsOrgIdLogoData = {
+    body?: never;
+    path: {
+        orgId: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/logo';
+};
+
+export type DeleteOrganizationsOrgIdLogoResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Organization;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type DeleteOrganizationsOrgIdLogoResponse = DeleteOrganizationsOrgIdLogoResponses[keyof DeleteOrganizationsOrgIdLogoResponses];
+
+export type PutOrganizationsOrgIdLogoData = {
+    body: UploadPictureRequest;
+    path: {
+        orgId: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/logo';
+};
+
+export type PutOrganizationsOrgIdLogoResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Organization;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PutOrganizationsOrgIdLogoResponse = PutOrganizationsOrgIdLogoResponses[keyof PutOrganizationsOrgIdLogoResponses];
+
 export type GetOrganizationsOrgIdMembersData = {
     body?: never;
     path: {
@@ -19560,6 +19645,25 @@ export type GetTenantsTenantIdLogosSchemeResponses = {
 
 export type GetTenantsTenantIdLogosSchemeResponse = GetTenantsTenantIdLogosSchemeResponses[keyof GetTenantsTenantIdLogosSchemeResponses];
 
+export type GetTenantsTenantIdPicturesPictureIdData = {
+    body?: never;
+    path: {
+        tenantId: string;
+        pictureId: string;
+    };
+    query?: never;
+    url: '/tenants/{tenantId}/pictures/{pictureId}';
+};
+
+export type GetTenantsTenantIdPicturesPictureIdResponses = {
+    /**
+     * The image.
+     */
+    200: Blob | File;
+};
+
+export type GetTenantsTenantIdPicturesPictureIdResponse = GetTenantsTenantIdPicturesPictureIdResponses[keyof GetTenantsTenantIdPicturesPictureIdResponses];
+
 export type GetTrustedIssuersData = {
     body?: never;
     path?: never;
@@ -20010,6 +20114,50 @@ export type PostUsersMeAccessKeysAccessKeyIdRotateResponses = {
 };
 
 export type PostUsersMeAccessKeysAccessKeyIdRotateResponse = PostUsersMeAccessKeysAccessKeyIdRotateResponses[keyof PostUsersMeAccessKeysAccessKeyIdRotateResponses];
+
+export type DeleteUsersMeAvatarData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/users/me/avatar';
+};
+
+export type DeleteUsersMeAvatarResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Profile;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type DeleteUsersMeAvatarResponse = DeleteUsersMeAvatarResponses[keyof DeleteUsersMeAvatarResponses];
+
+export type PutUsersMeAvatarData = {
+    body: UploadPictureRequest;
+    path?: never;
+    query?: never;
+    url: '/users/me/avatar';
+};
+
+export type PutUsersMeAvatarResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Profile;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PutUsersMeAvatarResponse = PutUsersMeAvatarResponses[keyof PutUsersMeAvatarResponses];
 
 export type PostUsersMeChangePasswordData = {
     body: ChangePasswordRequest;
@@ -20764,6 +20912,54 @@ export type GetUsersUserIdApplicationsResponses = {
 };
 
 export type GetUsersUserIdApplicationsResponse = GetUsersUserIdApplicationsResponses[keyof GetUsersUserIdApplicationsResponses];
+
+export type DeleteUsersUserIdAvatarData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/avatar';
+};
+
+export type DeleteUsersUserIdAvatarResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ManagedUser;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type DeleteUsersUserIdAvatarResponse = DeleteUsersUserIdAvatarResponses[keyof DeleteUsersUserIdAvatarResponses];
+
+export type PutUsersUserIdAvatarData = {
+    body: UploadPictureRequest;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/avatar';
+};
+
+export type PutUsersUserIdAvatarResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ManagedUser;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PutUsersUserIdAvatarResponse = PutUsersUserIdAvatarResponses[keyof PutUsersUserIdAvatarResponses];
 
 export type GetUsersUserIdExportData = {
     body?: never;

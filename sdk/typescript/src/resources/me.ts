@@ -43,6 +43,26 @@ export class CurrentUser extends Resource {
   }
 
   /**
+   * Uploads the current user's picture: a PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64.
+   *
+   * `PUT /users/me/avatar` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
+  uploadAvatar(body: Body<'PUT /users/me/avatar'>, options?: CallOptions) {
+    return this.request('PUT /users/me/avatar', { body }, options);
+  }
+
+  /**
+   * Removes the current user's picture.
+   *
+   * `DELETE /users/me/avatar` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
+  deleteAvatar(options?: CallOptions) {
+    return this.request('DELETE /users/me/avatar', {}, options);
+  }
+
+  /**
    * Deletes the account.
    *
    * `DELETE /users/me` needs the access token of a session.

@@ -66,6 +66,28 @@ export class Organizations extends Resource {
   }
 
   /**
+   * Uploads the logo of an organization: a PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64.
+   *
+   * `PUT /organizations/{orgId}/logo` needs the permission `organizations:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
+  uploadLogo(orgId: string, body: Body<'PUT /organizations/{orgId}/logo'>, options?: CallOptions) {
+    return this.request('PUT /organizations/{orgId}/logo', { path: { orgId }, body }, options);
+  }
+
+  /**
+   * Removes the logo of an organization.
+   *
+   * `DELETE /organizations/{orgId}/logo` needs the permission `organizations:write` in the organization.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
+  deleteLogo(orgId: string, options?: CallOptions) {
+    return this.request('DELETE /organizations/{orgId}/logo', { path: { orgId } }, options);
+  }
+
+  /**
    * Deletes an organization; its members keep their accounts.
    *
    * `DELETE /organizations/{orgId}` needs the permission `organizations:delete` in the organization.

@@ -64,6 +64,26 @@ export class Users extends Resource {
   }
 
   /**
+   * Uploads the picture of a user: a PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64.
+   *
+   * `PUT /users/{userId}/avatar` needs the permission `users:write`.
+   * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
+   */
+  uploadAvatar(userId: string, body: Body<'PUT /users/{userId}/avatar'>, options?: CallOptions) {
+    return this.request('PUT /users/{userId}/avatar', { path: { userId }, body }, options);
+  }
+
+  /**
+   * Removes the picture of a user.
+   *
+   * `DELETE /users/{userId}/avatar` needs the permission `users:write`.
+   * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
+   */
+  deleteAvatar(userId: string, options?: CallOptions) {
+    return this.request('DELETE /users/{userId}/avatar', { path: { userId } }, options);
+  }
+
+  /**
    * Deletes a user and all personal data.
    *
    * `DELETE /users/{userId}` needs the permission `users:delete`.

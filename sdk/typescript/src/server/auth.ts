@@ -1,5 +1,5 @@
 import type { JanuaClient } from '../client.js';
-import { countInvitations, lacksOrganization, organizationsOf, type SessionView, viewOf } from '../elements/source.js';
+import { colorsOf, countInvitations, lacksOrganization, organizationsOf, type SessionView, viewOf } from '../elements/source.js';
 import { JanuaError } from '../errors.js';
 import { arrivalOf, codeOf, localPath, startLogin } from '../login.js';
 import type { Awaitable } from '../storage.js';
@@ -49,6 +49,7 @@ export function createAuth(options: AuthOptions = {}): JanuaAuth {
 export class JanuaAuth {
   readonly #settings: Settings;
   readonly #sessions: Sessions;
+  #colors?: ReturnType<typeof colorsOf>;
 
   /** @internal */
   constructor(settings: Settings) {
@@ -194,7 +195,8 @@ export class JanuaAuth {
   async #session(request: RequestHead, visit: Visit): Promise<Response> {
     const visitor = this.#visitorOf(request, await this.#authenticate(request, visit));
     if (visitor.error) throw visitor.error;
-    return Response.json(await this.#viewOf(visitor), { headers: SESSION_HEADERS });
+    const [view, colors] = await Promise.all([this.#viewOf(visitor), (this.#colors ??= colorsOf(this.client))()]);
+    return Response.json({ ...view, colors }, { headers: SESSION_HEADERS });
   }
 
   async #viewOf(visitor: Visitor): Promise<SessionView> {

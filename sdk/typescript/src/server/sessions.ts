@@ -1,7 +1,7 @@
 import { randomKey } from '../base64.js';
 import { claimsOf, refreshTime } from '../claims.js';
 import { JanuaClient } from '../client.js';
-import type { OrganizationName, SessionUser } from '../elements/source.js';
+import { type OrganizationName, type SessionUser, sessionUser } from '../elements/source.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
 import type { SessionTokens } from '../generated/types.gen.js';
 import { memoryStorage } from '../storage.js';
@@ -165,10 +165,9 @@ export class Sessions {
       const checkedAt = Date.now();
       const onceAtEachNode = { ...optionsOf(caller), maxRetries: this.server.baseUrls.length - 1 };
       const result = await this.server.sessions.check({ refreshToken, organizationId }, onceAtEachNode);
-      const { id, email, username, emailVerified, firstName, lastName } = result.user;
       this.#admit(result.accessToken);
       return {
-        user: { id, email, username, emailVerified, firstName, lastName },
+        user: sessionUser(result.user, claimsOf(result)),
         organization: result.organization ?? undefined,
         accessToken: result.accessToken,
         permissions: claimsOf(result).permissions ? undefined : result.permissions,

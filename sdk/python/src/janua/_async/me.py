@@ -51,6 +51,23 @@ class AsyncCurrentUser(AsyncResource):
         """
         return await self._call(models.UpdatedProfile, "PUT", "/users/me", encode(params.UpdateRequest, fields))
 
+    async def upload_avatar(self, **fields: Unpack[params.UploadPictureRequest]) -> models.Profile:
+        """Upload the current user's picture: a PNG, JPEG or WebP file of at most 32 KiB, in Base64.
+
+        `PUT /users/me/avatar` needs the access token of a session.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
+        body = encode(params.UploadPictureRequest, fields)
+        return await self._call(models.Profile, "PUT", "/users/me/avatar", body)
+
+    async def delete_avatar(self) -> models.Profile:
+        """Remove the current user's picture.
+
+        `DELETE /users/me/avatar` needs the access token of a session.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
+        return await self._call(models.Profile, "DELETE", "/users/me/avatar")
+
     async def delete(self, **fields: Unpack[params.DeleteRequest]) -> None:
         """Delete the current user's account.
 

@@ -70,6 +70,25 @@ class AsyncOrganizations(AsyncResource):
             encode(params.UpdateOrganizationRequest, fields),
         )
 
+    async def upload_logo(self, organization_id: str, **fields: Unpack[params.UploadPictureRequest]) -> models.Organization:
+        """Upload the logo of an organization: a PNG, JPEG or WebP file of at most 32 KiB, in Base64.
+
+        `PUT /organizations/{orgId}/logo` needs the permission `organizations:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
+        body = encode(params.UploadPictureRequest, fields)
+        return await self._call(models.Organization, "PUT", f"/organizations/{segment(organization_id)}/logo", body)
+
+    async def delete_logo(self, organization_id: str) -> models.Organization:
+        """Remove the logo of an organization.
+
+        `DELETE /organizations/{orgId}/logo` needs the permission `organizations:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
+        return await self._call(models.Organization, "DELETE", f"/organizations/{segment(organization_id)}/logo")
+
     async def delete(self, organization_id: str) -> None:
         """Delete an organization; its members keep their accounts.
 

@@ -135,6 +135,8 @@ class AsyncWebAuth:
         if visitor.error:
             return failure(request, visitor.error)
         view = await visitor._view(visitor.client.auth.page_url("account", application=self._callback_url))
+        if colors := await self._sessions.colors():
+            view["colors"] = {"accent": colors.accent, "onAccent": colors.on_accent, "link": colors.link}
         return Reply(200, {}, "", json.dumps(view), "application/json", visitor._cookies.changes())
 
     def _return_to(self, request: RequestHead) -> str:

@@ -2,6 +2,7 @@
 
 import logging
 import time
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from weakref import WeakValueDictionary
 
@@ -12,10 +13,10 @@ from .._breaker import Breaker
 from .._processes import PerProcess
 from .._web.rights_cache import RightsCache
 from .._web.settings import Settings
-from .._web.values import Choice, CookieSession, Credentials, Rights, SessionUser
+from .._web.values import Choice, CookieSession, Credentials, Rights, SessionUser, uploaded
 from ..access_tokens import claims_of, refresh_time, reject_restricted
 from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
-from ..models import DeviceSession, SessionTokens, ValidAccessKey
+from ..models import DeviceSession, SessionTokens, TenantColors, ValidAccessKey
 from .client import AsyncJanuaClient
 from .keys import AsyncKeys
 
@@ -23,6 +24,8 @@ NEEDS_LOGIN = {"account_suspended", "mfa_required", "reauthentication_required",
 """Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help."""
 EARLY_CHECK_INTERVAL = 10
 """Seconds between early checks. Rejected requests would otherwise use up the rate limit of the session."""
+COLORS_MAX_AGE = 300
+"""Seconds for which a process reuses the tenant's colour."""
 
 
 class ApplicationKeyError(JanuaError):
@@ -53,6 +56,8 @@ class AsyncWebSessions:
         self._settings = settings
         self._tenant_id = settings.tenant_id
         self._is_key_accepted = False
+        self._colors: TenantColors | None = None
+        self._colors_loaded_at = 0.0
         self._renewals: WeakValueDictionary[tuple[object, ...], Renewal] = WeakValueDictionary()
         self._cache = PerProcess(RightsCache)
         self._breaker = Breaker()
@@ -91,6 +96,14 @@ class AsyncWebSessions:
                 raise
         assert self._tenant_id
         return self._tenant_id
+
+    async def colors(self) -> TenantColors | None:
+        """Returns the tenant's colour. It is requested once in five minutes, and a failure keeps the last one."""
+        if time.time() - self._colors_loaded_at >= COLORS_MAX_AGE:
+            self._colors_loaded_at = time.time()
+            with suppress(JanuaError):
+                self._colors = (await self.server.with_options(max_retries=0).auth.tenant()).colors
+        return self._colors
 
     async def _rule_out_wrong_key(self, error: JanuaError) -> None:
         """Raises if the application's key may have caused an error. A wrong key has the code of an unknown token."""
@@ -300,6 +313,8 @@ class AsyncWebSessions:
         checked = await server.sessions.check(refresh_token=session.credentials.refresh_token, organization_id=chosen)
         if not self._settings.allow_restricted:
             reject_restricted(checked.access_token)
+        claims = claims_of(checked.access_token)
+        user = SessionUser.model_validate(checked.user, from_attributes=True)
         rights = Rights(
             choice_id=session.choice.id,
             chosen_organization_id=chosen or (checked.organization.id if checked.organization else None),
@@ -308,10 +323,10 @@ class AsyncWebSessions:
             attempted_at=start,
             is_early=is_early,
             expires_at=self._local_time(checked.expires_at.timestamp()),
-            user=SessionUser.model_validate(checked.user, from_attributes=True),
+            user=user.model_copy(update={"avatar": uploaded(user.avatar, claims)}),
             organization=checked.organization,
             access_token=checked.access_token,
-            omitted_permissions=[] if "permissions" in claims_of(checked.access_token) else checked.permissions,
+            omitted_permissions=[] if "permissions" in claims else checked.permissions,
         )
         return self._store(session, rights)
 

@@ -51,6 +51,23 @@ class CurrentUser(Resource):
         """
         return self._call(models.UpdatedProfile, "PUT", "/users/me", encode(params.UpdateRequest, fields))
 
+    def upload_avatar(self, **fields: Unpack[params.UploadPictureRequest]) -> models.Profile:
+        """Upload the current user's picture: a PNG, JPEG or WebP file of at most 32 KiB, in Base64.
+
+        `PUT /users/me/avatar` needs the access token of a session.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
+        body = encode(params.UploadPictureRequest, fields)
+        return self._call(models.Profile, "PUT", "/users/me/avatar", body)
+
+    def delete_avatar(self) -> models.Profile:
+        """Remove the current user's picture.
+
+        `DELETE /users/me/avatar` needs the access token of a session.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
+        return self._call(models.Profile, "DELETE", "/users/me/avatar")
+
     def delete(self, **fields: Unpack[params.DeleteRequest]) -> None:
         """Delete the current user's account.
 

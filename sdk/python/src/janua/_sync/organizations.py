@@ -68,6 +68,25 @@ class Organizations(Resource):
             encode(params.UpdateOrganizationRequest, fields),
         )
 
+    def upload_logo(self, organization_id: str, **fields: Unpack[params.UploadPictureRequest]) -> models.Organization:
+        """Upload the logo of an organization: a PNG, JPEG or WebP file of at most 32 KiB, in Base64.
+
+        `PUT /organizations/{orgId}/logo` needs the permission `organizations:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
+        body = encode(params.UploadPictureRequest, fields)
+        return self._call(models.Organization, "PUT", f"/organizations/{segment(organization_id)}/logo", body)
+
+    def delete_logo(self, organization_id: str) -> models.Organization:
+        """Remove the logo of an organization.
+
+        `DELETE /organizations/{orgId}/logo` needs the permission `organizations:write` in the organization.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
+        return self._call(models.Organization, "DELETE", f"/organizations/{segment(organization_id)}/logo")
+
     def delete(self, organization_id: str) -> None:
         """Delete an organization; its members keep their accounts.
 

@@ -59,6 +59,23 @@ class Users(Resource):
             models.ManagedUser, "PATCH", f"/users/{segment(user_id)}", encode(params.UpdateUserRequest, fields)
         )
 
+    def upload_avatar(self, user_id: str, **fields: Unpack[params.UploadPictureRequest]) -> models.ManagedUser:
+        """Upload the picture of a user: a PNG, JPEG or WebP file of at most 32 KiB, in Base64.
+
+        `PUT /users/{userId}/avatar` needs the permission `users:write`.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found` or a common code.
+        """
+        body = encode(params.UploadPictureRequest, fields)
+        return self._call(models.ManagedUser, "PUT", f"/users/{segment(user_id)}/avatar", body)
+
+    def delete_avatar(self, user_id: str) -> models.ManagedUser:
+        """Remove the picture of a user.
+
+        `DELETE /users/{userId}/avatar` needs the permission `users:write`.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found` or a common code.
+        """
+        return self._call(models.ManagedUser, "DELETE", f"/users/{segment(user_id)}/avatar")
+
     def delete(self, user_id: str) -> None:
         """Delete a user and all personal data.
 

@@ -20,7 +20,7 @@ from .._web.messages import (
     reject_cross_origin,
 )
 from .._web.session_cookies import SessionCookies
-from .._web.values import CookieSession, SessionUser
+from .._web.values import CookieSession, SessionUser, uploaded
 from ..access_tokens import AccessToken, claims_of, covers
 from ..errors import APIError, JanuaError, is_session_end
 from ..models import Organization, OrganizationSummary, SessionOrganization, ValidAccessKey
@@ -183,11 +183,17 @@ class Visitor:
         if self.user is None or self.claims is None:
             return {"user": None}
         current = next((one for one in found or [] if one.id == self.claims.organization_id), None)
-        fields = {"id", "name", "slug"}
+        claims = claims_of(self._session.rights.access_token) if self._session and self._session.rights else {}
+
+        def shown(one: Organization | OrganizationSummary) -> dict[str, Any]:
+            logo = uploaded(one.logo, claims)
+            return {"id": one.id, "name": one.name, "slug": one.slug, **({"logo": logo} if logo else {})}
+
+        absent = {name for name in ("username", "avatar") if not getattr(self.user, name)}
         return {
-            "user": self.user.model_dump(by_alias=True, exclude=None if self.user.username else {"username"}),
-            "organization": current.model_dump(include=fields) if current else None,
-            "organizations": None if found is None else [one.model_dump(include=fields) for one in found],
+            "user": self.user.model_dump(by_alias=True, exclude=absent),
+            "organization": shown(current) if current else None,
+            "organizations": None if found is None else [shown(one) for one in found],
             **({} if can_create else {"canCreateOrganization": False}),
             "permissions": self._permissions,
             "invitationCount": 0 if self.claims.restricted else self._count_invitations(),

@@ -2,9 +2,11 @@
 
 import base64
 import hashlib
+import re
 import secrets
 import time
 from dataclasses import dataclass, replace
+from typing import Any
 
 from pydantic import AliasGenerator, ConfigDict, Field, field_serializer, field_validator
 from pydantic.alias_generators import to_camel
@@ -47,6 +49,14 @@ class SessionUser(Model):
     email_verified: bool
     first_name: str | None
     last_name: str | None
+    avatar: str | None = None
+    """URL of the picture, if the user has uploaded one."""
+
+
+def uploaded(url: str | None, claims: dict[str, Any]) -> str | None:
+    """Returns a URL if it is that of an uploaded picture. Any other server would see who views the page."""
+    start = re.escape(f"{claims.get('iss')}/tenants/{claims.get('tid')}/pictures/")
+    return url if url and re.fullmatch(start + r"\w+", url, re.ASCII) else None
 
 
 class Choice(Model):
