@@ -118,3 +118,9 @@ async fn ldap_is_connected_by_clicking_and_signs_a_user_in() {
 fn the_console_reports_lost_nodes_and_recovers() {
     pass("cluster.test.mjs");
 }
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
+fn a_photo_becomes_the_avatar_in_an_application() {
+    pass("pictures.test.mjs");
+}

@@ -14,6 +14,9 @@ Sofía Márquez,Liam Walsh,Hana Novak,Grace Hopper`.split(/,\n?/);
 const DOMAINS = ['globex.example', 'initech.example', 'example.com'];
 const AGENT = 'Mozilla/5.0 (Macintosh; Intel Mac OS X 14_5) AppleWebKit/605.1.15 Version/17.5 Safari/605.1.15';
 
+/** Returns a picture of the trial's sample data. */
+export const picture = (name) => readFileSync(`${ROOT}node/src/bin/janua/commands/serve/trial/pictures/${name}.png`);
+
 /** Fills a new tenant. `mark` changes each text that a stranger can choose. */
 export async function seed(node, slug, mark = (text) => text) {
   const tenant = await node.createTenant(slug, mark('Acme'), {
@@ -96,6 +99,9 @@ async function seedUsers({ api, send }, mark) {
     const { user } = (await (await send('POST /auth/register', profile, headers)).json()).data;
     if (index % 5 !== 3) await api(`PATCH /users/${user.id}`, { emailVerified: true });
     await send('POST /auth/login', { email, password: PASSWORD }, { 'User-Agent': AGENT });
+    if (['Noah', 'Mei', 'Amara', 'Priya', 'Omar'].includes(firstName)) {
+      await api(`PUT /users/${user.id}/avatar`, { image: picture(firstName.toLowerCase()).toString('base64') });
+    }
     users.push(user);
   }
   await api(`POST /users/${users[6].id}/suspend`);

@@ -6,7 +6,7 @@
 
 import { readFileSync } from 'node:fs';
 
-import { createBackup, seed } from './seed.mjs';
+import { createBackup, picture, seed } from './seed.mjs';
 import { PASSWORD, serve, until } from './server.mjs';
 import { ROOT } from './texts.mjs';
 
@@ -266,9 +266,9 @@ async function createOrganization(scene) {
 
 /** Serves pages beside the elements and the session of an owner. Returns the URL. */
 function serveElements(pages) {
-  const organizations = ['Acme', 'Globex', 'Initech'].map((name) => ({ id: name, name }));
+  const organizations = ['Acme', 'Globex', 'Initech'].map((name) => ({ id: name, name, logo: `/${name.toLowerCase()}.png` }));
   const session = {
-    user: ADA,
+    user: { ...ADA, avatar: '/ada.png' },
     organization: organizations[0],
     organizations,
     permissions: ['*'],
@@ -276,6 +276,7 @@ function serveElements(pages) {
   };
   const files = {
     ...pages,
+    ...Object.fromEntries(['ada', 'acme', 'globex', 'initech'].map((name) => [`/${name}.png`, ['image/png', picture(name)]])),
     '/auth/session': ['application/json', JSON.stringify(session)],
     '/auth/elements.js': ['text/javascript', readFileSync(`${ROOT}sdk/python/src/janua/_web/elements.js`)],
   };

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use http::header::{CONTENT_TYPE, USER_AGENT};
 use http::{Method, Request};
 use janua_base::ids::UserId;
@@ -31,6 +33,23 @@ const NAMES: &str = "Ada Moreau,Noah Berg,Mei Tanaka,Lucas Ferreira,Amara Okafor
 
 /// Organizations. Every fourth user belongs to none.
 const COMPANIES: [&str; 3] = ["Acme", customer::NAME, "Initech"];
+
+/// Logos of `COMPANIES`.
+const LOGOS: [&[u8]; 3] = [
+    include_bytes!("pictures/acme.png"),
+    include_bytes!("pictures/globex.png"),
+    include_bytes!("pictures/initech.png"),
+];
+
+/// Pictures of users, each with the position in `NAMES`.
+const AVATARS: [(usize, &[u8]); 6] = [
+    (0, include_bytes!("pictures/ada.png")),
+    (1, include_bytes!("pictures/noah.png")),
+    (2, include_bytes!("pictures/mei.png")),
+    (4, include_bytes!("pictures/amara.png")),
+    (6, include_bytes!("pictures/priya.png")),
+    (8, include_bytes!("pictures/omar.png")),
+];
 
 /// Permissions of the sample application, each with its name, its description and its lowest system role.
 ///
@@ -101,12 +120,16 @@ pub async fn create(
 /// Creates users, roles, organizations, groups and sessions. Returns the id of the organization `customer::NAME`.
 async fn add_people(api: &Api<'_>, password: &str, hash: &str) -> Result<String, String> {
     let users = import_users(api, hash).await?;
+    for (index, image) in AVATARS {
+        upload(api, &format!("/users/{}/avatar", users[index]), image).await?;
+    }
     add_roles(api).await?;
     let mut customer_id = String::new();
     for (first, name) in COMPANIES.into_iter().enumerate() {
         let mut members = users.iter().skip(first).step_by(COMPANIES.len() + 1);
         let body = json!({ "name": name, "slug": name.to_lowercase(), "ownerId": members.next() });
         let Resource { id } = api.fetch(Method::POST, "/organizations", body).await?;
+        upload(api, &format!("/organizations/{id}/logo"), LOGOS[first]).await?;
         for (index, user) in members.enumerate() {
             let role = FIRST_ROLES.get(index).unwrap_or(&"member");
             let member = json!({ "userId": user, "role": role });
@@ -129,6 +152,10 @@ async fn add_people(api: &Api<'_>, password: &str, hash: &str) -> Result<String,
         api.send(request.header(CONTENT_TYPE, "application/json"), login.to_string()).await?;
     }
     Ok(customer_id)
+}
+
+async fn upload(api: &Api<'_>, path: &str, image: &[u8]) -> Result<(), String> {
+    api.call(Method::PUT, path, json!({ "image": STANDARD.encode(image) })).await.map(drop)
 }
 
 struct Person {
