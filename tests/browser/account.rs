@@ -63,11 +63,11 @@ async fn a_user_changes_names_phone_number_and_address() {
     assert_eq!(me.data()["lastName"], Value::Null);
     assert_eq!(me.data()["phoneNumber"], "+14155550123");
     let picture = "https://example.com/alice.jpg";
-    for (url, text) in [("alice.jpg", "begins with https://"), (picture, "Profile updated.")] {
-        let kept = [("firstName", "Alice"), ("phoneNumber", "+14155550123"), ("avatar", url)];
-        visitor.submit(PROFILE, &[&[("action", "save")], &kept[..]].concat()).await;
-        visitor.expect_text(text);
-    }
+    alice.session.put("/users/me", json!({ "avatar": picture })).await.expect_ok(200);
+    visitor.submit(PROFILE, &save("+14155550123")).await;
+    visitor.expect_text("The present image is on another server");
+    visitor.submit(PROFILE, &[("action", "upload"), ("image", "PHN2Zz4=")]).await;
+    visitor.expect_text("id=\"image-fault\">This file cannot be read as an image.");
     assert_eq!(alice.session.me().await.data()["avatar"], picture);
 
     visitor.submit(PROFILE, &[("action", "send-code")]).await;

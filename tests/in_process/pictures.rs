@@ -30,15 +30,19 @@ fn webp(side: u32) -> Vec<u8> {
     [b"RIFF\x16\0\0\0WEBPVP8X\x0a\0\0\0\0\0\0\0", side, side].concat()
 }
 
+fn sent_by(request: Builder, token: &str) -> Builder {
+    if token.starts_with("jsk_") { request.header("x-api-key", token) } else { bearing(request, token) }
+}
+
 impl TestServer {
     async fn upload(&self, path: &str, token: &str, image: &[u8]) -> TestResponse {
-        self.send(bearing(Request::put(path), token), &json!({ "image": STANDARD.encode(image) }))
+        self.send(sent_by(Request::put(path), token), &json!({ "image": STANDARD.encode(image) }))
             .await
     }
 
     /// Returns the `data` of a request that succeeds.
     async fn data_of(&self, request: Builder, token: &str, body: Value) -> Value {
-        let response = self.send(bearing(request, token), &body).await;
+        let response = self.send(sent_by(request, token), &body).await;
         assert!((200..300).contains(&response.status), "{response:?}");
         response.json()["data"].take()
     }
@@ -111,7 +115,7 @@ async fn every_response_has_the_url_at_the_present_host() {
         (&format!("/users/{user}/overview"), key),
         ("/events", key),
     ] {
-        let text = server.get(path, token).await.json().to_string();
+        let text = server.data_of(Request::get(path), token, json!({})).await.to_string();
         let urls = text.matches("\"https://id.example/tenants/default/pictures/pic_").count();
         assert!(urls > 0 && urls == text.matches("/pictures/").count(), "{path}: {text}");
         assert!(!text.contains(&STANDARD.encode(&image)) && !text.contains("secret pixels"));
