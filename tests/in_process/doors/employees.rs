@@ -144,3 +144,21 @@ async fn a_session_from_before_the_requirement_is_led_to_single_sign_on() {
     tab.expect_text("Your organization uses single sign-on.");
     assert!(!tab.page.text.contains("Continue as") && !tab.page.text.contains("current-password"));
 }
+
+#[tokio::test]
+async fn a_role_from_the_groups_of_a_login_names_single_sign_on_as_its_actor() {
+    let scene = Scene::start().await;
+    let acme = scene.organization("acme", false).await;
+    let connection = scene.connect(&acme, true).await;
+    let mapping = json!({ "roleMapping": { "it": "admin" } });
+    scene.manage(Method::PATCH, &format!("{acme}/connections/{connection}"), mapping).await;
+    let mut claims = claims(ANN);
+    for groups in [json!([]), json!(["it"])] {
+        claims["groups"] = groups;
+        scene.log_in_at(&connection, &claims).await.expect_ok(200);
+    }
+    let query = json!({ "eventType": "organization.role_changed" });
+    let found = scene.manage(Method::POST, "/audit/events", query).await;
+    let details = json!({ "actor": "sso", "previousRole": "member", "role": "admin" });
+    assert_eq!(found.data()["events"][0]["details"], details);
+}

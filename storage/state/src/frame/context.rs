@@ -32,6 +32,8 @@ pub struct ApplyContext<'c, 't> {
     pub principal: Principal,
     /// The acting party, if an impersonated session has sent the command.
     pub(crate) impersonator: Option<String>,
+    /// The actor of the next events, if it is not the sender of the command.
+    pub(crate) initiator: Option<String>,
     /// State of the disks of the shard.
     pub(crate) disk: SpaceState,
     /// State of the quota of the tenant, before the command.
@@ -83,6 +85,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
             now,
             principal,
             impersonator: None,
+            initiator: None,
             disk: SpaceState::Normal,
             quota: SpaceState::Normal,
             decisions: Decisions::default(),

@@ -50,6 +50,7 @@ export const FIXED_ACTORS = new Map([
   ['operator', t('Operator token')],
   ['scim', t('Directory sync')],
   ['setup_link', t('Setup link')],
+  ['sso', t('Single sign-on')],
   ['schedule', t('Schedule')],
 ]);
 

@@ -17,11 +17,24 @@ impl ApplyContext<'_, '_> {
     ///
     /// Invariant: an event names the party that has caused it, unless the event is about that party.
     pub fn record(&mut self, event: PendingEvent) {
-        let event = match self.impersonator.clone().or_else(|| self.actor(&event)) {
+        let named = self.initiator.clone().or_else(|| self.impersonator.clone());
+        let event = match named.or_else(|| self.actor(&event)) {
             Some(actor) => event.with(ACTOR, actor.as_str()),
             None => event,
         };
         self.events.push((self.tenant, event));
+    }
+
+    /// Runs a part of a command whose events name another actor than its sender.
+    pub(crate) fn with_initiator<T>(
+        &mut self,
+        initiator: Option<String>,
+        part: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let before = std::mem::replace(&mut self.initiator, initiator);
+        let result = part(self);
+        self.initiator = before;
+        result
     }
 
     /// Returns the name of the party that has caused an event. The log of the console names an administrator also in

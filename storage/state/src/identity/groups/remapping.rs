@@ -1,5 +1,6 @@
 //! Effect of a changed `roleMapping` on existing groups and members, in steps.
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,9 @@ const CHUNK: usize = 100;
 pub struct Remapping {
     organization: OrganizationId,
     position: Position,
+    /// The party that has changed the mapping. The events of the changed roles name it.
+    #[serde(with = "Since::<2>")]
+    actor: Option<String>,
 }
 
 /// The last group or member that was updated.
@@ -42,6 +46,22 @@ impl Job for Remapping {
     }
 
     fn step(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+        context.with_initiator(self.actor.clone(), |context| self.advance(context))
+    }
+}
+
+impl Remapping {
+    /// Replaces an unfinished update by one that starts with the first group.
+    pub(crate) fn start(
+        context: &mut ApplyContext<'_, '_>,
+        organization: OrganizationId,
+    ) -> Result<(), StorageError> {
+        let sender = context.impersonator.clone().or_else(|| context.principal.name());
+        let actor = if context.version()? < 2 { None } else { sender };
+        context.queue_job(&Self { organization, position: Position::Groups(None), actor })
+    }
+
+    fn advance(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
         // The removal of a deleted organization ends all groups and members.
         if !context.contains::<Organization>(self.organization)? {
             self.position = Position::End;
@@ -55,16 +75,6 @@ impl Job for Remapping {
                 Position::Members(after) => self.update_members(context, after)?,
             };
         }
-    }
-}
-
-impl Remapping {
-    /// Replaces an unfinished update by one that starts with the first group.
-    pub(crate) fn start(
-        context: &mut ApplyContext<'_, '_>,
-        organization: OrganizationId,
-    ) -> Result<(), StorageError> {
-        context.queue_job(&Self { organization, position: Position::Groups(None) })
     }
 
     fn update_groups(

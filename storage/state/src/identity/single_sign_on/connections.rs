@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::records::{FailingConnection, MAX_CONNECTIONS};
 use super::{
     CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, Connection, ConnectionChanges,
-    ConnectionOwner, OidcSettings, Protocol, TestLogin, saml,
+    ConnectionOwner, OidcSettings, Protocol, ROLE_MAPPING_CHANGED, TestLogin, saml,
 };
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
@@ -296,7 +296,11 @@ impl Command for UpdateConnection {
         if has_other_issuer || connection.client_id() != before.client_id() {
             TestLogin::forget(context, &connection)?;
         }
-        context.record(connection.event(CONNECTION_UPDATED));
+        let mut updated = connection.event(CONNECTION_UPDATED);
+        if connection.role_mapping != before.role_mapping && context.version()? >= 2 {
+            updated = updated.with(ROLE_MAPPING_CHANGED.name, true);
+        }
+        context.record(updated);
         Ok(connection)
     }
 }

@@ -13,6 +13,9 @@ use crate::identity::organizations::{LoginGroup, Member, RoleSources};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::User;
 
+/// The actor of a role that changes by the groups of a login.
+const ACTOR: &str = "sso";
+
 /// The connection that is the provider of an account, if it is one. It must be enabled.
 ///
 /// Invariant: an identity provider verifies addresses of its organization's domains only. The address of another domain
@@ -192,7 +195,10 @@ impl Connection {
                 );
             }
             let sources = self.sources_after(context, member.sources.clone(), account)?;
-            return member.set_group_roles(context, sources, Some(default));
+            let actor = (context.version()? >= 2).then(|| ACTOR.into());
+            return context.with_initiator(actor, |context| {
+                member.set_group_roles(context, sources, Some(default))
+            });
         }
         let sources = RoleSources { default: Some(default), ..RoleSources::default() };
         let sources = self.sources_after(context, sources, account)?;

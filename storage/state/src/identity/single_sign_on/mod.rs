@@ -68,6 +68,8 @@ pub const CAPABILITY: Capability = Capability {
 
 const CONNECTION_ID: DetailType =
     DetailType::text("connectionId", "Id of the connection", "conn_01jhmvcca0000000000000000n");
+const ROLE_MAPPING_CHANGED: DetailType =
+    DetailType::flag("roleMappingChanged", "True if the `roleMapping` has changed", true);
 const DOMAIN: DetailType = DetailType::text("domain", "The domain", "acme.com");
 
 /// A connection to an identity provider was created.
@@ -80,7 +82,7 @@ pub const CONNECTION_CREATED: EventType =
 pub const CONNECTION_UPDATED: EventType =
     EventType::new("organization.connection_updated", "Connection to an identity provider changed")
         .about("connectionId")
-        .with(&[CONNECTION_ID])
+        .with(&[CONNECTION_ID, ROLE_MAPPING_CHANGED])
         .showing(resources::CONNECTION);
 /// A connection was deleted.
 pub const CONNECTION_DELETED: EventType =
