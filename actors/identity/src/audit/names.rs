@@ -37,7 +37,8 @@ const OBJECTS: [&str; 9] = [
 impl Audit<'_> {
     /// Returns the present names for the ids in some events. Deleted users, keys and organizations have none.
     ///
-    /// Invariant: a `reader` that is an organization learns only the names in its list of members, and its own.
+    /// Invariant: a `reader` that is an organization learns only the names in its list of members, its own, and those
+    /// of its roles and groups.
     pub async fn names_in(
         self,
         events: &[(Event, bool)],
@@ -55,7 +56,13 @@ impl Audit<'_> {
         for id in &ids {
             names.extend(name_of(&view, id, reader)?.map(|name| (id.clone(), name)));
         }
-        if reader.is_none() {
+        if let Some(organization) = reader {
+            let objects = events.iter().flat_map(|(event, _)| roles_and_groups(event));
+            for id in objects.collect::<BTreeSet<_>>() {
+                let name = role_or_group_name(&view, id, organization)?;
+                names.extend(name.map(|name| (id.to_owned(), name)));
+            }
+        } else {
             for (event, _) in events {
                 for id in OBJECTS.iter().filter_map(|detail| event.text(detail)) {
                     if !names.contains_key(id)
@@ -71,6 +78,20 @@ impl Audit<'_> {
             names.extend(found.ok().and_then(Result::ok).unwrap_or_default());
         }
         Ok(names)
+    }
+
+    /// Finds a member by the email address or username that the names of an organization contain.
+    pub async fn find_member(
+        self,
+        organization: OrganizationId,
+        login_name: &str,
+    ) -> Result<Option<UserId>, RequestError> {
+        let (records, login_name) = (self.tenant.read().await?, login_name.to_lowercase());
+        let view = self.tenant.view(&records);
+        let Some(user) = view.user_by_login_name(&login_name)? else { return Ok(None) };
+        let shown = account(&view, user.profile.id, Some(organization))?;
+        let shown = shown.filter(|user| user.profile.login_name().to_lowercase() == login_name);
+        Ok(shown.map(|user| user.profile.id))
     }
 
     async fn administrator_names(
@@ -131,6 +152,28 @@ fn object_name(
         return Ok(view.tenant_role(key)?.map(|role| role.name));
     }
     view.object_name(id)
+}
+
+/// Returns the ids of the roles and groups in an event. `granted` and `revoked` also list permissions.
+fn roles_and_groups(event: &Event) -> impl Iterator<Item = &str> {
+    let details = ["granted", "groupId", "previousRole", "revoked", "role", "roleId"];
+    details.into_iter().filter_map(|detail| event.text(detail)).flat_map(|ids| ids.split(','))
+}
+
+fn role_or_group_name(
+    view: &View<'_>,
+    id: &str,
+    organization: OrganizationId,
+) -> Result<Option<String>, StorageError> {
+    if let Ok(group) = id.parse::<GroupId>() {
+        let group = view.get::<Group>((Scope::Organization(organization), group))?;
+        return Ok(group.map(|group| group.name));
+    }
+    Ok(match id.parse() {
+        Ok(RoleId::Custom(role)) => view.get::<Role>((organization, role))?.map(|role| role.name),
+        Ok(RoleId::Tenant(key, _)) => view.tenant_role(key)?.map(|role| role.name),
+        Ok(RoleId::System(_)) | Err(_) => None,
+    })
 }
 
 fn account(
