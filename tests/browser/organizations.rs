@@ -18,6 +18,7 @@ const MEMBERS: &str = "/ui/organization/members";
 const MEMBER: &str = "/ui/organization/member";
 const ROLES: &str = "/ui/organization/roles";
 const SETTINGS: &str = "/ui/organization/settings";
+const AUDIT: &str = "/ui/organization/audit";
 
 /// Asserts that the user is a member of one organization with this role.
 async fn has_role(node: &Node, email: &str, role: &str) {
@@ -348,7 +349,7 @@ async fn the_pages_of_an_organization_have_no_accessibility_violations() {
     let hint = "const role = document.querySelector('#role'); role.value = 'viewer';
         role.dispatchEvent(new Event('change')); return role.nextElementSibling.innerText";
     assert_eq!(browser.run_script(hint).await, "Read members and content");
-    for path in [ORGANIZATIONS, MEMBERS, MEMBER, ROLES, SETTINGS] {
+    for path in [ORGANIZATIONS, MEMBERS, MEMBER, ROLES, SETTINGS, AUDIT] {
         browser.open(&format!("{path}?organization={acme}&user={}", bob.id)).await;
         browser
             .run_script("for (const one of document.querySelectorAll('details')) one.open = true")

@@ -145,6 +145,11 @@ impl Limits {
         }
     }
 
+    /// Counts an expensive action of a handler, in addition to its request.
+    pub fn take_action(&self, bucket: &Bucket, key: Key) -> Result<(), Error> {
+        self.charge(Meter { bucket: bucket.name, rate: bucket.default_rate }, key).1
+    }
+
     /// Counts a request against the caller's own rate, or else against the usual one.
     fn take_api(
         &self,

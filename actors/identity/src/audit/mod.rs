@@ -3,6 +3,8 @@
 mod events;
 mod names;
 
+use std::cmp::Reverse;
+
 use janua_actors::error::RequestError;
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::ids::EventId;
@@ -10,7 +12,7 @@ use janua_engine::View as ShardView;
 use janua_state::features::audit::EventFilter;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
-use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::pagination::{Cursor, Page, PageRequest};
 use janua_state::identity::audit;
 use janua_state::identity::audit::{AuditKey, Head, HeadLine, Proof, SignedHead, Verification};
 
@@ -64,6 +66,33 @@ impl<'a> Audit<'a> {
                 Ok(tenant.view(&records).find_events(&filter, &request)?)
             })
             .await
+    }
+
+    /// Finds the events before a sequence that match any of the filters, newest first. Also returns the sequence at
+    /// which the search continues, if there may be more.
+    pub async fn find_events_of_any(
+        self,
+        filters: &[EventFilter],
+        before: Option<u64>,
+        limit: usize,
+    ) -> Result<(Vec<(Event, bool)>, Option<u64>), RequestError> {
+        let (mut events, mut next) = (Vec::new(), None);
+        for filter in filters {
+            let request = PageRequest { cursor: before.map(Cursor::at), offset: 0, limit };
+            let page = self.find_events(filter.clone(), request).await?;
+            let end = page.next.and_then(|cursor| cursor.position().try_into().ok());
+            next = next.max(end.map(u64::from_be_bytes));
+            events.extend(page.items);
+        }
+        // The result is complete only down to the search that has ended first.
+        events.retain(|(event, _)| next.is_none_or(|next| event.sequence >= next));
+        events.sort_by_key(|(event, _)| Reverse(event.sequence));
+        events.dedup_by_key(|(event, _)| event.sequence);
+        if events.len() > limit {
+            events.truncate(limit);
+            next = events.last().map(|(event, _)| event.sequence);
+        }
+        Ok((events, next))
     }
 
     /// Verifies the stored chain. Returns the signed head up to which it was verified.

@@ -3,6 +3,7 @@
 //! Every form contains the id of its organization, so that it cannot change another one that the user has selected in the
 //! meantime.
 
+mod audit;
 mod member;
 pub mod members;
 pub mod permissions;
@@ -53,6 +54,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     endpoints.extend(endpoints_of::<member::MemberForm>());
     endpoints.extend(endpoints_of::<roles::RoleForm>());
     endpoints.extend(endpoints_of::<settings::SettingsForm>());
+    endpoints.extend(endpoints_of::<audit::AuditForm>());
     endpoints
 }
 
@@ -373,7 +375,9 @@ impl Selected {
         ];
         let added = self.page.added.iter();
         let added = added.filter(|page| page.permission.is_some_and(|one| self.allows(one)));
-        pages.into_iter().chain(added.map(|page| (page.path, (page.title)(t)))).map(tab).collect()
+        let added = added.map(|page| (page.path, (page.title)(t)));
+        let audit = self.allows(audit::READ).then_some((audit::PATH, t.audit.title.as_str()));
+        pages.into_iter().chain(added).chain(audit).map(tab).collect()
     }
 }
 

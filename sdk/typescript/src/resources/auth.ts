@@ -16,6 +16,7 @@ export type Page =
   | 'link'
   | 'magic-link'
   | 'mfa'
+  | 'organization/audit'
   | 'organization/member'
   | 'organization/members'
   | 'organization/roles'

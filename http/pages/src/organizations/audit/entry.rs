@@ -1,0 +1,172 @@
+//! An event as a sentence in the visitor's language.
+//!
+//! The sentence of a type has the key `audit.TYPE`, such as `audit.user.login`.
+
+use std::collections::BTreeMap;
+
+use janua_base::ids::{ApiKeyId, UserId};
+use janua_state::frame::administrator::AdministratorId;
+use janua_state::frame::event::{ACTOR, Event};
+use janua_state::identity::audit;
+use janua_state::identity::roles::RoleId;
+use serde_json::Value;
+
+use crate::frame::Frame;
+use crate::invitation::role_title;
+use crate::texts::{Texts, fill};
+
+/// An event on the page or in the export.
+pub(super) struct Entry {
+    /// Date and time in UTC, in a form that spreadsheets recognize.
+    pub time: String,
+    pub sentence: Vec<Part>,
+    /// The party that has caused the event; empty if the event does not name one.
+    pub actor: String,
+    pub is_verified: bool,
+    /// The event as the API returns it.
+    json: Value,
+}
+
+/// A part of a sentence.
+pub(super) struct Part {
+    pub text: String,
+    /// True for the value of a placeholder.
+    pub is_value: bool,
+}
+
+impl Entry {
+    /// Describes an event with the present names for its ids.
+    pub fn new(
+        event: &Event,
+        is_verified: bool,
+        names: &BTreeMap<String, String>,
+        frame: &Frame,
+    ) -> Self {
+        let json = audit::to_json(event);
+        let values = Values { event, details: &json["details"], names, frame };
+        let actor = match (event.text(ACTOR), event.user) {
+            (Some(actor), _) => values.actor(actor),
+            (None, Some(_)) if is_action_of_user(event) => values.user(),
+            (None, _) => String::new(),
+        };
+        let sentence = split(values.template(), |name| values.get(name));
+        let time = event.time.to_string().replace('T', " ").replace('Z', "");
+        Self { time, sentence, actor, is_verified, json }
+    }
+
+    /// Returns a text field of the API, such as `ipAddress`; empty if it is null.
+    pub fn field(&self, name: &str) -> &str {
+        self.json[name].as_str().unwrap_or_default()
+    }
+
+    /// Returns the details as JSON.
+    pub fn details(&self) -> String {
+        self.json["details"].to_string()
+    }
+}
+
+/// The sources of the values in the sentence of one event.
+struct Values<'a> {
+    event: &'a Event,
+    details: &'a Value,
+    names: &'a BTreeMap<String, String>,
+    frame: &'a Frame,
+}
+
+impl Values<'_> {
+    fn template(&self) -> &str {
+        let t: &Texts = &self.frame.t;
+        let has = |detail: &str| !self.details[detail].is_null();
+        match self.event.name.as_str() {
+            "organization.connection_updated" if has("roleMappingChanged") => {
+                &t.audit.mapping_changed
+            }
+            "organization.member_removed" if !has(ACTOR) => &t.audit.member_left,
+            "organization.role_changed" if self.details["role"] == self.details["previousRole"] => {
+                match (has("granted"), has("revoked")) {
+                    (true, false) => &t.audit.rights_granted,
+                    (false, true) => &t.audit.rights_revoked,
+                    _ => &t.audit.rights_replaced,
+                }
+            }
+            name => t.get(&format!("audit.{name}")).unwrap_or(&t.audit.other),
+        }
+    }
+
+    /// Returns the value of a placeholder. Most are the names of details.
+    fn get(&self, placeholder: &str) -> String {
+        let detail = self.details[placeholder].as_str();
+        match (placeholder, detail) {
+            ("type", _) => self.event.name.clone(),
+            ("user", _) => self.user(),
+            ("role" | "previousRole" | "roleId" | "granted" | "revoked", Some(ids)) => {
+                ids.split(',').map(|id| self.role(id)).collect::<Vec<_>>().join(", ")
+            }
+            ("groupId", Some(id)) => self.name(id).into(),
+            (_, Some(text)) => text.into(),
+            (_, None) => self.frame.t.audit.erased.clone(),
+        }
+    }
+
+    /// Returns the name for an id, or the id of a deleted object.
+    fn name<'s>(&'s self, id: &'s str) -> &'s str {
+        self.names.get(id).map_or(id, String::as_str)
+    }
+
+    fn role<'s>(&'s self, id: &'s str) -> &'s str {
+        id.parse::<RoleId>().map_or(id, |role| role_title(&self.frame.t, role, self.name(id)))
+    }
+
+    /// Describes the user whom the event is about.
+    fn user(&self) -> String {
+        let id = self.event.user.map(|user| user.to_string());
+        let name = id.as_ref().and_then(|id| self.names.get(id)).map(String::as_str);
+        let login_name = || self.details["email"].as_str().or(self.details["username"].as_str());
+        match (name.or_else(login_name), id.as_deref()) {
+            (Some(name), _) => name.into(),
+            (None, Some(id)) => self.person(id),
+            (None, None) => self.frame.t.audit.erased.clone(),
+        }
+    }
+
+    fn person(&self, id: &str) -> String {
+        let former = || fill(&self.frame.t.audit.former_member, "id", id);
+        self.names.get(id).cloned().unwrap_or_else(former)
+    }
+
+    /// Describes the detail `actor`. An organization learns no names of keys or administrators.
+    fn actor(&self, actor: &str) -> String {
+        let t = &self.frame.t.audit;
+        match actor {
+            "scim" => t.actor_directory.clone(),
+            "setup_link" => t.actor_setup_link.clone(),
+            "sso" => t.actor_sso.clone(),
+            _ if actor.parse::<UserId>().is_ok() => self.person(actor),
+            _ if actor.parse::<ApiKeyId>().is_ok() => self.frame.branded(&t.actor_backend),
+            _ if actor == "operator" || actor.parse::<AdministratorId>().is_ok() => {
+                self.frame.branded(&t.actor_staff)
+            }
+            _ => actor.into(),
+        }
+    }
+}
+
+/// True if an event without an actor is a request of its own user, whom the sentence does not name.
+fn is_action_of_user(event: &Event) -> bool {
+    let is_unnamed = event.name == "organization.created" || event.name.starts_with("access_key.");
+    is_unnamed && event.ip_address.is_some()
+}
+
+/// Splits a text at its placeholders. Braces in a value, such as a user's name, are no placeholder.
+fn split(template: &str, value: impl Fn(&str) -> String) -> Vec<Part> {
+    let (mut parts, mut rest) = (Vec::new(), template);
+    while let Some((before, inside)) = rest.split_once('{')
+        && let Some((placeholder, after)) = inside.split_once('}')
+    {
+        parts.push(Part { text: before.into(), is_value: false });
+        parts.push(Part { text: value(placeholder), is_value: true });
+        rest = after;
+    }
+    parts.push(Part { text: rest.into(), is_value: false });
+    parts
+}
