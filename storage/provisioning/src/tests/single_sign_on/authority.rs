@@ -96,23 +96,23 @@ fn a_setup_link_ends_with_its_key_and_its_scim_token_continues() {
 }
 
 #[test]
-fn another_groups_claim_needs_the_authority_for_the_mapped_roles() {
-    for (mapped, is_allowed) in [(ADMIN, false), (MEMBER, true)] {
-        let mut world = extended(|| World::with_member(OWNER));
-        let role_mapping = Some(vec![("board".into(), mapped)]);
-        world.change_connection(ConnectionChanges { role_mapping, ..Default::default() });
-        world.set_up(1, create_link());
-        let key = world.secret_key(&["settings:write"]);
-        let link = SetupLink::holder(SETUP);
-        for (by, claim, is_allowed) in
-            [(key, "a", true), (link, "b", is_allowed), (acting(1), "c", true)]
-        {
-            let changes =
-                ConnectionChanges { groups_claim: Some(Some(claim.into())), ..Default::default() };
-            let changed = world.act_in(by, 1, UpdateConnection { id: connection(1), changes });
-            assert_eq!(changed.is_ok(), is_allowed, "{mapped:?}, {claim}");
-        }
-    }
+fn a_setup_link_maps_groups_to_any_role_but_owner() {
+    let mut world = extended(|| World::with_member(OWNER));
+    world.set_up(1, create_link());
+    let mut change = |changes| {
+        let update = UpdateConnection { id: connection(1), changes };
+        world.act_in(SetupLink::holder(SETUP), 1, update).map(drop)
+    };
+    let mapping = |role| ConnectionChanges {
+        role_mapping: Some(vec![("board".into(), role)]),
+        ..Default::default()
+    };
+    assert_eq!(change(mapping(OWNER)), Err(Rejection::InvalidInput));
+    assert_eq!(change(mapping(ADMIN)), Ok(()));
+    let groups_claim = Some(Some("teams".into()));
+    assert_eq!(change(ConnectionChanges { groups_claim, ..Default::default() }), Ok(()));
+    let for_all = change(ConnectionChanges { default_role: Some(ADMIN), ..Default::default() });
+    assert!(matches!(for_all, Err(Rejection::MissingPermission(_))), "{for_all:?}");
 }
 
 #[test]

@@ -187,6 +187,9 @@ impl Connection {
 
     /// Rejects roles that do not exist, and those that the principal could not give to a member.
     /// Another claim or attribute for the groups gives all mapped roles anew.
+    ///
+    /// Decision: from data version 2, a setup link maps groups to any role but `owner`. It acts for an owner or the
+    /// backend, and its directory already gives each role by the name of a group.
     fn require_roles(
         &self,
         context: &ApplyContext<'_, '_>,
@@ -194,6 +197,8 @@ impl Connection {
     ) -> Result<(), ApplyError> {
         let has_same_claim =
             before.is_some_and(|before| before.groups_source() == self.groups_source());
+        let maps_any_role =
+            matches!(context.principal, Principal::Credential { .. }) && context.version()? >= 2;
         for grant @ (group, role) in self.grants() {
             let is_known = before.is_some_and(|before| before.grants().any(|known| known == grant));
             if role == BASIC_ROLE || (is_known && (has_same_claim || group.is_none())) {
@@ -202,8 +207,14 @@ impl Connection {
             if !is_known {
                 roles::require_role(context, self.organization, role)?;
             }
-            let none = Permissions::default();
-            roles::require_grantable(context, self.organization, [role], &none)?;
+            if group.is_none() || !maps_any_role {
+                roles::require_grantable(
+                    context,
+                    self.organization,
+                    [role],
+                    &Permissions::default(),
+                )?;
+            }
         }
         Ok(())
     }
