@@ -31,6 +31,9 @@ const MAX_CHOSEN: usize = 1000;
 /// Resources of the catalogue that only an application gives a meaning.
 const APPLICATION_RESOURCES: [&str; 4] = ["analytics", "billing", "campaigns", "content"];
 
+/// Resources of the catalogue that the core's pages of an organization use.
+const PAGE_RESOURCES: [&str; 5] = ["audit", "invites", "members", "organizations", "roles"];
+
 /// A form in which `permissions` may occur many times. Its values become one text, separated by spaces.
 pub struct FormWithPermissions<T>(pub T);
 
@@ -186,6 +189,17 @@ impl<'a> RelevantPermissions<'a> {
         resources.sort_by_key(|resource| !resource.is_defined);
         resources
     }
+}
+
+/// Removes and returns the resources of the catalogue that have no page, unless one of their boxes is checked.
+pub(super) fn take_rare(resources: &mut Vec<Resource>, page: &Page) -> Vec<Resource> {
+    let added = page.added.iter().filter_map(|added| added.permission);
+    let with_page: Vec<_> = added.map(|one| parts(one).0).chain(PAGE_RESOURCES).collect();
+    let is_rare = |action: &Action| {
+        let resource = action.permission.split(':').next().unwrap_or_default();
+        !action.is_checked && !with_page.contains(&resource)
+    };
+    resources.extract_if(.., |one| !one.is_defined && one.actions.iter().all(is_rare)).collect()
 }
 
 /// Returns the resource and the action.

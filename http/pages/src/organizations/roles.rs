@@ -39,6 +39,8 @@ struct RolesPage<'a> {
     changes_roles: bool,
     /// Permissions in the form.
     permissions: Vec<Resource>,
+    /// Permissions in its closed section.
+    rare_permissions: Vec<Resource>,
     fields: &'a RoleForm,
 }
 
@@ -141,7 +143,8 @@ impl OrganizationForm for RoleForm {
             _ => None,
         };
         let relevant = RelevantPermissions::of(&selected.call, page, id).await?;
-        let permissions = relevant.checkboxes(&selected.permissions, &self.permissions);
+        let mut permissions = relevant.checkboxes(&selected.permissions, &self.permissions);
+        let rare_permissions = permissions::take_rare(&mut permissions, page);
         let row = |mut role: RoleInfo| {
             let is_custom = matches!(role.id, RoleId::Custom(_));
             let edit = || selected.address(PATH, &format!("&role={}", role.id));
@@ -170,6 +173,7 @@ impl OrganizationForm for RoleForm {
             roles: roles.into_iter().map(row).collect(),
             changes_roles,
             permissions,
+            rare_permissions,
             fields: self,
         };
         page.show(status, &template)
