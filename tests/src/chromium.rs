@@ -148,7 +148,7 @@ impl Browser {
     /// Replaces the content of the field with this name.
     pub async fn fill(&self, name: &str, text: &str) {
         let what = format!("there is a field {name}");
-        let css = format!("input[name='{name}']:not([type=hidden])");
+        let css = format!(":is(input, textarea)[name='{name}']:not([type=hidden])");
         // During navigation, the field may belong to the previous page.
         wait::until(&what, async || {
             let field = self.client.find(Locator::Css(&css)).await.ok()?;

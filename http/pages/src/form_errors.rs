@@ -87,6 +87,7 @@ pub fn minutes(error: &Error) -> String {
 fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
     let t = &frame.t;
     let (field, text) = match (detail.field.as_str(), detail.problem) {
+        ("email", TRANSLATED) => ("email", &*detail.message),
         ("email", Problem::Missing) => ("email", t.email_missing.as_str()),
         ("email", _) => ("email", t.email_invalid.as_str()),
         ("username", _) if frame.asks_for_username => ("username", t.username_invalid.as_str()),

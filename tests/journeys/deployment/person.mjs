@@ -45,7 +45,7 @@ export class Person {
   }
 
   async fill(fields) {
-    for (const [name, value] of Object.entries(fields)) await this.page.locator(`input[name=${name}]`).fill(value);
+    for (const [name, value] of Object.entries(fields)) await this.page.locator(`:is(input, textarea)[name=${name}]`).fill(value);
   }
 
   async statusOf(url) {

@@ -305,25 +305,27 @@ impl<'a> Invitations<'a> {
         node.mail_limits.invitation.level(&view, authorization.principal, organization, now).ok()?
     }
 
-    /// Returns the recipient of an open invitation, and the state of its mail. It waits briefly for a result.
-    pub async fn await_mail(
+    /// Returns the recipients of open invitations, and the states of their mails. It waits briefly for the results.
+    pub async fn await_mails(
         self,
         organization: OrganizationId,
-        id: InvitationId,
-    ) -> Result<Option<(String, MailState)>, RequestError> {
+        ids: &[InvitationId],
+    ) -> Result<Vec<(String, MailState)>, RequestError> {
         let started = tokio::time::Instant::now();
         loop {
-            let (state, Invitation { email, mail, .. }) = {
+            let (mut states, mut is_waiting) = (Vec::new(), false);
+            {
                 let records = self.tenant.read().await?;
                 let view = self.tenant.view(&records);
-                let Some(invitation) = view.invitation(organization, id)? else { return Ok(None) };
-                (MailState::of(&view, &invitation)?, invitation)
-            };
-            if state != MailState::Pending
-                || mail.is_none()
-                || started.elapsed() >= MAX_DELIVERY_WAIT
-            {
-                return Ok(Some((email, state)));
+                for id in ids {
+                    let Some(invitation) = view.invitation(organization, *id)? else { continue };
+                    let state = MailState::of(&view, &invitation)?;
+                    is_waiting |= state == MailState::Pending && invitation.mail.is_some();
+                    states.push((invitation.email, state));
+                }
+            }
+            if !is_waiting || started.elapsed() >= MAX_DELIVERY_WAIT {
+                return Ok(states);
             }
             tokio::time::sleep(DELIVERY_CHECK).await;
         }

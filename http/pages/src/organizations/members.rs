@@ -4,17 +4,18 @@ use askama::Template;
 use http::StatusCode;
 use janua_http::error::{Detail, Error};
 use janua_http::response::output::{Raw, Response};
-use janua_http::types::fields::{Email, FieldValue, Role};
-use janua_identity::organizations::{Invitations, MailState, MemberInfo, Members, NewInvitation};
+use janua_http::types::fields::{FieldValue, Role};
+use janua_identity::organizations::{Invitations, MailState, MemberInfo, Members};
 use janua_identity::roles::{RoleInfo, Roles};
 use janua_state::frame::pagination::PageRequest;
-use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations::{Invitation, InvitationId, ListFilter, Member};
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
 use url::form_urlencoded;
 use utoipa::ToSchema;
 
+use super::invitees::{self, Batch, MAX_ADDRESSES, Report};
 use super::{OrganizationForm, Selected, Tab, member};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
@@ -45,6 +46,10 @@ struct MembersPage<'a> {
     done: Option<String>,
     /// The message about a new invitation whose mail was not sent.
     unsent: Option<String>,
+    /// The results of a form with several addresses.
+    report: Option<Report>,
+    /// The warning that its invitations exceed the free seats.
+    few_seats: Option<String>,
     /// The used and the available seats, if the organization has a limit.
     seats: Option<String>,
     is_full: bool,
@@ -58,6 +63,9 @@ struct MembersPage<'a> {
     /// Address of the next page of invitations.
     next_invitations: Option<String>,
     invites: bool,
+    /// Addresses in the form of an invitation.
+    addresses: String,
+    addresses_hint: String,
     /// Role in the form of an invitation.
     invited_role: &'a str,
     fields: &'a MembersForm,
@@ -106,17 +114,10 @@ pub struct MembersForm {
     action: String,
     /// Id of the invitation.
     invitation: String,
-    /// Address to invite.
-    email: Email,
+    /// Addresses to invite.
+    email: String,
     role: Role,
     message: String,
-}
-
-impl MembersForm {
-    fn invitation(&self) -> Result<InvitationId, Error> {
-        let invalid = |_| Error::invalid(vec![Detail::new("invitation", "is not a valid id")]);
-        self.invitation.parse().map_err(invalid)
-    }
 }
 
 impl OrganizationForm for MembersForm {
@@ -134,20 +135,7 @@ impl OrganizationForm for MembersForm {
         let (tenant, id) = (&selected.page.owner, selected.organization.id);
         let invitations = selected.context(WRITE_INVITATIONS);
         let sent = match self.action.as_str() {
-            "invite" => {
-                let message: String = self.message.trim().chars().take(1000).collect();
-                let callback = selected.page.frame.flow.application.as_ref();
-                let application =
-                    callback.and_then(|url| url.application()).filter(|it| it.is_enabled);
-                let new = NewInvitation {
-                    email: self.email.checked("email")?,
-                    role: self.role.checked("role")?,
-                    permissions: Permissions::default(),
-                    message: Some(message).filter(|message| !message.is_empty()),
-                    redirect_url: application.map(|application| application.home_url.clone()),
-                };
-                Invitations::of(tenant).create(&invitations, id, new).await?
-            }
+            "invite" => return self.invite(selected).await,
             "resend" => {
                 Invitations::of(tenant).resend(&invitations, id, self.invitation()?).await?
             }
@@ -161,9 +149,53 @@ impl OrganizationForm for MembersForm {
     }
 
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
+        let invited = sent_invitations(selected).await?;
+        self.show(selected, status, Report { invited, failed: Vec::new() }).await
+    }
+}
+
+impl MembersForm {
+    fn invitation(&self) -> Result<InvitationId, Error> {
+        let invalid = |_| Error::invalid(vec![Detail::new("invitation", "is not a valid id")]);
+        self.invitation.parse().map_err(invalid)
+    }
+
+    /// Invites the addresses of the form. If one of several fails, the response is the page with all results.
+    async fn invite(&self, selected: &Selected) -> Result<Response, Error> {
+        let addresses = invitees::parse(&self.email, &selected.page.frame.t)?;
+        let message: String = self.message.trim().chars().take(1000).collect();
+        let callback = selected.page.frame.flow.application.as_ref();
+        let application = callback.and_then(|url| url.application()).filter(|it| it.is_enabled);
+        let batch = Batch {
+            context: selected.context(WRITE_INVITATIONS),
+            role: self.role.checked("role")?,
+            message: Some(message).filter(|message| !message.is_empty()),
+            redirect_url: application.map(|application| application.home_url.clone()),
+        };
+        if let [address] = addresses.as_slice() {
+            let id = batch.invite(selected, &batch.context, address).await?;
+            return selected.go_to(PATH, &format!("&done=sent&sent={id}"));
+        }
+        let outcome = batch.invite_all(selected, addresses).await;
+        if outcome.failed.is_empty() {
+            let ids: Vec<_> = outcome.invited.iter().map(ToString::to_string).collect();
+            return selected.go_to(PATH, &format!("&done=sent&sent={}", ids.join(",")));
+        }
+        let invitations = Invitations::of(&selected.page.owner);
+        let invited = invitations.await_mails(selected.organization.id, &outcome.invited).await?;
+        let report = Report { invited, failed: outcome.failed };
+        self.show(selected, outcome.status, report).await.map(|Raw(response)| response)
+    }
+
+    async fn show(
+        &self,
+        selected: &Selected,
+        status: StatusCode,
+        report: Report,
+    ) -> Result<Raw, Error> {
         let (page, id) = (&selected.page, selected.organization.id);
         let (frame, t, query) = (&page.frame, &page.frame.t, &selected.call.query);
-        let (done, unsent) = match invitation_result(selected).await? {
+        let (done, unsent) = match invitation_result(&report, t) {
             Some((text, MailState::Sent)) => (Some(text), None),
             Some((text, _)) => (None, Some(text)),
             None => (confirmation(selected).await?, None),
@@ -215,6 +247,9 @@ impl OrganizationForm for MembersForm {
             .map(|cursor| selected.address(PATH, &format!("&invitations={cursor}")));
         let (used, max) = (selected.seats_used, selected.organization.max_members);
         let seats = fill(&t.seats_used, "used", &used.to_string());
+        let free = max.map(|max| max.saturating_sub(used) as usize);
+        let few_seats = free.filter(|free| *free < report.invited.len());
+        let failed: Vec<_> = report.failed.iter().map(|(address, _)| address.as_str()).collect();
         let template = MembersPage {
             page: frame,
             tabs: selected.tabs(PATH),
@@ -222,6 +257,10 @@ impl OrganizationForm for MembersForm {
             organization: id.to_string(),
             done,
             unsent,
+            addresses: if failed.is_empty() { self.email.clone() } else { failed.join("\n") },
+            addresses_hint: fill(&t.invite_addresses_hint, "number", &MAX_ADDRESSES.to_string()),
+            few_seats: few_seats.map(|free| fill(&t.invite_few_seats, "number", &free.to_string())),
+            report: Some(report).filter(|all| all.invited.len() > 1 || !all.failed.is_empty()),
             seats: max.map(|max| fill(&seats, "number", &max.to_string())),
             is_full: max.is_some_and(|max| used >= max),
             roles: choices(&roles, t),
@@ -239,21 +278,28 @@ impl OrganizationForm for MembersForm {
     }
 }
 
-/// Returns the message about the invitation that the page follows, and the state of its mail.
-async fn invitation_result(selected: &Selected) -> Result<Option<(String, MailState)>, Error> {
-    let id = parameter(&selected.call.query, "sent").and_then(|id| id.parse::<InvitationId>().ok());
+/// Returns the recipients of the invitations that the page follows, and the states of their mails.
+async fn sent_invitations(selected: &Selected) -> Result<Vec<(String, MailState)>, Error> {
     let is_shown = selected.done().as_deref() == Some("sent") && selected.allows(WRITE_INVITATIONS);
-    let Some(id) = id.filter(|_| is_shown) else { return Ok(None) };
-    let (tenant, t) = (&selected.page.owner, &selected.page.frame.t);
-    let mail = Invitations::of(tenant).await_mail(selected.organization.id, id).await?;
-    Ok(mail.map(|(email, state)| {
-        let text = match state {
-            MailState::Sent => &t.invitation_sent,
-            MailState::Pending => &t.invitation_waiting,
-            MailState::Failed => &t.invitation_undelivered_lead,
-        };
-        (fill(text, "email", &email), state)
-    }))
+    let Some(sent) = parameter(&selected.call.query, "sent").filter(|_| is_shown) else {
+        return Ok(Vec::new());
+    };
+    let ids: Vec<_> =
+        sent.split(',').take(MAX_ADDRESSES).filter_map(|id| id.parse().ok()).collect();
+    Ok(Invitations::of(&selected.page.owner).await_mails(selected.organization.id, &ids).await?)
+}
+
+/// Returns the message about a single invitation, and the state of its mail.
+fn invitation_result(report: &Report, t: &Texts) -> Option<(String, MailState)> {
+    let ([(email, state)], []) = (report.invited.as_slice(), report.failed.as_slice()) else {
+        return None;
+    };
+    let text = match state {
+        MailState::Sent => &t.invitation_sent,
+        MailState::Pending => &t.invitation_waiting,
+        MailState::Failed => &t.invitation_undelivered_lead,
+    };
+    Some((fill(text, "email", email), *state))
 }
 
 /// Returns the message about the change that the page follows. The query has only ids, so a link cannot choose the text.

@@ -4,11 +4,12 @@
 //! meantime.
 
 mod audit;
+mod invitees;
 mod member;
 pub mod members;
 pub mod permissions;
 mod roles;
-mod settings;
+pub mod settings;
 
 use askama::Template;
 use http::StatusCode;
@@ -303,7 +304,7 @@ pub struct Selected {
     /// Permissions of the visitor.
     permissions: Vec<Permission>,
     /// True if the visitor owns the organization.
-    is_owner: bool,
+    pub is_owner: bool,
 }
 
 /// A link to another page of the same organization.
@@ -351,12 +352,12 @@ impl Selected {
     }
 
     /// Redirects to a page of the organization with further parameters.
-    fn go_to(&self, path: &str, parameters: &str) -> Result<Response, Error> {
+    pub fn go_to(&self, path: &str, parameters: &str) -> Result<Response, Error> {
         see_other(&self.address(path, parameters))
     }
 
     /// Returns the name of the change that the page follows.
-    fn done(&self) -> Option<String> {
+    pub fn done(&self) -> Option<String> {
         parameter(&self.call.query, "done").filter(|_| !self.page.frame.has_errors())
     }
 
