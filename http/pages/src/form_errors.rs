@@ -128,6 +128,10 @@ fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
             return Some((field, fill(&t.setup_metadata_invalid, "rule", &detail.message)));
         }
         ("groupsClaim", _) => ("groupsClaim", t.setup_groups_claim_invalid.as_str()),
+        ("group", Problem::Missing) => ("group", t.setup_required.as_str()),
+        ("group", Problem::Conflict) => ("group", t.setup_groups_full.as_str()),
+        ("group", _) => ("group", t.setup_groups_claim_invalid.as_str()),
+        ("roleMapping", _) => ("role", t.setup_role_invalid.as_str()),
         ("clientId", _) => ("clientId", t.setup_required.as_str()),
         ("code", Problem::Missing) => ("code", t.code_missing.as_str()),
         ("code", _) => ("code", t.error.invalid_mfa_code.as_str()),

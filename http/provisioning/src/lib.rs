@@ -1,6 +1,7 @@
 //! Endpoints of groups and SCIM, and endpoints and pages of setup links.
 
 mod export;
+mod group_roles;
 mod groups;
 pub mod scim;
 mod setup_links;
@@ -15,5 +16,6 @@ pub fn capabilities() -> Vec<Capability> {
         scim::capability().with_export(ExportField::Directories, export::list),
         setup_links::capability(),
         setup_pages::capability(),
+        group_roles::owner_page::capability(),
     ]
 }

@@ -20,6 +20,12 @@ const DISCOVERY: &str = "/.well-known/openid-configuration";
 /// Maximum length of `groupsClaim` in bytes.
 const MAX_CLAIM_LENGTH: usize = 256;
 
+/// Maximum number of entries in `roleMapping`.
+pub const MAX_MAPPED_GROUPS: usize = 200;
+
+/// Maximum length of a group in `roleMapping`, in bytes.
+pub const MAX_GROUP_LENGTH: usize = 256;
+
 /// Maximum length of `spEntityId` and `acsAlias` in bytes (SAML Metadata §2.2.1).
 const MAX_ALIAS_LENGTH: usize = 1024;
 

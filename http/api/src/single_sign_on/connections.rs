@@ -17,7 +17,8 @@ use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::single_sign_on::{
-    ConnectionKind, ConnectionUpdate, Connections, MetadataSource, Saml,
+    ConnectionKind, ConnectionUpdate, Connections, MAX_GROUP_LENGTH, MAX_MAPPED_GROUPS,
+    MetadataSource, Saml,
 };
 use janua_state::identity::single_sign_on::{self, ConnectionChanges};
 use serde::de::{MapAccess, Visitor};
@@ -211,8 +212,8 @@ fn secret(text: &str, _: &()) -> garde::Result {
 }
 
 fn few_groups(RoleMapping(entries): &RoleMapping, _: &()) -> garde::Result {
-    let is_short = entries.iter().all(|(group, _)| group.len() <= 256);
-    if entries.len() <= 200 && is_short {
+    let is_short = entries.iter().all(|(group, _)| group.len() <= MAX_GROUP_LENGTH);
+    if entries.len() <= MAX_MAPPED_GROUPS && is_short {
         Ok(())
     } else {
         Err(garde::Error::new("must have at most 200 groups with names of at most 256 bytes"))

@@ -25,13 +25,18 @@ use crate::frame::Frame;
 use crate::texts::fill;
 
 /// Path of the page.
-pub(super) const PATH: &str = "/ui/organization/settings";
+pub const PATH: &str = "/ui/organization/settings";
+
+/// Path of the page with the directory and the roles of groups. The extension with the setup links serves it.
+pub const GROUPS_PATH: &str = "/ui/organization/groups";
 
 /// Maximum time without activity, in minutes: one year.
 const MAX_TIMEOUT: u32 = 525_600;
 
 const WRITE: &Permission = &Permission::new("organizations:write");
-const CONNECT: &Permission = &Permission::new("settings:write");
+
+/// Permission to change connections and setup links, which also need an owner.
+pub const CONNECT: &Permission = &Permission::new("settings:write");
 
 #[derive(Template)]
 #[template(path = "organization_settings.html")]
@@ -49,6 +54,8 @@ struct OrganizationSettings<'a> {
     /// True if the section for setup links concerns only the directory.
     is_directory_only: bool,
     connections: Vec<ConnectionRow>,
+    /// Address of the page with the directory and the roles of groups.
+    groups: String,
     deletes: bool,
     /// URL of a new setup link, which the page shows once.
     setup_link: Option<Secret>,
@@ -60,7 +67,7 @@ struct OrganizationSettings<'a> {
 /// Fields of the forms on the page.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
-pub struct SettingsForm {
+pub(super) struct SettingsForm {
     form_token: String,
     /// Id of the organization.
     organization: String,
@@ -225,6 +232,7 @@ impl<'a> OrganizationSettings<'a> {
             creates_links: features.allows(Features::WITH_DOMAINS),
             is_directory_only: !features.allows(Feature::Sso) && connections.is_empty(),
             connections: connections.iter().map(|one| ConnectionRow::of(page, one)).collect(),
+            groups: selected.address(GROUPS_PATH, ""),
             deletes: selected.allows(DELETE),
             setup_link: None,
             fields,

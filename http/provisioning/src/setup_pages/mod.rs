@@ -42,6 +42,7 @@ use utoipa::ToSchema;
 
 use self::rows::{DomainRow, MappingRow, RequestRow, TestRow};
 use self::steps::{Progress, Step};
+use crate::group_roles::{self, Groups, MAP, MappingChange, MappingForm, UNMAP};
 
 /// Lifetime of the cookie with the token, in seconds.
 const COOKIE_TTL: u64 = 3600;
@@ -96,6 +97,9 @@ struct SetupPage<'a> {
     mapping: Vec<MappingRow<'a>>,
     scim: Option<ScimAccess>,
     requests: Vec<RequestRow>,
+    groups: Groups<'a>,
+    /// The form for the roles of groups, if the provider of the connection is known.
+    group_roles: Option<MappingForm<'a>>,
 }
 
 /// State of the page besides its forms.
@@ -127,7 +131,7 @@ pub struct SetupForm {
     /// Token of the setup link.
     token: String,
     /// Action: `add-domain`, `verify-domain`, `remove-domain`, `choose-saml`, `choose-oidc`, `connect`,
-    /// `issue-scim-token`, `test`, `map-attributes` or `finish`.
+    /// `issue-scim-token`, `map-group`, `unmap-group`, `test`, `map-attributes` or `finish`.
     action: String,
     domain: String,
     issuer: String,
@@ -146,6 +150,15 @@ pub struct SetupForm {
     first_name: String,
     last_name: String,
     groups: String,
+    /// Name or id of a group, and its role.
+    group: String,
+    role: String,
+}
+
+impl SetupForm {
+    fn mapping_change(&self) -> MappingChange<'_> {
+        MappingChange { action: &self.action, group: &self.group, role: &self.role }
+    }
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -166,7 +179,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
                 scim: None,
             };
             let form = values(&token, &setup);
-            let Raw(mut response) = render(&page, StatusCode::OK, &setup, &form, view)?;
+            let Raw(mut response) = render(&page, StatusCode::OK, &setup, &form, view).await?;
             Cookie::Setup.set(&call.app, &mut response, token.expose(), COOKIE_TTL);
             Ok(Raw(response))
         }
@@ -192,6 +205,7 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
             let url = format!("{}{SERVICE_PATH}", page.owner.urls().base);
             let view = View { scim: Some(ScimAccess { url, token: issued }), ..View::of(&form) };
             render(&page, StatusCode::OK, &setup, &values(&token, &setup), view)
+                .await
                 .map(|Raw(response)| response)
         }
         "finish" => {
@@ -219,9 +233,10 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
             let form = if form.action == "connect" {
                 form
             } else {
-                SetupForm { domain: form.domain, action: form.action, ..values(&token, &setup) }
+                let SetupForm { action, domain, group, role, .. } = form;
+                SetupForm { action, domain, group, role, ..values(&token, &setup) }
             };
-            render(&page, status, &setup, &form, View::of(&form))
+            render(&page, status, &setup, &form, View::of(&form)).await
         }
     }
 }
@@ -256,6 +271,10 @@ async fn change(
             Connections::of(owner)
                 .update(context, setup.connection_id, update::mapping(form)?)
                 .await?;
+        }
+        MAP | UNMAP => {
+            setup.features.require(Feature::Sso)?;
+            form.mapping_change().apply(page, context, setup.connection_id).await?;
         }
         _ => return Err(Error::not_found()),
     }
@@ -297,7 +316,7 @@ fn values(token: &Secret, setup: &Setup) -> SetupForm {
     }
 }
 
-fn render(
+async fn render(
     page: &Page,
     status: StatusCode,
     setup: &Setup,
@@ -311,6 +330,7 @@ fn render(
             .show(StatusCode::FORBIDDEN, &Notice::new(frame, &t.unavailable_title, [&*text]));
     }
     let offers_sso = setup.features.allows(Feature::Sso);
+    let offers_scim = setup.features.allows(Feature::Scim);
     let (title, lead) =
         if offers_sso { (&t.title, &t.lead) } else { (&t.scim_title, &t.scim_lead) };
     let done = view.done.and_then(|action| match action.as_str() {
@@ -319,7 +339,7 @@ fn render(
         "remove-domain" => Some(t.domain_removed.as_str()),
         "connect" => Some(t.connection_saved.as_str()),
         "map-attributes" => Some(t.mapping_saved.as_str()),
-        _ => None,
+        action => group_roles::confirmation(action, t),
     });
     let connection = setup.connection.as_ref();
     let is_new = form.action == "add-domain";
@@ -340,7 +360,7 @@ fn render(
         step: view.step.or_offered(setup).name(),
         title,
         offers_sso,
-        offers_scim: setup.features.allows(Feature::Scim),
+        offers_scim,
         form,
         lead: fill(&frame.branded(lead), "organization", &setup.organization.name),
         done,
@@ -367,6 +387,12 @@ fn render(
         mapping: MappingRow::all(frame, connection),
         scim: view.scim,
         requests: setup.requests.iter().map(RequestRow::of).collect(),
+        groups: Groups::of(page, setup.organization.id, offers_scim).await?,
+        group_roles: connection.filter(|known| known.is_complete()).map(|connection| MappingForm {
+            connection,
+            origin: ("token", form.token.clone()),
+            rejected: (form.action == MAP).then(|| form.mapping_change()),
+        }),
     };
     page.show(status, &template)
 }

@@ -7,6 +7,8 @@ use janua_provisioning_actors::setup_links::Setup;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::single_sign_on::TestResult;
 
+use crate::group_roles::{MAP, UNMAP};
+
 janua_base::named_enum! {
     /// A step of the setup.
     Step {
@@ -14,6 +16,8 @@ janua_base::named_enum! {
         Provider = "provider",
         /// Provisioning by SCIM, which is optional.
         Directory = "directory",
+        /// The mapping of groups to roles, which is optional.
+        Roles = "roles",
         Test = "test",
     }
 }
@@ -38,7 +42,7 @@ impl Step {
     fn is_offered(self, setup: &Setup) -> bool {
         match self {
             Self::Domain => true,
-            Self::Provider | Self::Test => setup.features.allows(Feature::Sso),
+            Self::Provider | Self::Roles | Self::Test => setup.features.allows(Feature::Sso),
             Self::Directory => setup.features.allows(Feature::Scim),
         }
     }
@@ -47,7 +51,7 @@ impl Step {
     pub(super) fn or_offered(self, setup: &Setup) -> Self {
         match self {
             _ if self.is_offered(setup) => self,
-            Self::Directory => Self::Test,
+            Self::Directory => Self::Roles,
             _ => Self::Directory,
         }
     }
@@ -57,6 +61,7 @@ impl Step {
         match action {
             "add-domain" | "verify-domain" | "remove-domain" => Self::Domain,
             "issue-scim-token" => Self::Directory,
+            MAP | UNMAP => Self::Roles,
             "test" | "map-attributes" | "finish" => Self::Test,
             _ => Self::Provider,
         }
@@ -70,6 +75,9 @@ impl Step {
             Self::Domain => setup.domains.iter().any(|domain| domain.verified.is_some()),
             Self::Provider => setup.connection.as_ref().is_some_and(|known| known.is_complete()),
             Self::Directory => setup.requests.iter().any(|request| request.reason.is_none()),
+            Self::Roles => {
+                setup.connection.as_ref().is_some_and(|known| !known.role_mapping.is_empty())
+            }
             Self::Test => {
                 setup.tests.iter().any(|test| matches!(test.result, TestResult::Accepted(_)))
             }
@@ -87,6 +95,7 @@ pub(super) fn progress(setup: &Setup, t: &SetupTexts) -> Vec<Progress> {
                 Step::Domain => t.step_domain.clone(),
                 Step::Provider => t.step_provider.clone(),
                 Step::Directory => t.step_directory.clone(),
+                Step::Roles => t.step_roles.clone(),
                 Step::Test => t.step_test.clone(),
             },
             is_complete: step.is_complete(setup),

@@ -47,6 +47,7 @@ pub use records::{
     Member, MemberCounts, Organization, RoleSources, Settings, SlugOwner,
 };
 pub(crate) use records::{RoleHolder, find};
+pub use role_sources::rank;
 pub use search::{ListFilter, SearchEntry};
 pub(crate) use timeouts::IdleLimit;
 pub use timeouts::Timeouts;

@@ -57,7 +57,7 @@ impl RoleSources {
 }
 
 /// The order of main roles. A custom role is between `member` and `admin`.
-pub(super) fn rank(role: RoleId) -> (SystemRole, bool) {
+pub fn rank(role: RoleId) -> (SystemRole, bool) {
     match role {
         RoleId::System(role) => (role, false),
         RoleId::Custom(_) | RoleId::Tenant(..) => (SystemRole::Member, true),
