@@ -10,6 +10,8 @@ use janua_tests::visitor::Visitor;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
 
+use crate::accessibility::has_no_barriers;
+
 /// Public URL of the server, independent of its real address.
 const HERE: &str = "http://localhost:3000";
 
@@ -160,6 +162,58 @@ async fn the_page_shows_requests_of_the_directory_without_a_reload() {
     assert_eq!(answer(request.bearer_auth(issued.text_of("token"))).await.status, 200);
     browser.expect_text("GET /scim/v2/Groups → 200").await;
     assert_eq!(browser.console_errors().await, Vec::<String>::new());
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium and Node.js"]
+async fn it_staff_map_a_group_and_its_member_receives_the_role() {
+    let (node, dns, acme, issuer) = scene().await;
+    acme.publish_and_verify_domain(&dns).await;
+    acme.connect(&issuer, json!({})).await;
+    let link = acme.send(Method::POST, "/setup-links", json!({})).await.text_of("url");
+    let token = acme.send(Method::POST, "/scim/token", json!({})).await.text_of("token");
+    let push = async |path: &str, resource: Value| -> Value {
+        let request = node.api.request(Method::POST, path).bearer_auth(&token).json(&resource);
+        serde_json::from_str(&answer(request).await.text).expect("a resource")
+    };
+    let administrators = async || acme.send(Method::GET, "/members?role=admin", Value::Null).await;
+    let browser = Browser::visiting(&node).await;
+    browser.open(link.strip_prefix(HERE).expect("a page")).await;
+    browser.press("Directory sync").await;
+    let ann = push("/scim/v2/Users", json!({ "userName": "ann@acme.example" })).await;
+    for (name, members) in [("IT", json!([{ "value": ann["id"] }])), ("Sales", json!([]))] {
+        push("/scim/v2/Groups", json!({ "displayName": name, "members": members })).await;
+    }
+    browser.expect_text("Sales").await;
+
+    browser.press("Roles").await;
+    let offered =
+        "return [...document.querySelector('[name=group]').list.options].map(one => one.value)";
+    assert_eq!(browser.run_script(offered).await, json!(["IT", "Sales"]));
+    browser.press("Add mapping").await;
+    browser.expect_text("Enter a value.").await;
+    has_no_barriers(&browser, "a mapping without a group").await;
+    browser.fill("group", "IT").await;
+    browser.run_script("document.querySelector('[name=role]').value = 'admin'").await;
+    browser.press("Add mapping").await;
+    browser.expect_text("IT → Administrator").await;
+    assert!(administrators().await.text.contains("ann@acme.example"));
+    has_no_barriers(&browser, "the roles of groups").await;
+    browser.open("/ui/setup?step=directory").await;
+    has_no_barriers(&browser, "the groups of the directory").await;
+
+    browser.open("/ui/sign-in").await;
+    browser.fill("email", &acme.owner.email).await;
+    browser.fill("password", &acme.owner.password).await;
+    browser.press("Sign in").await;
+    browser.expect_heading("Your account").await;
+    browser.open("/ui/organization/settings").await;
+    browser.press("Groups and directory sync").await;
+    browser.expect_text("Last request").await;
+    has_no_barriers(&browser, "/ui/organization/groups").await;
+    browser.press("Remove").await;
+    browser.expect_text("Mapping removed.").await;
+    assert!(!administrators().await.text.contains("ann@acme.example"));
 }
 
 #[tokio::test]

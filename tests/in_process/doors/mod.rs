@@ -1,8 +1,10 @@
 //! The ways into an account: registration, invitations and single sign-on, by page and by API.
 
 mod employees;
+mod group_roles;
 mod invitations;
 mod limits;
+mod organization_forms;
 mod table;
 
 use janua::Node;
@@ -11,6 +13,7 @@ use janua_tests::browser::location;
 use janua_tests::issuer::{CLIENT, Issuer, PAGE, SECRET};
 use janua_tests::mails::Mail;
 use janua_tests::node::{Api, answer};
+use janua_tests::users::PASSWORD;
 use janua_tests::visitor::Visitor;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -84,6 +87,18 @@ impl Scene {
         let domain = json!({ "domain": format!("{name}.example"), "verified": true });
         self.manage(Method::POST, &format!("/organizations/{id}/domains"), domain).await;
         format!("/organizations/{id}")
+    }
+
+    /// Signs in as a new member of an organization, who has this role.
+    async fn sign_in_to(&self, organization: &str, role: &str) -> Visitor {
+        let email = format!("{role}@example.com");
+        let user = json!({ "email": email, "password": PASSWORD, "emailVerified": true });
+        let user = self.manage(Method::POST, "/users", user).await.text_of("id");
+        let member = json!({ "userId": user, "role": role });
+        self.manage(Method::POST, &format!("{organization}/members"), member).await;
+        let mut visitor = self.open(SIGN_IN).await;
+        visitor.submit(SIGN_IN, &[("email", &email), ("password", PASSWORD)]).await;
+        visitor
     }
 
     /// Creates a connection, and returns its id.
