@@ -91,6 +91,7 @@ async fn a_setup_link_maps_a_group_of_the_directory_and_removes_the_mapping() {
     staff.expect_text(r#"data-go="roles" aria-current="step""#);
     assert!(acme.ann_has("admin").await);
     assert_eq!(acme.last_actor("connection_updated").await, "setup_link");
+    assert_eq!(acme.last_actor("role_changed").await, "setup_link");
 
     staff.submit(SETUP, &[("action", "unmap-group"), ("group", "Engineering")]).await;
     staff.expect_text("Mapping removed.");
@@ -152,6 +153,7 @@ async fn an_owner_maps_groups_and_sees_the_failure_of_the_directory() {
     owner.submit(GROUPS, &map("Engineering", "viewer")).await;
     assert!(acme.ann_has("viewer").await);
     assert!(acme.last_actor("connection_updated").await.starts_with("usr_"));
+    assert_eq!(acme.last_actor("role_changed").await, acme.last_actor("connection_updated").await);
 
     let bank = acme.scene.organization("bank", false).await;
     let foreign = acme.scene.connect(&bank, true).await;
