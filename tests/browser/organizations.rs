@@ -350,8 +350,10 @@ async fn the_pages_of_an_organization_have_no_accessibility_violations() {
         role.dispatchEvent(new Event('change')); return role.nextElementSibling.innerText";
     assert_eq!(browser.run_script(hint).await, "Read members and content");
     browser.fill("email", "Dan <dan@example.com>\neve, erin@example.com").await;
+    browser.fill("message", "See acme.example").await;
     browser.press("Send invitation").await;
     browser.expect_text("Addresses invited: 2 of 3.").await;
+    browser.expect_text("The email does not contain your message").await;
     has_no_barriers(&browser, "the results of several invitations").await;
     for path in [ORGANIZATIONS, MEMBERS, MEMBER, ROLES, SETTINGS, AUDIT] {
         browser.open(&format!("{path}?organization={acme}&user={}", bob.id)).await;

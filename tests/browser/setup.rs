@@ -214,6 +214,12 @@ async fn it_staff_map_a_group_and_its_member_receives_the_role() {
     browser.press("Remove").await;
     browser.expect_text("Mapping removed.").await;
     assert!(!administrators().await.text.contains("ann@acme.example"));
+    browser.press("Audit log").await;
+    let actors = "return [...document.querySelectorAll('tbody tr')]
+        .filter(row => row.innerText.includes('The role of')).map(row => row.cells[1].innerText)";
+    let actors = browser.run_script(actors).await;
+    assert!(actors[0].as_str().is_some_and(|name| name.contains(&acme.owner.email)), "{actors}");
+    assert_eq!(actors[1], "Setup link");
 }
 
 #[tokio::test]

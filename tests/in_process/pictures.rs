@@ -31,7 +31,11 @@ fn webp(side: u32) -> Vec<u8> {
 }
 
 fn sent_by(request: Builder, token: &str) -> Builder {
-    if token.starts_with("jsk_") { request.header("x-api-key", token) } else { bearing(request, token) }
+    if token.starts_with("jsk_") {
+        request.header("x-api-key", token)
+    } else {
+        bearing(request, token)
+    }
 }
 
 impl TestServer {

@@ -40,7 +40,7 @@ export interface EventObjects {
   'organization.domain_added': Omit<types.Domain, 'txtName'>;
   'organization.domain_verified': Omit<types.Domain, 'txtName'>;
   'organization.connection_created': Omit<types.Connection, 'redirectUri'>;
-  'organization.connection_updated': Omit<types.Connection, 'redirectUri'>;
+  'organization.connection_updated': Omit<types.Connection, 'redirectUri'> & { roleMappingChanged?: boolean };
   'role.created': types.Role;
   'role.updated': types.Role;
   'permission.created': types.DefinedPermission;

@@ -305,12 +305,12 @@ impl<'a> Invitations<'a> {
         node.mail_limits.invitation.level(&view, authorization.principal, organization, now).ok()?
     }
 
-    /// Returns the recipients of open invitations, and the states of their mails. It waits briefly for the results.
+    /// Returns open invitations with the states of their mails. It waits briefly for the results.
     pub async fn await_mails(
         self,
         organization: OrganizationId,
         ids: &[InvitationId],
-    ) -> Result<Vec<(String, MailState)>, RequestError> {
+    ) -> Result<Vec<(Invitation, MailState)>, RequestError> {
         let started = tokio::time::Instant::now();
         loop {
             let (mut states, mut is_waiting) = (Vec::new(), false);
@@ -321,7 +321,7 @@ impl<'a> Invitations<'a> {
                     let Some(invitation) = view.invitation(organization, *id)? else { continue };
                     let state = MailState::of(&view, &invitation)?;
                     is_waiting |= state == MailState::Pending && invitation.mail.is_some();
-                    states.push((invitation.email, state));
+                    states.push((invitation, state));
                 }
             }
             if !is_waiting || started.elapsed() >= MAX_DELIVERY_WAIT {

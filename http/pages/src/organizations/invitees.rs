@@ -13,7 +13,7 @@ use janua_http::types::fields::{Email, FieldValue};
 use janua_identity::organizations::{Invitations, MailState, NewInvitation};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::Permissions;
-use janua_state::identity::organizations::InvitationId;
+use janua_state::identity::organizations::{Invitation, InvitationId};
 use janua_state::identity::roles::RoleId;
 
 use super::Selected;
@@ -37,13 +37,25 @@ pub(super) struct Batch {
 /// The results of a form with several addresses.
 #[derive(Default)]
 pub(super) struct Report {
-    /// Each invited address, with the state of its mail.
-    pub(super) invited: Vec<(String, MailState)>,
+    /// Each new invitation, with the state of its mail.
+    pub(super) invited: Vec<(Invitation, MailState)>,
     /// Each other address, with the reason.
     pub(super) failed: Vec<(String, String)>,
 }
 
 impl Report {
+    /// Returns a sentence for each text that the mails omit. All invitations of a form have the same texts.
+    pub(super) fn omissions<'a>(&self, selected: &'a Selected) -> Vec<&'a str> {
+        let Some((first, _)) = self.invited.first() else { return Vec::new() };
+        let (invitations, t) = (Invitations::of(&selected.page.owner), &selected.page.frame.t);
+        let sentence = |omitted| match omitted {
+            "message" => t.invitation_omits_message.as_str(),
+            _ => t.invitation_omits_name.as_str(),
+        };
+        let omitted = invitations.omissions(first.organization, first.message.clone());
+        omitted.into_iter().map(sentence).collect()
+    }
+
     pub(super) fn summary(&self, t: &Texts) -> String {
         let all = self.invited.len() + self.failed.len();
         let text = fill(&t.invite_results, "count", &self.invited.len().to_string());

@@ -46,6 +46,8 @@ struct MembersPage<'a> {
     done: Option<String>,
     /// The message about a new invitation whose mail was not sent.
     unsent: Option<String>,
+    /// The warnings about texts that the mails omit.
+    omissions: Vec<&'a str>,
     /// The results of a form with several addresses.
     report: Option<Report>,
     /// The warning that its invitations exceed the free seats.
@@ -257,6 +259,7 @@ impl MembersForm {
             organization: id.to_string(),
             done,
             unsent,
+            omissions: report.omissions(selected),
             addresses: if failed.is_empty() { self.email.clone() } else { failed.join("\n") },
             addresses_hint: fill(&t.invite_addresses_hint, "number", &MAX_ADDRESSES.to_string()),
             few_seats: few_seats.map(|free| fill(&t.invite_few_seats, "number", &free.to_string())),
@@ -278,8 +281,8 @@ impl MembersForm {
     }
 }
 
-/// Returns the recipients of the invitations that the page follows, and the states of their mails.
-async fn sent_invitations(selected: &Selected) -> Result<Vec<(String, MailState)>, Error> {
+/// Returns the invitations that the page follows, and the states of their mails.
+async fn sent_invitations(selected: &Selected) -> Result<Vec<(Invitation, MailState)>, Error> {
     let is_shown = selected.done().as_deref() == Some("sent") && selected.allows(WRITE_INVITATIONS);
     let Some(sent) = parameter(&selected.call.query, "sent").filter(|_| is_shown) else {
         return Ok(Vec::new());
@@ -291,7 +294,9 @@ async fn sent_invitations(selected: &Selected) -> Result<Vec<(String, MailState)
 
 /// Returns the message about a single invitation, and the state of its mail.
 fn invitation_result(report: &Report, t: &Texts) -> Option<(String, MailState)> {
-    let ([(email, state)], []) = (report.invited.as_slice(), report.failed.as_slice()) else {
+    let ([(Invitation { email, .. }, state)], []) =
+        (report.invited.as_slice(), report.failed.as_slice())
+    else {
         return None;
     };
     let text = match state {

@@ -17,6 +17,7 @@ export type Page =
   | 'magic-link'
   | 'mfa'
   | 'organization/audit'
+  | 'organization/groups'
   | 'organization/member'
   | 'organization/members'
   | 'organization/roles'
