@@ -50,6 +50,12 @@ impl<'a> Passwords<'a> {
     }
 
     /// Logs in with a password.
+    ///
+    /// # Errors
+    /// - `InvalidCredentials` for a wrong password and for an unknown name alike. Both count for the lockout.
+    /// - `AccountLocked` and `LoginMethodDisabled`, whether or not the password is right.
+    /// - After the right password, the rules for all logins: a suspended or unapproved account, required single sign-on,
+    ///   an unverified address, or the denial of a hook. A missing second factor is a step of the result instead.
     pub async fn log_in(
         self,
         context: &Context,
@@ -166,6 +172,11 @@ impl<'a> Passwords<'a> {
     }
 
     /// Sets a new password for the caller, or the first one, and replaces the cookie of the caller's browser.
+    ///
+    /// # Errors
+    /// - `ManagedByDirectory` if an LDAP directory has the password.
+    /// - `InvalidCredentials` for a wrong `current`. Repeated failures lock such confirmations, but no login.
+    /// - The rejections of [`Self::hash_new`], and an invalid field `password` if `new` is the temporary one.
     pub async fn change(
         self,
         context: &Context,
@@ -216,6 +227,9 @@ impl<'a> Passwords<'a> {
     }
 
     /// Checks a new password against the policy, and hashes it.
+    ///
+    /// # Errors
+    /// A password that breaks a rule of the policy, or that the service for breached passwords knows.
     pub async fn hash_new(
         self,
         payer: Payer,

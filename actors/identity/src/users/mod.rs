@@ -95,6 +95,12 @@ impl<'a> Users<'a> {
     }
 
     /// Creates an account with a password, and a session for it.
+    ///
+    /// # Errors
+    /// - The rules of registration: it is closed, needs an invitation, excludes the domain, or demands single sign-on.
+    /// - `EmailAlreadyExists`, unless the tenant hides accounts. The owner of the address then receives a mail instead.
+    /// - A username that is taken or not allowed, and the rejections of [`Passwords::hash_new`].
+    /// - A missing proof of work, or the denial of a hook.
     pub async fn register(
         self,
         context: &Context,
