@@ -8,8 +8,8 @@ use super::message::InvitationText;
 /// Maximum number of digits in a text. Telephone numbers have more.
 const MAX_DIGITS: usize = 6;
 
-/// The characters that separate the labels of a domain (RFC 3490 §3.1).
-const DOTS: [char; 4] = ['.', '\u{3002}', '\u{ff0e}', '\u{ff61}'];
+/// The characters that separate the labels of a domain (RFC 3490 §3.1), and those that NFKC turns into one.
+const DOTS: [char; 6] = ['.', '\u{3002}', '\u{ff0e}', '\u{ff61}', '\u{2024}', '\u{fe52}'];
 
 /// An invisible character. Behind a dot, it keeps mail programs from detecting a domain.
 const NON_JOINER: char = '\u{200c}';
@@ -23,8 +23,12 @@ impl InvitationText {
     /// Returns the message as a mail shows it. The only domain in it may be the name of the organization.
     pub(super) fn shown_message(&self) -> Option<String> {
         let message = self.message.as_deref()?;
+        let is_in_name = |word: &str| {
+            let word = word.trim_matches(|one: char| one.is_ascii_punctuation());
+            self.organization.contains(word)
+        };
         let has_domain =
-            message.replace(&self.organization, " ").split_whitespace().any(has_domain);
+            message.split_whitespace().any(|word| has_domain(word) && !is_in_name(word));
         (!has_domain && is_plain(message)).then(|| unlink(message))
     }
 
@@ -48,6 +52,8 @@ fn is_plain(text: &str) -> bool {
     digits <= MAX_DIGITS
         && !text.trim().is_empty()
         && !text.contains(is_forbidden)
+        // In a subject, this begins an encoded word (RFC 2047), which can hide any text.
+        && !text.contains("=?")
         && !text.split_whitespace().any(is_url)
 }
 
@@ -62,10 +68,19 @@ fn is_forbidden(character: char) -> bool {
         || "@＠<>{}\\".contains(character)
 }
 
+/// True for the invisible characters that scripts and emoji need. A browser ignores them in a domain.
+fn is_joiner(character: char) -> bool {
+    matches!(
+        character,
+        '\u{34f}' | '\u{180b}'..='\u{180f}' | '\u{200c}' | '\u{200d}' | '\u{fe00}'..='\u{fe0f}' | '\u{e0000}'..='\u{e0fff}'
+    )
+}
+
 /// True for a word with a scheme, with `www.`, or with a domain and a path.
 fn is_url(word: &str) -> bool {
     let has_scheme = word.split(':').skip(1).any(|rest| !rest.is_empty() && !is_minutes(rest));
-    let has_path = word.rsplit_once('/').is_some_and(|(host, _)| has_domain(host));
+    let has_path =
+        word.rsplit_once('/').is_some_and(|(host, _)| has_domain(&host.replace(DOTS, ".")));
     has_scheme || has_path || word.contains("//") || word.to_lowercase().contains("www.")
 }
 
@@ -82,6 +97,7 @@ fn has_domain(word: &str) -> bool {
 fn starts_label(text: &str) -> bool {
     let mut characters = text.chars();
     let Some(dot) = characters.next().filter(|first| DOTS.contains(first)) else { return false };
+    let mut characters = characters.filter(|one| !is_joiner(*one));
     // No space follows the full stop of a Japanese sentence.
     let is_letter =
         |one: &char| if dot == '.' { one.is_alphabetic() } else { one.is_ascii_alphabetic() };
@@ -139,6 +155,10 @@ mod tests {
             "http:evil",
             "WWW.evil.example",
             "evil.example/login",
+            "evil.\u{34f}com/login",
+            "evil\u{2024}com/login",
+            "пример。рф/login",
+            "=?utf-8?q?https=3A=2F=2Fevil?=",
             "a@evil",
             "Call 1 800 555 0199",
             "\u{202e}moc",
@@ -164,5 +184,8 @@ mod tests {
         for message in ["See evil.example", "See Plan.io/login", "See Plan.io.evil.example"] {
             assert_eq!(omissions(message), ["message"], "{message}");
         }
+        let message = Some("See evil.example".into());
+        let text = InvitationText { organization: ".".into(), sender: None, message };
+        assert_eq!(text.omissions(), ["message"]);
     }
 }
