@@ -65,7 +65,10 @@ async fn only_a_small_image_is_accepted_and_no_file_becomes_a_page() {
     let svg = b"<svg xmlns='http://www.w3.org/2000/svg' onload='alert(1)'/>".to_vec();
     let html = b"\x89PNG\r\n\x1a\n<html><script>alert(1)</script></html>".to_vec();
     let too_long = png(1, 1, &[0; 32 * 1024 - 23]);
+    // A browser ignores the marker FF 00, and decodes the large frame behind it.
+    let decoy = [b"\xff\xd8\xff\0\0\x0f", &jpeg(16_000)[2..], &jpeg(1)[2..]].concat();
     for file in [
+        decoy,
         svg,
         html,
         too_long,

@@ -77,11 +77,29 @@ impl<'a> Pictures<'a> {
         if image.len() > MAX_BYTES {
             return Err(invalid("must have at most 32 KiB"));
         }
-        let size = image_media_type(&image).and_then(|_| imagesize::blob_size(&image).ok());
+        let size = has_plain_header(&image).then(|| imagesize::blob_size(&image).ok()).flatten();
         let size = size.ok_or_else(|| invalid("must be a PNG, JPEG or WebP file"))?;
         if ![size.width, size.height].iter().all(|side| (1..=MAX_SIDE).contains(side)) {
             return Err(invalid("must have 1 to 1,024 pixels a side"));
         }
         Ok(NewPicture { id: PictureId::from_bytes(self.tenant.node().clock.random()), image })
     }
+}
+
+/// True if every decoder finds the same size in a file. Otherwise a small decoy could hide a size that stalls a browser.
+fn has_plain_header(image: &[u8]) -> bool {
+    match image {
+        [0xff, 0xd8, segments @ ..] => has_plain_segments(segments),
+        [0x89, ..] if image.get(12..16) != Some(b"IHDR") => false,
+        _ => image_media_type(image).is_some(),
+    }
+}
+
+/// True if only tables, comments and application data precede the first frame of a JPEG (ITU T.81 §B.2.4).
+fn has_plain_segments(mut rest: &[u8]) -> bool {
+    while let [0xff, 0xc4 | 0xdb | 0xdd | 0xe0..=0xef | 0xfe, high, low, ..] = rest {
+        let length = usize::from(u16::from_be_bytes([*high, *low]));
+        rest = rest.get(2 + length..).unwrap_or_default();
+    }
+    matches!(rest, [0xff, 0xc0..=0xc2, ..])
 }

@@ -100,13 +100,13 @@ impl Rule for PictureUrlRule {
     type Value = String;
 
     fn parse(text: &String) -> Result<String, Violation> {
-        let is_https = |uri: http::Uri| uri.scheme_str() == Some("https") && uri.host().is_some();
-        // A node in development serves its uploads without TLS, and a client may send such a URL back.
-        let is_local_upload = || {
-            PictureId::of_url(text).is_some()
-                && Url::parse(text).is_ok_and(|url| url.scheme() == "http" && is_local(&url))
+        let is_allowed = |uri: http::Uri| match uri.scheme_str() {
+            Some("https") => uri.host().is_some(),
+            // A node in development serves its uploads without TLS, and a client may send such a URL back.
+            Some("http") => is_local_upload(&uri),
+            _ => false,
         };
-        if text.len() > MAX_URL_LENGTH || !(text.parse().is_ok_and(is_https) || is_local_upload()) {
+        if text.len() > MAX_URL_LENGTH || !text.parse().is_ok_and(is_allowed) {
             return Err(Violation::new("must be an https URL of at most 2048 characters"));
         }
         Ok(text.clone())
@@ -117,6 +117,15 @@ impl Rule for PictureUrlRule {
             .max_length(Some(MAX_URL_LENGTH))
             .pattern(Some("^[Hh][Tt][Tt][Pp][Ss]://"))
     }
+}
+
+fn is_local_upload(uri: &http::Uri) -> bool {
+    let is_in_path =
+        |character: char| character.is_ascii_alphanumeric() || "/_-".contains(character);
+    uri.query().is_none()
+        && uri.path().chars().all(is_in_path)
+        && PictureId::of_url(uri.path()).is_some()
+        && Url::parse(&uri.to_string()).is_ok_and(|url| is_local(&url))
 }
 
 #[cfg(test)]
@@ -148,6 +157,17 @@ mod tests {
     #[test]
     fn only_https_urls_are_accepted() {
         assert!(PictureUrl::new("https://example.com/avatar.jpg").detail("url").is_none());
+        let upload = PictureId::from_bytes([1; 16]).path();
+        for (start, is_valid) in [
+            ("http://localhost:3000/tenants/default", true),
+            ("http://example.com/tenants/default", false),
+            ("http://localhost:6379/flush?x=", false),
+            ("http://localhost/\"><x>", false),
+            ("http://localhost\\@evil.example", false),
+        ] {
+            let url = PictureUrl::new(format!("{start}{upload}"));
+            assert_eq!(url.detail("url").is_none(), is_valid, "{start}");
+        }
         let long = format!("https://a.example/{}", "x".repeat(2048));
         for bad in ["http://example.com/a.jpg", "javascript:alert(1)", "/a.jpg", "https://", &long]
         {
