@@ -143,6 +143,9 @@ async fn a_picture_stays_if_its_url_is_sent_back_and_leaves_with_its_user() {
     let sent_back =
         server.data_of(Request::put("/users/me"), &ada, json!({ "avatar": second })).await;
     assert_eq!(sent_back["avatar"], second);
+    let outdated =
+        server.send(bearing(Request::put("/users/me"), &ada), &json!({ "avatar": first })).await;
+    outdated.expect_error(400, "validation_error");
     assert_eq!(server.download(&first).await.status, 404);
     assert_eq!(server.download(&second).await.status, 200);
     let cleared = server.data_of(Request::delete("/users/me/avatar"), &ada, json!({})).await;

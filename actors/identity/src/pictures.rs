@@ -72,6 +72,28 @@ impl<'a> Pictures<'a> {
         Ok((image_media_type(&image).ok_or(Rejection::NotFound)?, image))
     }
 
+    /// Rejects the new value of a field if it is the URL of an erased upload. A client that sends back an outdated
+    /// profile would otherwise erase the present picture too.
+    pub(crate) async fn require_not_erased(
+        self,
+        field: &str,
+        change: Option<&Option<String>>,
+    ) -> Result<(), RequestError> {
+        let Some(Some(url)) = change else { return Ok(()) };
+        let Some(id) = PictureId::of_url(url) else { return Ok(()) };
+        let records = self.tenant.read().await?;
+        let own =
+            |base: &String| *url == format!("{base}/tenants/{}{}", self.tenant.id(), id.path());
+        if self.tenant.urls().accepted_bases.iter().any(own)
+            && self.tenant.view(&records).picture(id)?.is_none()
+        {
+            let rule =
+                "is a picture that was replaced or removed; omit the field, or read it again";
+            return Err(RequestError::field(field, rule));
+        }
+        Ok(())
+    }
+
     fn parse(self, image: Vec<u8>) -> Result<NewPicture, RequestError> {
         let invalid = |rule| RequestError::field("image", rule);
         if image.len() > MAX_BYTES {

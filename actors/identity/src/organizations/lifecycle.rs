@@ -13,6 +13,7 @@ use janua_state::identity::organizations::{
 use unicode_normalization::UnicodeNormalization;
 
 use super::{OrganizationInfo, Organizations};
+use crate::pictures::Pictures;
 
 /// Status of its subscription until a server changes it.
 const SUBSCRIPTION_STATUS: &str = "active";
@@ -91,6 +92,7 @@ impl Organizations<'_> {
         context: &Context,
         changes: Changes,
     ) -> Result<OrganizationInfo, RequestError> {
+        Pictures::of(self.tenant).require_not_erased("logo", changes.logo.as_ref()).await?;
         let organization = self.tenant.propose(context, Update { changes }).await?;
         self.tenant.complete_job::<SummaryUpdate>(organization.id).await?;
         self.with_member_count(organization).await

@@ -18,6 +18,7 @@ use janua_state::identity::users::{Changes, ManagedUser, RequiredAction, User};
 use super::Users;
 use crate::password_reset::PasswordReset;
 use crate::passwords::{Passwords, Rules};
+use crate::pictures::Pictures;
 
 /// The detail for an account without an email address, in a tenant that requires one.
 pub const EMAIL_REQUIRED: &str = "is required while the setting usernames.emailOptional is off";
@@ -147,6 +148,8 @@ impl Users<'_> {
         update: UserUpdate,
     ) -> Result<ManagedUser, RequestError> {
         let amended = self.tenant.propose_with(context, async {
+            let avatar = update.changes.avatar.as_ref();
+            Pictures::of(self.tenant).require_not_erased("avatar", avatar).await?;
             let UserUpdate {
                 changes,
                 email,

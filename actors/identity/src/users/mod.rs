@@ -41,6 +41,7 @@ use super::passwords;
 use crate::email_verification::EmailVerification;
 use crate::mfa::{LoginResult, Mfa};
 use crate::passwords::Passwords;
+use crate::pictures::Pictures;
 use crate::reauthentication::Reauthentication;
 
 /// Registration of a new user.
@@ -216,6 +217,7 @@ impl<'a> Users<'a> {
         changes: Changes,
         email: Option<NewEmail>,
     ) -> Result<Profile, RequestError> {
+        Pictures::of(self.tenant).require_not_erased("avatar", changes.avatar.as_ref()).await?;
         if let Some(NewEmail { address, password }) = email
             && !caller.active.user.profile.has_email(address.as_str())
         {
