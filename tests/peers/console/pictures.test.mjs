@@ -118,6 +118,8 @@ test('a photo becomes an upright avatar without its location', async () => {
 
   // The picture of another server is not loaded, even if its path is that of an upload.
   await api(`PUT /organizations/${id}`, { logo: `https://tracker.example${new URL(url).pathname}` });
-  const { organization } = await page.evaluate(async () => (await fetch('/auth/session')).json());
+  await api(`DELETE /users/${ada.id}/avatar`);
+  const { user, organization } = await page.evaluate(async () => (await fetch('/auth/session')).json());
+  assert.equal(user.avatar, undefined, 'the elements do not wait for the next check');
   assert.deepEqual(Object.keys(organization), ['id', 'name', 'slug']);
 });

@@ -189,7 +189,7 @@ function namesOf({ firstName, lastName, email, username }: SessionUser): { names
   return names.length > 0 ? { names, detail: identifier } : { names: [identifier] };
 }
 
-/** Returns an uploaded picture, or initials. The style draws these, so they are no part of the label that a user speaks. */
+/** Returns an uploaded picture, or initials. The style draws these, so they are no part of a spoken label. */
 function picture(names: string[], url: string | undefined, shape = ''): HTMLElement {
   const letters = names.map(([first = '']) => first.toUpperCase()).join('');
   const image = url && element('img', { src: url, alt: '', referrerpolicy: 'no-referrer' });

@@ -1,5 +1,6 @@
 import type { JanuaClient } from '../client.js';
-import { colorsOf, countInvitations, lacksOrganization, organizationsOf, type SessionView, viewOf } from '../elements/source.js';
+import { colorsOf, countInvitations, lacksOrganization, organizationsOf } from '../elements/source.js';
+import { sessionUser, type SessionView, viewOf } from '../elements/source.js';
 import { JanuaError } from '../errors.js';
 import { arrivalOf, codeOf, localPath, startLogin } from '../login.js';
 import type { Awaitable } from '../storage.js';
@@ -203,12 +204,16 @@ export class JanuaAuth {
     if (!visitor.claims) return { user: null };
     const client = visitor.client;
     const invitationCount = countInvitations(client, visitor.claims);
+    // The last check may be older than a new picture or name.
+    const profile = client.users.me.get().catch(() => undefined);
     const organizations = await organizationsOf(client, visitor.claims);
     if (lacksOrganization(visitor.claims, organizations)) await visitor.recheck();
     if (!visitor.user) return { user: null };
     const accountUrl = client.auth.pageUrl('account', { application: this.#callbackUrl });
     const claims = { ...visitor.claims, permissions: visitor.permissions };
-    return viewOf(visitor.user, claims, organizations, await invitationCount, accountUrl);
+    const present = await profile;
+    const user = present ? sessionUser(present, claims) : visitor.user;
+    return viewOf(user, claims, organizations, await invitationCount, accountUrl);
   }
 
   /** Runs a route, and returns the address at which the browser continues. */

@@ -70,7 +70,9 @@ class AsyncOrganizations(AsyncResource):
             encode(params.UpdateOrganizationRequest, fields),
         )
 
-    async def upload_logo(self, organization_id: str, **fields: Unpack[params.UploadPictureRequest]) -> models.Organization:
+    async def upload_logo(
+        self, organization_id: str, **fields: Unpack[params.UploadPictureRequest]
+    ) -> models.Organization:
         """Upload the logo of an organization: a PNG, JPEG or WebP file of at most 32 KiB, in Base64.
 
         `PUT /organizations/{orgId}/logo` needs the permission `organizations:write` in the organization.

@@ -13,7 +13,7 @@ from .._breaker import Breaker
 from .._processes import PerProcess
 from .._web.rights_cache import RightsCache
 from .._web.settings import Settings
-from .._web.values import Choice, CookieSession, Credentials, Rights, SessionUser, uploaded
+from .._web.values import Choice, CookieSession, Credentials, Rights, SessionUser
 from ..access_tokens import claims_of, refresh_time, reject_restricted
 from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
 from ..models import DeviceSession, SessionTokens, TenantColors, ValidAccessKey
@@ -314,7 +314,6 @@ class AsyncWebSessions:
         if not self._settings.allow_restricted:
             reject_restricted(checked.access_token)
         claims = claims_of(checked.access_token)
-        user = SessionUser.model_validate(checked.user, from_attributes=True)
         rights = Rights(
             choice_id=session.choice.id,
             chosen_organization_id=chosen or (checked.organization.id if checked.organization else None),
@@ -323,7 +322,7 @@ class AsyncWebSessions:
             attempted_at=start,
             is_early=is_early,
             expires_at=self._local_time(checked.expires_at.timestamp()),
-            user=user.model_copy(update={"avatar": uploaded(user.avatar, claims)}),
+            user=SessionUser.of(checked.user, claims),
             organization=checked.organization,
             access_token=checked.access_token,
             omitted_permissions=[] if "permissions" in claims else checked.permissions,

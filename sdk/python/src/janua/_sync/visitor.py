@@ -1,6 +1,7 @@
 """The sender of a request to a web application, and the guard of its routes."""
 
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from typing import Any
 from urllib.parse import urlencode
 
@@ -189,9 +190,13 @@ class Visitor:
             logo = uploaded(one.logo, claims)
             return {"id": one.id, "name": one.name, "slug": one.slug, **({"logo": logo} if logo else {})}
 
-        absent = {name for name in ("username", "avatar") if not getattr(self.user, name)}
+        user = self.user
+        # The last check may be older than a new picture or name.
+        with suppress(JanuaError):
+            user = SessionUser.of(self._own_client().users.me.get(), claims)
+        absent = {name for name in ("username", "avatar") if not getattr(user, name)}
         return {
-            "user": self.user.model_dump(by_alias=True, exclude=absent),
+            "user": user.model_dump(by_alias=True, exclude=absent),
             "organization": shown(current) if current else None,
             "organizations": None if found is None else [shown(one) for one in found],
             **({} if can_create else {"canCreateOrganization": False}),

@@ -12,7 +12,7 @@ from pydantic import AliasGenerator, ConfigDict, Field, field_serializer, field_
 from pydantic.alias_generators import to_camel
 
 from .._model import Model
-from ..models import SessionOrganization
+from ..models import Profile, SessionOrganization
 
 LOGIN_LIFETIME = 3600
 """Seconds within which a login must return to the application. It may include a mailed link."""
@@ -51,6 +51,11 @@ class SessionUser(Model):
     last_name: str | None
     avatar: str | None = None
     """URL of the picture, if the user has uploaded one."""
+
+    @classmethod
+    def of(cls, profile: Profile, claims: dict[str, Any]) -> "SessionUser":
+        user = cls.model_validate(profile, from_attributes=True)
+        return user.model_copy(update={"avatar": uploaded(user.avatar, claims)})
 
 
 def uploaded(url: str | None, claims: dict[str, Any]) -> str | None:
