@@ -76,8 +76,9 @@ document.addEventListener("click", (event) => closeMenus(event.target));
 document.addEventListener("keydown", (event) => event.key === "Escape" && closeMenus(null));
 
 // On a narrow screen the navigation is a strip, which starts at the current page.
-const current = document.querySelector(".sidenav [aria-current]");
-if (current) current.closest(".sidenav").scrollLeft = current.offsetLeft - (innerWidth - current.offsetWidth) / 2;
+for (const current of document.querySelectorAll(":is(.sidenav, .tabs) [aria-current]")) {
+  current.closest(".sidenav, .tabs").scrollLeft = current.offsetLeft - (innerWidth - current.offsetWidth) / 2;
+}
 
 // A double click sends a form once. Otherwise the second response would replace the first one, which
 // may contain new backup codes.

@@ -100,7 +100,7 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
         action @ ("upload" | "remove-picture") => {
             let image = (action == "upload").then(|| form.image.checked("image")).transpose()?;
             Pictures::of(&caller.tenant).set_avatar(&context, None, image).await?;
-            Ok("saved")
+            Ok("picture")
         }
         "change-email" => {
             let address = form.email.checked("email")?;
@@ -152,6 +152,7 @@ async fn render(
         "saved" => Some(t.profile_saved.clone()),
         "email" => pending.map(|email| fill(&t.email_sent, "email", email)),
         "verification" => profile.email().map(|email| fill(&t.email_sent, "email", email)),
+        "picture" => Some(t.picture_saved.clone()),
         "unchanged" => Some(t.email_unchanged.clone()),
         "phone" => Some(t.phone_sent.clone()),
         "phone-verified" => Some(t.phone_verified.clone()),

@@ -196,7 +196,9 @@ fn split(text: &str) -> Vec<&str> {
             addresses.push(if address.trim().is_empty() { "<>" } else { address.trim() });
             entry = after;
         }
-        addresses.extend(words(entry));
+        // The other cells in the row of a spreadsheet are names.
+        let is_row = entry.trim().contains('\t') && entry.contains('@');
+        addresses.extend(words(entry).filter(|word| !is_row || word.contains('@')));
     }
     addresses
 }
@@ -215,6 +217,7 @@ mod tests {
             "a@x.example,b@x.example",
             " a@x.example ;\tb@x.example; ",
             "a@x.example\r\n\r\nb@x.example",
+            "Ann\tde Vries\ta@x.example\r\nBob\tRoe\tb@x.example",
             "a@x.example Bob Roe <b@x.example>",
             "Ann <a@x.example> Bob <b@x.example>",
             "Doe, Ann <a@x.example>; Roe, Bob <b@x.example>",

@@ -121,7 +121,7 @@ impl OrganizationForm for SettingsForm {
                 Pictures::of(&selected.page.owner)
                     .set_logo(&selected.context(WRITE), image)
                     .await?;
-                selected.go_to(PATH, "&done=saved")
+                selected.go_to(PATH, "&done=logo")
             }
             "delete" => {
                 self.confirmation.checked("confirmation")?;
@@ -217,6 +217,7 @@ fn timeout(minutes: &str) -> Result<Option<u32>, Error> {
 impl<'a> OrganizationSettings<'a> {
     async fn of(selected: &'a Selected, fields: &'a SettingsForm) -> Result<Self, Error> {
         let Selected { page, organization, .. } = selected;
+        let t = &page.frame.t;
         let connections =
             Connections::of(&page.owner).list(organization.id, &PageRequest::all()).await?.items;
         let features = Organizations::of(&page.owner).features(&selected.context(CONNECT)).await?;
@@ -226,7 +227,9 @@ impl<'a> OrganizationSettings<'a> {
             name: &selected.organization.name,
             logo: &selected.organization.logo,
             organization: selected.organization.id.to_string(),
-            done: selected.done().map(|_| selected.page.frame.t.settings_saved.as_str()),
+            done: selected
+                .done()
+                .map(|done| if done == "logo" { &*t.logo_saved } else { &*t.settings_saved }),
             changes_settings: selected.allows(WRITE),
             is_owner: selected.is_owner,
             creates_links: features.allows(Features::WITH_DOMAINS),

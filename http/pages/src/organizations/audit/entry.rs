@@ -81,6 +81,8 @@ impl Values<'_> {
             "organization.connection_updated" if has("roleMappingChanged") => {
                 &t.audit.mapping_changed
             }
+            "organization.updated" if self.details["fields"] == "logo" => &t.audit.logo_changed,
+            "user.updated" if self.details["fields"] == "avatar" => &t.audit.avatar_changed,
             "organization.member_removed" if !has(ACTOR) => &t.audit.member_left,
             "organization.role_changed" if self.details["role"] == self.details["previousRole"] => {
                 match (has("granted"), has("revoked")) {
