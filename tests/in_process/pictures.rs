@@ -69,6 +69,9 @@ async fn only_a_small_image_is_accepted_and_no_file_becomes_a_page() {
     let decoy = [b"\xff\xd8\xff\0\0\x0f", &jpeg(16_000)[2..], &jpeg(1)[2..]].concat();
     for file in [
         decoy,
+        [jpeg(1024), b"\xff\xda".repeat(33)].concat(),
+        png(1, 1, b"acTL"),
+        [&webp(1)[..], b"ANMF"].concat(),
         svg,
         html,
         too_long,

@@ -20,6 +20,9 @@ const MAX_BYTES: usize = 32 * 1024;
 /// Maximum width and height, in pixels.
 const MAX_SIDE: usize = 1024;
 
+/// Maximum number of scans in a JPEG. A browser paints each one; libjpeg writes at most 18.
+const MAX_SCANS: usize = 32;
+
 /// The uploaded pictures of a tenant.
 #[derive(Clone, Copy)]
 pub struct Pictures<'a> {
@@ -35,7 +38,7 @@ impl<'a> Pictures<'a> {
     /// Replaces the avatar of a user by an image file, or clears it. Without `user`, it changes the current user.
     ///
     /// # Errors
-    /// An invalid field `image` unless the file is a PNG, JPEG or WebP of at most 32 KiB and 1,024 pixels a side.
+    /// An invalid field `image` unless the file is a still PNG, JPEG or WebP of at most 32 KiB and 1,024 pixels a side.
     /// `SelfServiceDisabled` for the current user if `account.editable` lacks `avatar`.
     pub async fn set_avatar(
         self,
@@ -104,6 +107,9 @@ impl<'a> Pictures<'a> {
         if ![size.width, size.height].iter().all(|side| (1..=MAX_SIDE).contains(side)) {
             return Err(invalid("must have 1 to 1,024 pixels a side"));
         }
+        if has_many_frames(&image) {
+            return Err(invalid("must be a still image, with at most 32 progressive scans"));
+        }
         Ok(NewPicture { id: PictureId::from_bytes(self.tenant.node().clock.random()), image })
     }
 }
@@ -124,4 +130,15 @@ fn has_plain_segments(mut rest: &[u8]) -> bool {
         rest = rest.get(2 + length..).unwrap_or_default();
     }
     matches!(rest, [0xff, 0xc0..=0xc2, ..])
+}
+
+/// True for an animation, and for a JPEG that a browser would paint many times.
+fn has_many_frames(image: &[u8]) -> bool {
+    let count =
+        |marker: &[u8]| image.windows(marker.len()).filter(|found| *found == marker).count();
+    match image {
+        [0xff, ..] => count(b"\xff\xda") > MAX_SCANS,
+        [0x89, ..] => count(b"acTL") > 0,
+        _ => count(b"ANMF") > 0,
+    }
 }

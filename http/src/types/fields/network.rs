@@ -100,13 +100,10 @@ impl Rule for PictureUrlRule {
     type Value = String;
 
     fn parse(text: &String) -> Result<String, Violation> {
-        let is_allowed = |uri: http::Uri| match uri.scheme_str() {
-            Some("https") => uri.host().is_some(),
-            // A node in development serves its uploads without TLS, and a client may send such a URL back.
-            Some("http") => is_local_upload(&uri),
-            _ => false,
-        };
-        if text.len() > MAX_URL_LENGTH || !text.parse().is_ok_and(is_allowed) {
+        let is_https = |uri: http::Uri| uri.scheme_str() == Some("https") && uri.host().is_some();
+        if text.len() > MAX_URL_LENGTH
+            || !(text.parse().is_ok_and(is_https) || is_local_upload(text))
+        {
             return Err(Violation::new("must be an https URL of at most 2048 characters"));
         }
         Ok(text.clone())
@@ -119,13 +116,12 @@ impl Rule for PictureUrlRule {
     }
 }
 
-fn is_local_upload(uri: &http::Uri) -> bool {
-    let is_in_path =
-        |character: char| character.is_ascii_alphanumeric() || "/_-".contains(character);
-    uri.query().is_none()
-        && uri.path().chars().all(is_in_path)
-        && PictureId::of_url(uri.path()).is_some()
-        && Url::parse(&uri.to_string()).is_ok_and(|url| is_local(&url))
+/// True for the URL of an upload at a node in development, which has no TLS. A client may send it back.
+fn is_local_upload(text: &str) -> bool {
+    text.starts_with("http://")
+        && text.chars().all(|one| one.is_ascii_alphanumeric() || "/_-.:[]".contains(one))
+        && PictureId::of_url(text).is_some()
+        && Url::parse(text).is_ok_and(|url| is_local(&url))
 }
 
 #[cfg(test)]
@@ -162,6 +158,8 @@ mod tests {
             ("http://localhost:3000/tenants/default", true),
             ("http://example.com/tenants/default", false),
             ("http://localhost:6379/flush?x=", false),
+            ("http://localhost/#<x>", false),
+            ("http://a:b@localhost", false),
             ("http://localhost/\"><x>", false),
             ("http://localhost\\@evil.example", false),
         ] {
