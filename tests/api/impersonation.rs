@@ -15,9 +15,10 @@ use serde_json::{Value, json};
 const DENIED: &str = "impersonation_not_allowed";
 
 /// The reviewed exceptions from the rule that an impersonated session may send exactly the requests that change nothing.
-const EXCEPTIONS: [&str; 19] = [
+const EXCEPTIONS: [&str; 20] = [
     "GET /users/me/export",
     "GET /ui/data/export",
+    "GET /ui/organization/audit",
     "POST /auth/refresh",
     "POST /auth/logout",
     "POST /auth/oauth/exchange",

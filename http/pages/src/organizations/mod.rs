@@ -55,7 +55,8 @@ pub fn endpoints() -> Vec<Endpoint> {
     endpoints.extend(endpoints_of::<member::MemberForm>());
     endpoints.extend(endpoints_of::<roles::RoleForm>());
     endpoints.extend(endpoints_of::<settings::SettingsForm>());
-    endpoints.extend(endpoints_of::<audit::AuditForm>());
+    // Like `POST /audit/events`, the page refuses an impersonated session.
+    endpoints.extend(endpoints_of::<audit::AuditForm>().map(|one| one.with_impersonation(false)));
     endpoints
 }
 
