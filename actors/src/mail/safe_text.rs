@@ -11,6 +11,9 @@ const MAX_DIGITS: usize = 6;
 /// The characters that separate the labels of a domain (RFC 3490 §3.1), and those that NFKC turns into one.
 const DOTS: [char; 6] = ['.', '\u{3002}', '\u{ff0e}', '\u{ff61}', '\u{2024}', '\u{fe52}'];
 
+/// The schemes that mail programs link without slashes.
+const SCHEMES: [&str; 6] = ["http:", "https:", "ftp:", "mailto:", "tel:", "sms:"];
+
 /// An invisible character. Behind a dot, it keeps mail programs from detecting a domain.
 const NON_JOINER: char = '\u{200c}';
 
@@ -76,16 +79,24 @@ fn is_joiner(character: char) -> bool {
     )
 }
 
-/// True for a word with a scheme, with `www.`, or with a domain and a path.
+/// True for a word with a scheme, with `www.`, or with a host and a path.
 fn is_url(word: &str) -> bool {
-    let has_scheme = word.split(':').skip(1).any(|rest| !rest.is_empty() && !is_minutes(rest));
-    let has_path =
-        word.rsplit_once('/').is_some_and(|(host, _)| has_domain(&host.replace(DOTS, ".")));
-    has_scheme || has_path || word.contains("//") || word.to_lowercase().contains("www.")
+    let word = word.to_lowercase();
+    let has_scheme = SCHEMES.iter().any(|scheme| {
+        word.split(|one: char| !one.is_ascii_alphabetic() && one != ':')
+            .any(|part| part.starts_with(scheme))
+            && !word.ends_with(scheme)
+    });
+    let has_path = word.rsplit_once(['/', '?', '#']).is_some_and(|(host, rest)| {
+        let host = host.replace(DOTS, ".");
+        !rest.is_empty()
+            && (has_domain(&host)
+                || host.split('.').skip(1).filter(|part| starts_with_digit(part)).count() >= 3)
+    });
+    has_scheme || has_path || ["//", "www.", ".%"].iter().any(|part| word.contains(part))
 }
 
-/// True for the end of a time, such as `9:30`.
-fn is_minutes(text: &str) -> bool {
+fn starts_with_digit(text: &str) -> bool {
     text.starts_with(|first: char| first.is_ascii_digit())
 }
 
@@ -105,13 +116,18 @@ fn starts_label(text: &str) -> bool {
     characters.next().filter(is_letter).is_some() && characters.next().filter(is_second).is_some()
 }
 
-/// Separates the parts of each possible domain or IP address, without a visible change.
+/// Separates the parts of each possible scheme, domain or IP address, without a visible change.
 fn unlink(text: &str) -> String {
     let mut unlinked = String::new();
     for (at, character) in text.char_indices() {
         unlinked.push(character);
-        let precedes_digit = text[at..].strip_prefix(['.', ':']).is_some_and(is_minutes);
-        if precedes_digit || starts_label(&text[at..]) {
+        let rest = &text[at + character.len_utf8()..];
+        let is_link = match character {
+            ':' => rest.starts_with(|next: char| !next.is_whitespace()),
+            '.' if starts_with_digit(rest) => true,
+            _ => starts_label(&text[at..]),
+        };
+        if is_link {
             unlinked.push(NON_JOINER);
         }
     }
@@ -145,6 +161,7 @@ mod tests {
         assert_eq!(safe_name("Plan.io").unwrap(), "Plan.\u{200c}io");
         assert_eq!(safe_name("A.com, Inc.").unwrap(), "A.\u{200c}com, Inc.");
         assert_eq!(safe_name("evil。com").unwrap(), "evil。\u{200c}com");
+        assert_eq!(safe_name("Hotel:Berlin").unwrap(), "Hotel:\u{200c}Berlin");
         assert_eq!(safe_name("1.2.3.4").unwrap().matches(NON_JOINER).count(), 3);
     }
 
@@ -159,6 +176,9 @@ mod tests {
             "evil\u{2024}com/login",
             "пример。рф/login",
             "=?utf-8?q?https=3A=2F=2Fevil?=",
+            "evil.%63om/login",
+            "1.1.1.1/login",
+            "evil.com?x=1",
             "a@evil",
             "Call 1 800 555 0199",
             "\u{202e}moc",

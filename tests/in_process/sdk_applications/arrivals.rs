@@ -206,7 +206,7 @@ async fn the_subject_names_an_organization_unless_the_mail_omits_it() {
     let (server, _) = start().await;
     let texts = json!({ "texts": { "mail.invitation.subject": "Join {organization}" } });
     manage(&server, "PUT /tenant/texts/en", texts).await;
-    for (name, subject) in [("Acme", "Join Acme"), ("evil.example", "You are invited to an")] {
+    for (name, subject) in [("Acme", "Join Acme"), ("evil.example/pay", "Join an organization")] {
         data(&invite(&server, &found(&server, name).await, BOB, None).await);
         assert!(server.mail_to(BOB).await.0.starts_with(subject), "{name}");
     }
