@@ -44,6 +44,7 @@ mod passkeys;
 mod password_reset;
 mod passwords;
 mod phones;
+mod pictures;
 mod roles;
 mod saml;
 mod scim;

@@ -84,8 +84,10 @@ async fn a_locked_account_confirms_no_pending_address_and_is_deleted_only_by_the
     let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
     visitor.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
     visitor.go_to("/ui/profile").await;
-    assert_eq!(visitor.page.text.matches(" readonly").count(), 4);
-    assert!(!visitor.page.text.contains("change-email"));
+    assert_eq!(visitor.page.text.matches(" readonly").count(), 3);
+    assert!(
+        !visitor.page.text.contains("change-email") && !visitor.page.text.contains("data-upload")
+    );
     visitor.go_to("/ui/data").await;
     assert!(!visitor.page.text.contains("name=\"confirmation\""));
     node.manage(Method::DELETE, &format!("/users/{}", alice.id), json!(null)).await.expect_ok(200);

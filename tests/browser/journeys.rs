@@ -132,6 +132,7 @@ async fn the_pages_speak_spanish_and_need_no_scripts() {
     browser.fill("password", PASSWORD).await;
     browser.press("Crear cuenta").await;
     browser.expect_heading("Tu cuenta").await;
+    browser.press("Español").await;
     browser.press("English").await;
     browser.expect_heading("Your account").await;
     browser.press("Sign out").await;

@@ -358,7 +358,9 @@ async fn the_pages_of_an_organization_have_no_accessibility_violations() {
     for path in [ORGANIZATIONS, MEMBERS, MEMBER, ROLES, SETTINGS, AUDIT] {
         browser.open(&format!("{path}?organization={acme}&user={}", bob.id)).await;
         browser
-            .run_script("for (const one of document.querySelectorAll('details')) one.open = true")
+            .run_script(
+                "for (const one of document.querySelectorAll('main details')) one.open = true",
+            )
             .await;
         has_no_barriers(&browser, path).await;
     }

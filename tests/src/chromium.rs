@@ -310,7 +310,7 @@ impl Browser {
 fn labelled(label: &str) -> String {
     format!(
         "//button[(normalize-space()='{label}' or @aria-label='{label}') \
-         and not(ancestor::*[@hidden])] | //a[normalize-space()='{label}']"
+         and not(ancestor::*[@hidden])] | (//a | //nav//summary)[normalize-space()='{label}']"
     )
 }
 

@@ -26,6 +26,7 @@ WITHOUT_METHOD = {
     "GET /docs",
     "GET /docs/{file}",
     "GET /tenants/{tenantId}/logos/{scheme}",
+    "GET /tenants/{tenantId}/pictures/{pictureId}",
     "POST /auth/saml/{tenantId}/{connectionId}/acs",
     "PUT /organizations/{orgId}",
     "PUT /webhooks/{webhookId}",

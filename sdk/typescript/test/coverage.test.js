@@ -11,7 +11,10 @@ const WITHOUT_METHOD = {
   'only the console has the cookie of an administrator': [/ \/admin\/me\b/],
   'only browsers post the response of a SAML identity provider': ['POST /auth/saml/{tenantId}/{connectionId}/acs'],
   'only browsers load the interactive documentation': [/^GET \/docs\b/],
-  'only browsers load an uploaded logo': ['GET /tenants/{tenantId}/logos/{scheme}'],
+  'only browsers load an uploaded image': [
+    'GET /tenants/{tenantId}/logos/{scheme}',
+    'GET /tenants/{tenantId}/pictures/{pictureId}',
+  ],
 };
 
 test('the client has a method for each operation of the API', async () => {

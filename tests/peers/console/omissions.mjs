@@ -7,10 +7,15 @@ export const OMISSIONS = {
     'POST /auth/…',
     'POST /users/me/…',
     'PUT /users/me',
+    'PUT /users/me/avatar',
     'DELETE /users/me…',
     'PATCH /passkeys/{credentialId}',
     'DELETE /passkeys/{credentialId}',
     'POST /organizations/invites/accept',
+  ],
+  'The hosted pages upload pictures, because they shrink them. The console shows them, and clears their field.': [
+    'PUT /organizations/{orgId}/logo',
+    'PUT /users/{userId}/avatar',
   ],
   'The request only reads. Its body is a query, not a setting.': [
     'POST /access-keys/verify',

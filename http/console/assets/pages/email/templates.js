@@ -30,7 +30,7 @@ function templatesOf(texts, tenant) {
   const kinds = keys.flatMap((key) => /^mail\.(\w+)\.subject$/.exec(key)?.[1] ?? []);
   const emails = [...new Set([...FREQUENT, ...kinds])].map((kind) => ({
     kind,
-    name: withBrand(texts[`mail.${kind}.subject`] ?? '', tenant),
+    name: withBrand(texts[`mail.${kind}.subject`] ?? '', tenant).replace('{organization}', '…'),
     fields: Object.entries(PARTS)
       .map(([part, field]) => ({ ...field, key: `mail.${kind}.${part}` }))
       .filter(({ key }) => key in texts),
