@@ -8,7 +8,6 @@ use std::sync::Arc;
 use janua_base::ids::TenantId;
 use janua_state::frame::event::Event;
 use janua_state::identity::audit;
-use janua_state::identity::pictures::PictureId;
 use janua_state::identity::tenants::{PublicAddress, TenantDomain};
 use serde_json::Value;
 
@@ -81,7 +80,8 @@ impl TenantRef {
 
     /// Returns the URL for a stored `avatar` or `logo`, if it is an upload.
     pub fn uploaded_picture_url(&self, field: Option<&str>) -> Option<String> {
-        let path = field.filter(|field| PictureId::of_field(field).is_some())?;
+        // Every other value is an absolute URL. A session check has no time to parse the id.
+        let path = field.filter(|field| field.starts_with('/'))?;
         Some([&self.urls().tenant, path].concat())
     }
 
