@@ -2,8 +2,9 @@
 
 use janua_tests::Node;
 use janua_tests::command::{Backup, Janua};
+use janua_tests::node::answer;
 use reqwest::{Method, Url};
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// A PNG file of one pixel.
 const IMAGE: &str =
@@ -12,11 +13,11 @@ const IMAGE: &str =
 /// Loads the picture of a tenant's only user, and returns the path of its URL.
 async fn load_avatar(node: &Node, tenant: &str) -> String {
     let request = node.api.for_tenant(tenant).request(Method::GET, "/users");
-    let users = request.bearer_auth(node.keys().operator).send().await.unwrap();
-    let users: Value = users.json().await.unwrap();
-    let url = Url::parse(users["data"]["users"][0]["avatar"].as_str().unwrap()).unwrap();
-    let image = node.api.request(Method::GET, url.path()).send().await.unwrap();
-    assert!(image.bytes().await.unwrap().starts_with(b"\x89PNG"), "{url}");
+    let users = answer(request.bearer_auth(node.keys().operator)).await;
+    let url = users.data()["users"][0]["avatar"].as_str().expect("an avatar");
+    let url = Url::parse(url).expect("a URL");
+    let image = node.api.request(Method::GET, url.path()).send().await.expect("a response");
+    assert!(image.bytes().await.expect("a body").starts_with(b"\x89PNG"), "{url}");
     url.path().into()
 }
 
