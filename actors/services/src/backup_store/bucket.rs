@@ -133,7 +133,7 @@ impl Bucket {
             let tags = tags.iter().map(String::as_str);
             let complete =
                 self.bucket.complete_multipart_upload(Some(&credentials), key, upload, tags);
-            (complete.sign(SIGNED_FOR), complete.body())
+            (complete.sign(SIGNED_FOR), complete.body().map_err(|error| self.error(error))?)
         };
         // The service may report a failure with the status 200.
         match error_code(&self.text(Method::POST, url, body.as_bytes()).await?) {
