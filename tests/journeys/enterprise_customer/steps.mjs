@@ -133,6 +133,8 @@ async function connectCompany({ provider, technician, employee }) {
   assert.equal(await directory.create(employee), 201);
   await technician.reads('Succeeded');
   await technician.click('link', 'Continue');
+  await technician.sees('Map groups to roles');
+  await technician.click('link', 'Continue');
   await testAndFinish(technician);
   return directory;
 }
