@@ -38,6 +38,13 @@ pub(super) struct LastResponse {
 
 impl TenantRef {
     /// Exchanges a refresh token for the next one (RFC 6749 §6, RFC 9700 §4.14.2).
+    ///
+    /// # Errors
+    /// - `InvalidToken` for a malformed or forged token. The session that it names continues.
+    /// - `TokenUsed` for a replaced token, unless the request repeats the last refresh. This also ends the session.
+    /// - `SessionExpired` or `SessionRevoked`: the user must sign in again.
+    /// - A rule for logins that the session no longer meets, such as a required second factor. The session remains.
+    /// - `IdempotencyConflict` if the new token comes with the `Idempotency-Key` of the previous refresh.
     pub fn refresh<'a>(
         &'a self,
         context: &'a Context,

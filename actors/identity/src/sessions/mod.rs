@@ -63,6 +63,11 @@ impl<'a> Sessions<'a> {
     ///
     /// `refresh_key` is the `Idempotency-Key` of the token's refresh. Its holder can repeat that refresh at any time, so
     /// the replaced token then stands for its successor.
+    ///
+    /// # Errors
+    /// - `InvalidToken` for a malformed or forged token. The session that it names continues.
+    /// - `TokenUsed` for a replaced token. Its session ends, but the other sessions of its browser continue.
+    /// - `SessionExpired` or `SessionRevoked` if the session has ended before.
     pub async fn log_out(
         self,
         context: &Context,
