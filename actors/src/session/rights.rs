@@ -1,4 +1,4 @@
-//! The present rights of a session, for an application that holds its access token or its refresh token.
+//! The current rights of a session, for an application that holds its access token or its refresh token.
 
 use std::net::IpAddr;
 use std::sync::Arc;

@@ -74,12 +74,12 @@ pub fn capability() -> Capability {
             .token_check()
             .allows_restricted_session()
             .counted_for(CountedFor::Session)
-            .describes("Check the current session, and get its present rights")
+            .describes("Check the current session, and get its current rights")
             .errors(&[Code::ReauthenticationRequired, Code::SsoRequired])
             .errors(RESTRICTED_SESSION),
         post("/sessions/check", Access::Public, Limit::Api, check)
             .with_impersonation(true)
-            .describes("With a secret key, get the present rights of a refresh token's session; the token stays valid")
+            .describes("With a secret key, get the current rights of a refresh token's session; the token stays valid")
             .reads()
             .counted_for(CountedFor::Session)
             .errors(&[

@@ -37,7 +37,7 @@ pub(crate) enum Right {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RightsHistory {
     epoch: u32,
-    /// The present rights that a change has added, each with the epoch of that change.
+    /// The current rights that a change has added, each with the epoch of that change.
     added: BTreeMap<Right, u32>,
 }
 

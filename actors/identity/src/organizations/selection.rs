@@ -70,7 +70,7 @@ impl Organizations<'_> {
         Ok(selected.await?.reply)
     }
 
-    /// Returns the present rights of a session in its selected organization.
+    /// Returns the current rights of a session in its selected organization.
     ///
     /// Invariant: no other organization takes the place of the selected one. A user's only organization is therefore
     /// selected at its first use, and counts only once that is stored.

@@ -13,10 +13,10 @@ use crate::error::Error;
 use crate::request::input::Schemas;
 use crate::response::output::{Data, Output, Response, envelope};
 
-/// 200 with the user and the present rights of a session.
+/// 200 with the user and the current rights of a session.
 pub struct CheckedSession(pub CurrentUser, pub PresentRights);
 
-/// The current session with its present rights.
+/// The current session with its current rights.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct CurrentSession<'a> {
@@ -32,7 +32,7 @@ struct CurrentSession<'a> {
 /// 200 with the user and all rights of a session in one organization.
 pub struct SessionWithRights(pub CurrentUser, pub SessionRights);
 
-/// A session with all its present rights in one organization.
+/// A session with all its current rights in one organization.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct SessionCheck<'a> {

@@ -2921,7 +2921,7 @@ class CreationOptions(Model):
 
 
 class CurrentSession(Model):
-    """The current session with its present rights."""
+    """The current session with its current rights."""
 
     access_token: str | None = Field(..., alias="accessToken")
     """Replacement for the presented token, with the present claims and the same expiry; `null` if no claim has changed."""
@@ -3453,7 +3453,7 @@ class SelectedTenant(Model):
 
 
 class SessionCheck(Model):
-    """A session with all its present rights in one organization."""
+    """A session with all its current rights in one organization."""
 
     access_token: str = Field(..., alias="accessToken")
     """New access token with the present claims."""

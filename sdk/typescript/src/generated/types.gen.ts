@@ -3822,7 +3822,7 @@ export type CreationOptions = {
 };
 
 /**
- * The current session with its present rights.
+ * The current session with its current rights.
  */
 export type CurrentSession = {
     /**
@@ -9539,7 +9539,7 @@ export type Session = {
 };
 
 /**
- * A session with all its present rights in one organization.
+ * A session with all its current rights in one organization.
  */
 export type SessionCheck = {
     /**

@@ -34,7 +34,7 @@ export class Sessions extends Resource {
   }
 
   /**
-   * Returns the present rights of a refresh token's session, and leaves that token valid. Requires a secret key.
+   * Returns the current rights of a refresh token's session, and leaves that token valid. Requires a secret key.
    *
    * `POST /sessions/check` needs no key where there is a default tenant.
    * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,

@@ -159,7 +159,7 @@ export class Sessions {
     });
   }
 
-  /** Returns the present rights in an organization. Without one, Janua takes the default of the session. */
+  /** Returns the current rights in an organization. Without one, Janua takes the default of the session. */
   check({ refreshToken }: Tokens, organizationId: string | undefined, caller: Caller): Promise<Check> {
     return this.#share(`check ${refreshToken} ${organizationId} ${caller.ipAddress}`, this.checkInterval, async () => {
       const checkedAt = Date.now();

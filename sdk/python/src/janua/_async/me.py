@@ -300,7 +300,7 @@ class AsyncSessions(AsyncResource):
         return await self._call(models.CurrentSession, "GET", "/sessions/current")
 
     async def check(self, **fields: Unpack[params.CheckSessionRequest]) -> models.SessionCheck:
-        """With a secret key, get the present rights of a refresh token's session; the token stays valid.
+        """With a secret key, get the current rights of a refresh token's session; the token stays valid.
 
         `POST /sessions/check` needs no key where there is a default tenant.
         Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,

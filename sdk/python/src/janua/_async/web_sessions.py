@@ -305,7 +305,7 @@ class AsyncWebSessions:
         return server_time - self.server._transport.nodes.clock.now() + time.time()
 
     async def _check(self, session: CookieSession, address: str | None, *, is_early: bool = False) -> CookieSession:
-        """Returns the session with its present rights in the chosen organization."""
+        """Returns the session with its current rights in the chosen organization."""
         start, server, chosen = time.time(), self.server_for(address), session.organization_id
         # A visitor whose rights survive an outage waits for only one attempt at each node.
         if session.rights and self._survives_outage(session.rights, address):

@@ -296,7 +296,7 @@ class Sessions(Resource):
         return self._call(models.CurrentSession, "GET", "/sessions/current")
 
     def check(self, **fields: Unpack[params.CheckSessionRequest]) -> models.SessionCheck:
-        """With a secret key, get the present rights of a refresh token's session; the token stays valid.
+        """With a secret key, get the current rights of a refresh token's session; the token stays valid.
 
         `POST /sessions/check` needs no key where there is a default tenant.
         Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
