@@ -260,8 +260,10 @@ fn election_time(
     let earliest = shard.earliest_election();
     let election = shard.round_trip() * 2;
     let Some((link, leader)) = link.zip(metrics.current_leader) else {
-        // The candidate for which this node has voted may be about to win.
-        return earliest + election + random(node, shard, trigger);
+        // The candidate for which this node has voted may be about to win, even a distant one.
+        let distance = link.and_then(|link| link.round_trip(metrics.vote.leader_id.voted_for));
+        let wait = election.max(distance.unwrap_or_default() * 2);
+        return earliest + wait + random(node, shard, trigger);
     };
     if let Some(deadline) = shard.leader_deadline(link, leader) {
         return earliest.max(deadline) + random(node, shard, trigger);

@@ -170,6 +170,19 @@ fn distant_nodes_replace_their_leader() {
     assert!(failover <= 10 * 400, "{failover} ms");
 }
 
+/// A repair needs this transfer, if the operator keeps the replica of that node.
+#[test]
+fn a_distant_node_keeps_the_leadership_that_it_receives() {
+    let mut world = World::with_links(Quality::default());
+    (1..=2).for_each(|near| world.network.set_quality(near, 3, slow(400)));
+    world.pass(MEASURED);
+    let shard = world.first().shard().clone();
+    let transfer = world.first().handle.spawn(async move { shard.transfer_leadership(3).await });
+    world.finish("the transfer ends", transfer).expect("a task").expect("a transfer");
+    world.pass(MEASURED);
+    assert_eq!(world.leader(), Some(3));
+}
+
 #[test]
 fn followers_keep_a_long_promise_even_after_a_restart() {
     for restarted in [&[][..], &[2, 3]] {
