@@ -2,6 +2,8 @@
 //!
 //! Clients send requests all the time. None may fail, except that a cut connection is retried once at another node.
 
+mod applications;
+mod backups;
 mod credentials;
 mod features;
 mod nodes;
@@ -15,6 +17,8 @@ use janua_tests::issuer::Issuer;
 use janua_tests::write_budget::WriteBudget;
 use janua_tests::{SeededRandom, program};
 
+use self::applications::Applications;
+use self::backups::Backups;
 use self::credentials::Credentials;
 use self::features::Features;
 use self::nodes::{Nodes, Program};
@@ -44,14 +48,18 @@ pub async fn run(options: &Options) {
     let found = found.unwrap_or_else(|error| panic!("{}: {error}", options.from.display()));
     let old: &'static Path = Box::leak(found.into_boxed_path());
     let new = program::janua();
+    let sdk = applications::install_old_sdk();
     for seed in options.seed..options.seed.saturating_add(options.runs) {
         let (started, issuer) = (Instant::now(), Issuer::start().await);
-        let nodes = Nodes::start(old, new, &issuer).await;
+        let store = tempfile::tempdir().expect("a directory");
+        let nodes = Nodes::start(old, new, &issuer, store.path()).await;
         let first = nodes.cluster.node(1);
         let upgrade = Upgrade {
             tenants: Tenants::create(first).await,
             credentials: Credentials::issue(first, issuer).await,
-            features: Features::of(first).await,
+            features: Features::create(first).await,
+            applications: Applications::create(first, &sdk).await,
+            backups: Backups::create(first, store).await,
             budget: WriteBudget::unlimited(),
             random: SeededRandom::from_seed(seed),
             nodes,
@@ -66,6 +74,8 @@ struct Upgrade {
     tenants: Tenants,
     credentials: Credentials,
     features: Features,
+    applications: Applications,
+    backups: Backups,
     budget: WriteBudget,
     random: SeededRandom,
 }
@@ -73,21 +83,22 @@ struct Upgrade {
 impl Upgrade {
     async fn run(mut self) -> String {
         let clients = Clients::with_budget(self.nodes.cluster.nodes(), 1, &self.budget).await;
-        for program in [Program::WithoutSetting, Program::Old] {
+        for program in [Program::Limited, Program::Old, Program::Limited] {
             for number in self.order() {
                 self.exchange(number, program).await;
             }
         }
         let [first, second, last] = self.order();
-        self.exchange(first, Program::New).await;
-        self.exchange(second, Program::New).await;
+        self.exchange(first, Program::Finished).await;
+        self.exchange(second, Program::Finished).await;
         self.nodes.cluster.node(last).stop().await;
         self.nodes.expect_agreement_waits_for(last).await;
         self.nodes.restart(last, Program::Limited).await;
         self.nodes.expect_agreement_waits_for(last).await;
-        self.exchange(last, Program::New).await;
+        self.exchange(last, Program::Finished).await;
         self.nodes.expect_old_program_refuses(first).await;
         clients.finish().await;
+        self.backups.expect_schedule_continues(self.nodes.cluster.node(first)).await;
         self.nodes.expect_no_difference();
         self.tenants.verify(&self.nodes.cluster).await
     }
@@ -124,13 +135,14 @@ impl Upgrade {
         nodes.purge_log(leader).await;
         nodes.lead_at(leader).await;
         nodes.expect_agreed_version().await;
-        self.features.check(nodes).await;
         self.budget.set(WRITES_PER_STEP);
         self.tenants.move_next(nodes.cluster.node(follower)).await;
         self.credentials.check(nodes.cluster.node(follower)).await;
         self.budget.set(WRITES_PER_STEP);
-        nodes.back_up_and_restore(follower, leader).await;
+        self.backups.back_up_and_restore(nodes, follower, leader).await;
         self.budget.set(WRITES_PER_STEP);
         nodes.send_snapshots(leader, follower).await;
+        self.features.check(nodes, leader, follower).await;
+        self.applications.check(nodes.cluster.node(follower)).await;
     }
 }

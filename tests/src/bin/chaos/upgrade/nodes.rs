@@ -4,11 +4,13 @@ use std::fs;
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use janua_base::version::{NEWEST, RELEASED};
 use janua_tests::cluster::{Cluster, Status};
-use janua_tests::command::{Backup, Janua};
 use janua_tests::issuer::Issuer;
 use janua_tests::{Node, damage, program, wait};
 use serde_json::json;
+
+use super::backups::Backups;
 
 /// Number of shards.
 pub const SHARDS: u64 = 4;
@@ -16,13 +18,12 @@ pub const SHARDS: u64 = 4;
 /// The program of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Program {
+    /// The old program, with its data version as `cluster.max_data_version`.
     Old,
-    /// The new program with `cluster.max_data_version = 1`.
+    /// The new program with the same setting.
     Limited,
-    /// The new program without that setting. It does not raise the cluster to its unreleased version.
-    WithoutSetting,
-    /// The new program with `cluster.max_data_version = 2`.
-    New,
+    /// The new program without the setting. For an unreleased data version, the setting names that version.
+    Finished,
 }
 
 pub struct Nodes {
@@ -30,55 +31,73 @@ pub struct Nodes {
     programs: [Program; 3],
     old: &'static Path,
     new: &'static Path,
+    old_version: u64,
 }
 
 impl Nodes {
     /// Starts the old program three times. Each node has its own zone, by which the test selects the leader.
-    pub async fn start(old: &'static Path, new: &'static Path, issuer: &Issuer) -> Self {
+    pub async fn start(
+        old: &'static Path,
+        new: &'static Path,
+        issuer: &Issuer,
+        store: &Path,
+    ) -> Self {
         program::substitute(Some(old));
         let (next, issuer) = (AtomicUsize::new(1), issuer.base().to_owned());
+        let store = store.to_owned();
         let setup = move || {
-            Issuer::known_at(&issuer, "social", Node::prepare())
+            Issuer::known_at(&issuer, "social", Backups::schedule(Node::prepare(), &store))
                 .with("node.zone", zone(next.fetch_add(1, Ordering::Relaxed)))
                 .with("outbound.allow_private_addresses", true)
                 .with("limits.webhook_delivery", 0)
         };
         let cluster = Cluster::with_setup(3, SHARDS, Box::new(setup)).await;
-        Self { cluster, programs: [Program::Old; 3], old, new }
+        let status = cluster.status().await.expect("a status");
+        let old_version = status.0["agreedVersion"].as_u64().expect("a version");
+        assert!(old_version < NEWEST.into(), "the old program must have an older data version");
+        Self { cluster, programs: [Program::Old; 3], old, new, old_version }
     }
 
-    fn is_old(&self, number: usize) -> bool {
+    pub fn is_old(&self, number: usize) -> bool {
         self.programs[number - 1] == Program::Old
     }
 
     /// True if nothing prevents the agreement on the new version.
     pub fn is_upgraded(&self) -> bool {
-        self.programs == [Program::New; 3]
+        self.programs == [Program::Finished; 3]
     }
 
     pub fn with_other_program(&self, number: usize) -> Option<usize> {
         (1..=3).find(|other| self.is_old(*other) != self.is_old(number))
     }
 
-    /// Selects the program of a node for the next starts and commands; returns its arguments.
-    fn select(&self, number: usize) -> &'static [&'static str] {
+    /// Selects the program of a node for the next starts and commands.
+    pub fn select(&self, number: usize) {
         program::substitute(Some(if self.is_old(number) { self.old } else { self.new }));
-        match self.programs[number - 1] {
-            Program::Limited => &["--set", "cluster.max_data_version=1"],
-            Program::New => &["--set", "cluster.max_data_version=2"],
-            Program::Old | Program::WithoutSetting => &[],
-        }
+    }
+
+    /// Returns the argument for a node's `cluster.max_data_version`.
+    fn limit(&self, number: usize) -> Option<String> {
+        let version = match self.programs[number - 1] {
+            Program::Old | Program::Limited => self.old_version,
+            Program::Finished if NEWEST == RELEASED => return None,
+            Program::Finished => NEWEST.into(),
+        };
+        Some(format!("--set=cluster.max_data_version={version}"))
     }
 
     /// Starts a stopped node, and waits until the cluster is healthy.
     pub async fn restart(&mut self, number: usize, program: Program) {
         self.programs[number - 1] = program;
-        self.cluster.node(number).restart_with(self.select(number)).await;
+        self.select(number);
+        self.cluster.node(number).restart_with(self.limit(number).as_deref().as_slice()).await;
         self.cluster.status_when(number, "the cluster is healthy", Status::is_healthy).await;
     }
 
     pub async fn purge_log(&self, number: usize) {
-        damage::purge_log_with(self.cluster.node(number), self.select(number)).await;
+        self.select(number);
+        let limit = self.limit(number);
+        damage::purge_log_with(self.cluster.node(number), limit.as_deref().as_slice()).await;
     }
 
     pub async fn lead_at(&self, number: usize) {
@@ -86,18 +105,6 @@ impl Nodes {
         self.cluster.wait_until_balanced().await;
         let leads_all = |status: &Status| status.led_by(number) as u64 == SHARDS;
         self.cluster.status_when(number, "the node leads all shards", leads_all).await;
-    }
-
-    /// Takes a backup at one node, and restores it with the program of another one.
-    pub async fn back_up_and_restore(&self, writer: usize, reader: usize) {
-        let directory = tempfile::tempdir().expect("a directory");
-        let file = directory.path().join("backup");
-        self.select(writer);
-        let command = Janua::command(["backup", "--json", "--new-recovery-key"]).and(&file);
-        let done = command.against(self.cluster.node(writer)).run().await.expect_success();
-        let key = done.event("recoveryKey")["recoveryKey"].as_str().expect("a key").to_owned();
-        self.select(reader);
-        Backup { file, key }.restore(&directory.path().join("data")).run().await.expect_success();
     }
 
     /// Replaces the disk of a follower. The leader has purged its log, so it sends snapshots.
@@ -110,7 +117,10 @@ impl Nodes {
         let expected = witnesses() + SHARDS;
         fs::remove_dir_all(node.data_dir()).expect("a data directory");
         let join = format!("cluster.join={}", self.cluster.addresses()[leader - 1]);
-        node.restart_with(&[self.select(follower), &["--replace", "--set", &join]].concat()).await;
+        let limit = self.limit(follower);
+        self.select(follower);
+        node.restart_with(&[limit.as_deref().as_slice(), &["--replace", "--set", &join]].concat())
+            .await;
         self.cluster.wait_until_balanced().await;
         wait::until("all digests are equal", async || (witnesses() >= expected).then_some(()))
             .await;
@@ -125,24 +135,25 @@ impl Nodes {
 
     /// Checks the agreed version in the status of each node, with its advice and warnings.
     pub async fn expect_agreed_version(&self) {
-        let version = if self.is_upgraded() { 2 } else { 1 };
-        for (number, program) in (1..).zip(self.programs) {
+        let version = if self.is_upgraded() { NEWEST.into() } else { self.old_version };
+        let is_unreleased = version > RELEASED.into();
+        for number in 1..=3 {
             let is_expected = |status: &Status| {
                 status.0["agreedVersion"] == version
-                    && status.0["advice"].to_string().contains("unreleased") == self.is_upgraded()
-                    && (program != Program::WithoutSetting || !status.warns("data version"))
+                    && status.0["advice"].to_string().contains("unreleased") == is_unreleased
+                    && !(self.is_upgraded() && status.warns("data version"))
             };
             self.cluster.status_when(number, "it has the expected version", is_expected).await;
         }
     }
 
     pub async fn expect_agreement_waits_for(&self, number: usize) {
-        let warning = format!("data version 2 waits for node-{number}");
+        let warning = format!("data version {NEWEST} waits for node-{number}");
         self.cluster.status_when(number % 3 + 1, &warning, |status| status.warns(&warning)).await;
     }
 
     /// Starts the old program with upgraded data, and then the new one, which no longer needs the setting.
-    pub async fn expect_old_program_refuses(&mut self, number: usize) {
+    pub async fn expect_old_program_refuses(&self, number: usize) {
         let node = self.cluster.node(number);
         node.stop().await;
         program::substitute(Some(self.old));
@@ -150,7 +161,9 @@ impl Nodes {
         let (code, log) = (process.wait_for_exit().await.code(), process.log.text());
         eprintln!("{log}");
         assert!(code == Some(1) && log.contains("start a newer version"), "{code:?}: {log}");
-        self.restart(number, Program::WithoutSetting).await;
+        self.select(number);
+        node.restart().await;
+        self.cluster.status_when(number, "the cluster is healthy", Status::is_healthy).await;
     }
 }
 
