@@ -85,8 +85,10 @@ enum Row {
     Openid,
     /// Token checks, new tokens, logins, memory and start, against Keycloak with PostgreSQL
     Keycloak,
-    /// Instructions of each token check, counted by callgrind
+    /// Instructions of a session check and a refresh, counted by callgrind
     Instructions,
+    /// Instructions of each kind of token check
+    Checks,
     /// Rules and lists with inherited groups, and the removal of one
     Groups,
     /// Checks of forward authentication, against GET /users/me and oauth2-proxy
@@ -244,6 +246,7 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
         Row::Keycloak => rows::against_keycloak::measure(effort, table).await,
         Row::Groups => rows::groups::measure(table).await,
         Row::Instructions => rows::instructions::measure(table).await,
+        Row::Checks => rows::instructions::measure_checks(table).await,
         Row::ForwardAuth => rows::forward_auth::measure(effort, table).await,
         Row::Start => rows::start::measure(effort, table).await,
         Row::Memory => rows::memory::measure(effort, table).await,

@@ -4,7 +4,6 @@ use std::ops::Range;
 use std::time::Instant;
 
 use janua_tests::oauth_client::{OAuthClient, path};
-use janua_tests::requirements::{Requirement, require};
 use janua_tests::{Node, User};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -16,7 +15,6 @@ use crate::table::Table;
 
 /// Measures the rows.
 pub async fn measure(table: &mut Table) {
-    require(Requirement::Valgrind);
     let mut callgrind = Callgrind::start(cheap_logins().with("storage.check_cache_bytes", 0)).await;
     let node = &callgrind.node;
     let (roles, own) = (create(node, 0..500).await, create(node, 500..502).await);

@@ -3,7 +3,7 @@
 //! Callgrind does not count the kernel. Its processor lacks the SHA extensions, so hashes have a larger share than usual.
 
 use std::fs;
-use std::path::Path;
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -27,54 +27,64 @@ const TIME: Duration = Duration::from_secs(2);
 /// Number of tokens that are checked once.
 const NEW_TOKENS: usize = 500;
 
-/// Measures the rows. The profiles stay in the directory `callgrind` beside the program.
+/// The instructions of some requests.
+struct Row {
+    name: &'static str,
+    requests: f64,
+    count: Count,
+}
+
+/// Measures the requests that every release has, so that `--baseline` works.
 pub async fn measure(table: &mut Table) {
-    require(Requirement::Valgrind);
-    let profiles = program::janua().with_file_name("callgrind");
-    fs::create_dir_all(&profiles).expect("a directory");
     let mut callgrind = Callgrind::start(cheap_logins()).await;
-    let checks = checks(&callgrind.node).await;
-    let mut session = callgrind.node.register("refresher").await.session;
-    let mut pictured = register_with_picture(&callgrind.node, "portrayed").await;
-    let (mut new_tokens, mut pictured_tokens) = (Vec::new(), Vec::new());
-    for _ in 0..NEW_TOKENS {
-        (session, pictured) = (session.refresh_tokens().await, pictured.refresh_tokens().await);
-        new_tokens.push(session.access_token.clone());
-        pictured_tokens.push(pictured.access_token.clone());
-    }
+    let user = callgrind.node.register("user").await;
+    let check = Repeat(get("/users/me", &user.session.access_token), "\"email\"");
+    let session = callgrind.node.register("refresher").await.session;
+    let (session, tokens) = issue_tokens(session).await;
     let refresh = Refresh::with(vec![session.refresh_token]);
     callgrind.control(&["instrumentation", "on"]);
-    let mut counts = Vec::new();
+    let rows = vec![
+        callgrind.count("session check", check).await,
+        callgrind.count_tokens("session check with a new token", tokens).await,
+        callgrind.count("refresh", refresh).await,
+    ];
+    callgrind.report(rows, table).await;
+}
+
+/// Measures each kind of check.
+pub async fn measure_checks(table: &mut Table) {
+    let mut callgrind = Callgrind::start(cheap_logins()).await;
+    let checks = checks(&callgrind.node).await;
+    let (_, plain) = issue_tokens(callgrind.node.register("refresher").await.session).await;
+    let (_, pictured) =
+        issue_tokens(register_with_picture(&callgrind.node, "portrayed").await).await;
+    callgrind.control(&["instrumentation", "on"]);
+    let mut rows = Vec::new();
     for (name, check) in checks {
-        counts.push((name, callgrind.count(check, &profiles.join(name.replace(' ', "-"))).await));
+        rows.push(callgrind.count(name, check).await);
     }
     for (name, tokens) in [
-        ("session check with a new token", new_tokens),
-        ("session check with a new token and a picture", pictured_tokens),
+        ("session check with a new token", plain),
+        ("session check with a new token and a picture", pictured),
     ] {
-        callgrind.reset();
-        run_at(&callgrind.node, vec![Me::once_with(tokens)], UNTIL_DONE).await;
-        counts.push((
-            name,
-            (NEW_TOKENS as f64, callgrind.save(&profiles.join(name.replace(' ', "-")))),
-        ));
+        rows.push(callgrind.count_tokens(name, tokens).await);
     }
-    counts.push(("refresh", callgrind.count(refresh, &profiles.join("refresh")).await));
-    callgrind.reset();
-    // This pause is the measurement of the idle node.
-    tokio::time::sleep(TIME).await;
-    let idle = callgrind.save(&profiles.join("idle"));
-    for (name, (requests, count)) in counts {
-        let background = idle.instructions * count.time.div_duration_f64(idle.time) / requests;
-        table.add(
-            &format!("{name}, {requests} requests on one connection"),
-            format!("{:.0} instructions each", count.instructions / requests - background),
-            format!("idle node, subtracted: {background:.0}"),
-            "–".into(),
-            "–",
-        );
+    callgrind.report(rows, table).await;
+}
+
+/// Returns the refreshed session, and access tokens that no request has used.
+async fn issue_tokens(mut session: Session) -> (Session, Vec<String>) {
+    let mut tokens = Vec::new();
+    for _ in 0..NEW_TOKENS {
+        session = session.refresh_tokens().await;
+        tokens.push(session.access_token.clone());
     }
-    eprintln!("  profiles for callgrind_annotate: {}", profiles.display());
+    (session, tokens)
+}
+
+/// Returns the directory that keeps the profiles: `callgrind` beside the program.
+fn profiles() -> PathBuf {
+    program::janua().with_file_name("callgrind")
 }
 
 async fn register_with_picture(node: &Node, name: &str) -> Session {
@@ -140,6 +150,8 @@ pub(super) struct Callgrind {
 
 impl Callgrind {
     pub async fn start(setup: Setup) -> Self {
+        require(Requirement::Valgrind);
+        fs::create_dir_all(profiles()).expect("a directory");
         // The first OAuth client waits for an RSA key, which takes long in callgrind.
         let mut setup = setup.with("http.request_timeout", "10min").with_launcher(&[
             "valgrind",
@@ -154,20 +166,45 @@ impl Callgrind {
         Self { node: setup.start().await, reset_at: Instant::now(), dumps: 0 }
     }
 
-    /// Warms a client up, and returns the number of its next requests with their instructions.
-    async fn count(&mut self, client: impl Client, profile: &Path) -> (f64, Count) {
+    /// Warms a client up, and counts its next requests.
+    async fn count(&mut self, name: &'static str, client: impl Client) -> Row {
         let (_, clients) = run_at(&self.node, vec![client], TIME).await;
         self.reset();
         let (measured, _) = run_at(&self.node, clients, TIME).await;
-        (measured.good as f64, self.save(profile))
+        Row { name, requests: measured.good as f64, count: self.save(name) }
+    }
+
+    /// Counts one check of each token.
+    async fn count_tokens(&mut self, name: &'static str, tokens: Vec<String>) -> Row {
+        self.reset();
+        run_at(&self.node, vec![Me::once_with(tokens)], UNTIL_DONE).await;
+        Row { name, requests: NEW_TOKENS as f64, count: self.save(name) }
     }
 
     /// The instructions of one request, with its share of the node's background work.
     pub async fn count_each(&mut self, client: impl Client) -> f64 {
         self.control(&["instrumentation", "on"]);
-        let profile = self.node.directory().join("profile");
-        let (requests, count) = self.count(client, &profile).await;
+        let Row { requests, count, .. } = self.count("last request", client).await;
         count.instructions / requests
+    }
+
+    /// Adds the rows to the table, without the work of an idle node.
+    async fn report(mut self, rows: Vec<Row>, table: &mut Table) {
+        self.reset();
+        // This pause is the measurement of the idle node.
+        tokio::time::sleep(TIME).await;
+        let idle = self.save("idle");
+        for Row { name, requests, count } in rows {
+            let background = idle.instructions * count.time.div_duration_f64(idle.time) / requests;
+            table.add(
+                &format!("{name}, {requests} requests on one connection"),
+                format!("{:.0} instructions each", count.instructions / requests - background),
+                format!("idle node, subtracted: {background:.0}"),
+                "–".into(),
+                "–",
+            );
+        }
+        eprintln!("  profiles for callgrind_annotate: {}", profiles().display());
     }
 
     fn control(&self, command: &[&str]) {
@@ -181,14 +218,14 @@ impl Callgrind {
         self.reset_at = Instant::now();
     }
 
-    /// Writes the profile since the last reset to a file, and returns its total.
-    fn save(&mut self, file: &Path) -> Count {
+    /// Writes the profile since the last reset to a file with this name, and returns its total.
+    fn save(&mut self, name: &str) -> Count {
         let time = self.reset_at.elapsed();
         self.control(&["dump"]);
         self.dumps += 1;
         let dump = self.node.directory().join(format!("dump.{}", self.dumps));
         let profile = fs::read_to_string(dump).expect("a profile");
-        fs::write(file, &profile).expect("a file");
+        fs::write(profiles().join(name.replace(' ', "-")), &profile).expect("a file");
         let total = profile.lines().find_map(|line| line.strip_prefix("totals: ")?.parse().ok());
         Count { instructions: total.expect("a total"), time }
     }
