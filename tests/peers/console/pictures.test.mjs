@@ -41,8 +41,12 @@ async function takePhoto(page) {
     const canvas = Object.assign(document.createElement('canvas'), { width: 4000, height: 3000 });
     const pixels = new ImageData(4000, 3000);
     const words = new Uint32Array(pixels.data.buffer);
+    const noise = (mask) => (Math.random() * 2 ** 24) & mask;
+    // Grain makes the file large. Patches survive the shrinking, as the details of a real photo do.
+    const patches = Array.from({ length: 125 * 94 }, () => noise(0x404040));
     for (let at = 0; at < words.length; at++) {
-      words[at] = (at % 4000 < 2000 ? 0xff00_0080 : 0xff80_0000) | ((Math.random() * 2 ** 24) & 0x7f7f7f);
+      const [x, y] = [at % 4000, Math.floor(at / 4000)];
+      words[at] = (x < 2000 ? 0xff00_0080 : 0xff80_0000) | patches[(y >> 5) * 125 + (x >> 5)] | noise(0x3f3f3f);
     }
     canvas.getContext('2d').putImageData(pixels, 0, 0);
     return canvas.toDataURL('image/jpeg', 0.97).split(',')[1];
@@ -94,6 +98,7 @@ test('a photo becomes an upright avatar without its location', async () => {
   await visitor.check('the profile with the menu of languages');
   const url = (await api(`GET /users/${ada.id}`)).avatar;
   const stored = Buffer.from(await (await fetch(url)).arrayBuffer());
+  assert.ok(stored.length > 16_384, `${stored.length} bytes would fit into any field of a form`);
   assert.ok(!stored.includes(LOCATION) && !/exif/i.test(stored.toString('latin1')));
 
   await page.goto(`${node.url}/ui/organization/settings?organization=${id}`);

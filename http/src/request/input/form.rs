@@ -17,8 +17,8 @@ const MAX_FIELDS: usize = 100;
 /// Maximum length of a field, in bytes. A page repeats the fields of a rejected form.
 const MAX_FIELD_BYTES: usize = 16 * 1024;
 
-/// Fields with documents, which have their own limits.
-const DOCUMENTS: [&str; 2] = ["SAMLResponse", "metadataXml"];
+/// Fields with documents or pictures, which have their own limits.
+const DOCUMENTS: [&str; 3] = ["SAMLResponse", "metadataXml", "image"];
 
 /// Fields of a posted form. All fields are texts. The handler validates them, because a page
 /// displays their errors in its form.
