@@ -1,6 +1,7 @@
 //! Repeated imports of one user: the parts that follow the source, and the causes of a suspension.
 
 use http::Request;
+use janua_tests::wait;
 use serde_json::{Value, json};
 
 use super::{HASH, import_with, log_in, user};
@@ -166,6 +167,21 @@ async fn the_password_follows_the_source_until_the_first_login() {
     assert!(late["errors"].to_string().contains("firstName, passwordHash"), "{late}");
     assert_eq!(bo.user().await["firstName"], "Bob");
     assert!(bo.has_session_by_password().await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_at_the_source_sends_no_mail() {
+    let bo = Move::of(json!({ "passwordHash": OTHER_HASH })).await;
+    for change in [json!({}), json!({ "totpSecret": SECRET }), json!({ "hasTotp": false })] {
+        assert_eq!(bo.import(change).await["result"], "updated");
+    }
+    // Mails leave in their order, so this one follows any notice.
+    bo.manage("POST", "/users/BO/mails", json!({ "kind": "password_reset" })).await;
+    let mails = wait::until("the link is sent", async || {
+        let mails = bo.0.get("/admin/outbox", &bo.0.operator).await.json()["data"]["mails"].take();
+        mails.to_string().contains("token=").then_some(mails)
+    });
+    assert_eq!(mails.await.as_array().unwrap().len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -65,6 +65,8 @@ fn is_first_single_sign_on(
 
 fn is_reported(context: &ApplyContext<'_, '_>, kind: NoticeKind) -> bool {
     match kind {
+        // The user may not have heard of Janua yet.
+        _ if context.is_import => false,
         // An import copies links that the user has had before.
         NoticeKind::AccountLinked => !context.principal.is_server(),
         // The end of a connection or domain unlinks all its members, in steps.

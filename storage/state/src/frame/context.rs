@@ -46,6 +46,8 @@ pub struct ApplyContext<'c, 't> {
     pub(crate) mail_channel: Channel,
     /// True if the command has written a message into the outbox.
     pub(crate) has_sent_message: bool,
+    /// True if the command copies changes that users have made in another system.
+    pub(crate) is_import: bool,
     /// Method and user, if the command is a login.
     pub(crate) login_attempt: Option<(&'static str, Option<UserId>)>,
     /// The connection of that login, if it has one, with the user's email address.
@@ -92,6 +94,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
             address: None,
             mail_channel: Channel::Mail,
             has_sent_message: false,
+            is_import: false,
             login_attempt: None,
             login_connection: None,
             locale: None,

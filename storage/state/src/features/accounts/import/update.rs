@@ -41,6 +41,7 @@ pub fn existing_account(
     mut user: User,
     holders: &Holders,
 ) -> Result<ImportOutcome, ApplyError> {
+    context.is_import = true;
     let id = id_of(&user);
     let ImportedAccount { parts, causes } = ImportedAccount::load(context, &mut user)?;
     let is_of_earlier_attempt = id.random() == line.id.random();
