@@ -3,13 +3,14 @@
 use std::fs;
 use std::time::{Duration, Instant};
 
+use janua_services::backup_store::BackupName;
 use janua_tests::cluster::Status;
 use janua_tests::command::Janua;
 use janua_tests::{Node, damage, wait};
 use serde_json::Value;
 
 use super::writes::{Clients, expect_state_of, users};
-use super::{Store, is_full_size, status, time};
+use super::{Store, is_full_size, now, status, time};
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
@@ -65,6 +66,37 @@ async fn a_lost_file_or_a_new_key_begins_a_chain() {
     let restored = node.directory().join("restored");
     let done = store.restore(None, &restored).run().await.expect_success();
     expect_state_of(time(&done.event("restored")["reached"]), &writes, &restored).await;
+}
+
+/// A node inspects the store at its start, and then every 30 intervals.
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn an_inspection_repairs_a_lost_increment_and_reports_another_cluster() {
+    let store = Store::in_directory();
+    let node = store.node().start().await;
+    store.begin(&node).await;
+    let clients = Clients::start([(&node.api, "default")]);
+    let lost = store.wait_for_increment().await;
+    store.wait_for_increment().await;
+    clients.stop().await;
+    assert_eq!(node.stop().await, Some(0));
+    let increments = store.increments().await;
+    store.replace(increments.iter().find(|name| name.until == lost).unwrap(), None).await;
+    let check = async || store.command("restore --scheduled latest --check").run().await;
+    check().await.expect_failure(1, "is missing");
+    node.restart().await;
+    wait::until("the latest state can be restored", async || {
+        (check().await.code == Some(0)).then_some(())
+    })
+    .await;
+
+    assert_eq!(node.stop().await, Some(0));
+    store.replace(BackupName::new([7; 16], now()).as_str(), Some(Vec::new())).await;
+    node.restart().await;
+    let warns = async || status(&node).await["warnings"].to_string().contains("another cluster");
+    wait::until("the status has a warning", async || warns().await.then_some(())).await;
+    Janua::command(["backup", "--scheduled"]).against(&node).run().await.expect_success();
+    wait::until("the warning ends", async || (!warns().await).then_some(())).await;
 }
 
 #[tokio::test]

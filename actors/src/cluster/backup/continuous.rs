@@ -16,6 +16,7 @@ use janua_state::frame::command::{Command, Proposal};
 use tokio::sync::Mutex;
 
 use super::ClusterBackups;
+use super::inspection::Inspection;
 use super::schedule::BackupRecords;
 use crate::runtime::LocalNode;
 
@@ -34,7 +35,7 @@ const WAITS_FOR_VERSION: &str = "continuous backup waits for data version 2: upg
 /// The continuous backup of a node.
 pub struct Continuous {
     /// The setting `backup.continuous`.
-    interval: Duration,
+    pub(super) interval: Duration,
     /// Held while an increment is written. It has the start of the last attempt that counts for the interval.
     writing: Mutex<Timestamp>,
     /// Held while the holds are renewed.
@@ -53,6 +54,7 @@ pub(super) struct Progress {
     pub behind_since: Option<Timestamp>,
     /// Reason why the last increment has failed.
     pub failure: Option<String>,
+    pub inspection: Inspection,
 }
 
 impl Continuous {

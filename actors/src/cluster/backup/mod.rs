@@ -3,6 +3,7 @@
 mod continuous;
 mod full_disk;
 mod increment;
+mod inspection;
 mod running;
 mod schedule;
 mod tenant;

@@ -109,8 +109,12 @@ pub(crate) async fn run_background_jobs(node: Arc<LocalNode>) {
     if let Err(error) = backups.warn_operators().await {
         tracing::debug!(reason = reason(&error), "a mail about failing backups was not sent");
     }
+    let has_lost_files = backups.find_lost_files(&schedule.store, &records).await;
+    if has_lost_files {
+        tracing::warn!("the store has lost a backup or an increment, so a full backup follows");
+    }
     let Ok(_writing) = schedule.writing.try_lock() else { return };
-    if let Err(error) = backups.write_if_due(schedule).await {
+    if let Err(error) = backups.write_if_due(schedule, has_lost_files).await {
         tracing::debug!(reason = reason(&error), "a scheduled backup has not started");
     }
 }
@@ -128,13 +132,18 @@ impl ClusterBackups<'_> {
         })
     }
 
-    async fn write_if_due(self, schedule: &Schedule) -> Result<(), RequestError> {
+    async fn write_if_due(
+        self,
+        schedule: &Schedule,
+        has_lost_files: bool,
+    ) -> Result<(), RequestError> {
         let Some(interval) = schedule.interval else { return Ok(()) };
         let records = self.records().filter(|records| records.key_fingerprint.is_some());
         let Some(records) = records else { return Ok(()) };
         let interval = self.new_chain_delay(&records).map_or(interval, |delay| delay.min(interval));
         // A resumed cluster does not wait for the interval of its original.
-        let interval = if records.last_ended().is_some() { interval } else { Duration::ZERO };
+        let is_urgent = has_lost_files || records.last_ended().is_none();
+        let interval = if is_urgent { Duration::ZERO } else { interval };
         let due_in = records.history.due_in(interval, self.node.clock.now());
         let Some(due_in) = due_in.filter(|due_in| *due_in < LOOK_AHEAD) else { return Ok(()) };
         tokio::time::sleep(due_in).await;

@@ -34,7 +34,11 @@ impl ClusterBackups<'_> {
 
     /// The problems of the store, for the status.
     pub fn store_warnings(self) -> Vec<String> {
-        self.problems().into_iter().chain(self.lag_warning()).collect()
+        self.problems()
+            .into_iter()
+            .chain(self.inspection_warning())
+            .chain(self.lag_warning())
+            .collect()
     }
 
     /// Failed deletions and missing files. Only the node of the last backup reports them.
