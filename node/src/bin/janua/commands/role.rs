@@ -97,6 +97,6 @@ pub fn run(command: &RoleCommand, target: &Target) -> Result<(), Failure> {
 
 /// Rejects a text that would lead to another path.
 fn parse_key(text: &str) -> Result<String, &'static str> {
-    let is_key = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+    let is_key = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     is_key.then(|| text.into()).ok_or("must be a key; `janua role list` shows them")
 }
