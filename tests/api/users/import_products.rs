@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use janua_tests::browser::{location, parameter};
 use janua_tests::command::Janua;
 use janua_tests::issuer::Issuer;
+use janua_tests::program::workspace;
 use janua_tests::source::{Source, named};
 use janua_tests::{Browser, Node};
 use reqwest::Method;
@@ -97,8 +98,9 @@ async fn a_product_leaves_clerk_closed_and_moves_on_unchanged() {
 #[ignore = "needs Node.js"]
 async fn a_failing_or_incomplete_source_removes_nobody() {
     let (node, mut source) = (Node::start().await, Source::start("clerk").await);
-    run(source.import().await, &node).await;
-    let before = Export::of(&node, "default").await;
+    let report = node.directory().join("report");
+    run(source.import().await.and("--report").and(&report), &node).await;
+    let (before, ids) = (Export::of(&node, "default").await, fs::read(&report).unwrap());
     let page = "memberships?limit=500&offset=2";
     for (mut fault, words) in [
         (json!({ "match": page, "status": 500 }), "500"),
@@ -116,8 +118,9 @@ async fn a_failing_or_incomplete_source_removes_nobody() {
         source.state["faults"] = json!([fault]);
         source.import().await.against(&node).run().await.expect_failure(2, words);
     }
-    let refused =
-        source.import().await.with("JANUA_SOURCE_KEY", "wrong-key").against(&node).run().await;
+    let refused = source.import().await.with("JANUA_SOURCE_KEY", "wrong-key");
+    let refused = refused.and("--report").and(&report).against(&node).run().await;
+    assert_eq!(fs::read(&report).unwrap(), ids);
     assert!(!refused.expect_failure(2, "JANUA_SOURCE_KEY").stderr.contains("wrong-key"));
     let plain = Janua::command("users import --from clerk --api http://clerk.example".split(' '));
     assert_eq!(plain.against(&node).run().await.code, Some(2));
@@ -132,8 +135,34 @@ async fn a_failing_or_incomplete_source_removes_nobody() {
 
     // The key of another instance shows other users and other organizations.
     source.state.as_object_mut().unwrap().values_mut().for_each(|list| *list = json!([]));
-    assert_eq!(named(&run(source.import().await, &node).await, "deleted").len(), 10);
+    let csv = workspace().join("tests/api/users/exports/clerk-users.csv");
+    let summary = run(source.import().await.and(&csv).and("--report").and(&report), &node).await;
+    assert_eq!(named(&summary, "deleted").len(), 10);
+    assert!(summary["notImported"][0].as_str().unwrap().contains("different instances"));
+    assert!(fs::read(&report).unwrap().len() < ids.len());
     assert_eq!(Export::of(&node, "default").await, before);
+}
+
+#[tokio::test]
+#[ignore = "needs Node.js"]
+async fn a_role_that_cannot_manage_members_any_more_is_reported_until_it_can() {
+    let (node, mut source) = (Node::start().await, Source::start("clerk").await);
+    let manage = json!([{ "key": "org:sys_memberships:manage" }]);
+    let role = json!({ "id": "role_lead", "key": "org:team_lead", "permissions": manage });
+    source.list("/v1/organization_roles").push(role);
+    let note = async || {
+        let notes = run(source.import().await, &node).await["notImported"].take();
+        let mut notes = notes.as_array().unwrap().iter().filter_map(Value::as_str);
+        notes.find(|note| note.contains("team_lead")).map(String::from)
+    };
+    let first = note().await.expect("a note");
+    let mut permissions = Vec::from_iter(first.rsplit(": ").next().unwrap().split(", "));
+    assert!(permissions.contains(&"organizations:read"), "{first}");
+    permissions.extend(["members:write", "invites:read", "invites:write"]);
+    let update = Janua::command(["role", "update", "team_lead"]);
+    let update = update.and(format!("permissions={}", json!(permissions)));
+    update.against(&node).run().await.expect_success();
+    assert_eq!(note().await, None);
 }
 
 #[tokio::test]

@@ -132,6 +132,12 @@ pub fn read(api: &dyn Api, export: &mut Export) -> Result<Product, Error> {
         users.map(|user| convert(rows.remove(&user.id).unwrap_or_default(), user)).collect(),
     )?;
     export.tenant.notes = Notes::default();
+    if !rows.is_empty() {
+        export.tenant.notes.decide(format!(
+            "users of the CSV file that the API lacks: {}. Unless they were deleted, the file and JANUA_SOURCE_KEY belong to different instances of Clerk",
+            rows.len()
+        ));
+    }
     export.tenant.notes.push("passkeys, temporary locks, further email addresses, external_id, private_metadata, and the metadata of memberships".into());
     export.tenant.notes.push("the rules of the instance, such as required MFA and the allowlist, and each user's permission to create organizations or to delete the account".into());
 

@@ -100,6 +100,33 @@ pub struct SourceRights {
 }
 
 impl SourceRights {
+    /// Describes the roles that manage members in the source, but lack a permission of `member`. In Janua, nobody grants
+    /// or removes a permission that they do not hold.
+    pub fn limited_managers(&self, tenant: &Destination) -> Vec<String> {
+        let mut lowest: BTreeMap<_, _> =
+            tenant.permissions.iter().map(|it| (&it.id, it.lowest_role())).collect();
+        lowest.extend(self.lowest.iter().map(|(id, role)| (id, *role)));
+        lowest.retain(|_, role| *role <= SystemRole::Member);
+        let mut notes = Vec::new();
+        for (key, own) in &self.roles {
+            let present = tenant.roles.iter().find(|role| role.key() == key);
+            let holds =
+                |id| own.contains(id) || present.is_some_and(|it| it.permissions.contains(id));
+            let lacking =
+                Vec::from_iter(lowest.keys().filter(|id| !holds(id)).map(|id| id.as_str()));
+            if SystemRole::named(key).is_none()
+                && own.contains("members:write")
+                && !lacking.is_empty()
+            {
+                notes.push(format!(
+                    "the role {key} cannot invite, change or remove a member until you give it these permissions of `member`: {}",
+                    lacking.join(", ")
+                ));
+            }
+        }
+        notes
+    }
+
     /// Reports the differences from the tenant after the import. A dry run assumes that each line would apply.
     pub fn differences(&self, tenant: &Destination, is_dry_run: bool) -> Vec<Resource> {
         let mut lowest: BTreeMap<_, _> =

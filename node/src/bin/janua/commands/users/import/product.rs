@@ -51,12 +51,10 @@ impl ProductImport {
             SourceName::Workos => workos::read(api, export, has_password_hook),
             _ => auth0::read(api, &mut export.tenant.notes),
         })?;
-        let members = product.translate(
-            &destination(upload).await?,
-            &present,
-            &command.owner_roles,
-            &mut export.tenant,
-        )?;
+        let destination = destination(upload).await?;
+        let members =
+            product.translate(&destination, &present, &command.owner_roles, &mut export.tenant)?;
+        export.tenant.notes.decisions.extend(members.rights.limited_managers(&destination));
         Ok(Self {
             present,
             members,

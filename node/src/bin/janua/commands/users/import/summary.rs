@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{BufWriter, Write};
+use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
 use janua_importers::export::Notes;
@@ -55,7 +55,27 @@ pub struct Summary {
     #[serde(skip)]
     decisions: usize,
     #[serde(skip)]
-    report: Option<BufWriter<File>>,
+    report: Option<Report>,
+}
+
+/// The file of `--report`. It keeps the report of an earlier import until the first line of this one.
+struct Report {
+    file: BufWriter<File>,
+    has_earlier_content: bool,
+}
+
+impl Report {
+    fn open(path: &Path) -> io::Result<Self> {
+        let file = File::options().write(true).create(true).truncate(false).open(path)?;
+        Ok(Self { has_earlier_content: file.metadata()?.is_file(), file: BufWriter::new(file) })
+    }
+
+    fn writer(&mut self) -> io::Result<&mut impl Write> {
+        if std::mem::take(&mut self.has_earlier_content) {
+            self.file.get_ref().set_len(0)?;
+        }
+        Ok(&mut self.file)
+    }
 }
 
 #[derive(Serialize)]
@@ -132,7 +152,7 @@ impl Summary {
         let create = |path: &Path| {
             let unusable =
                 |error| Failure::Usage(format!("{} cannot be written: {error}", path.display()));
-            File::create(path).map(BufWriter::new).map_err(unusable)
+            Report::open(path).map_err(unusable)
         };
         Ok(Self { dry_run, report: report.map(create).transpose()?, ..Self::default() })
     }
@@ -193,7 +213,7 @@ impl Summary {
         self.types.entry(line_type).or_default().add(outcome);
         self.report
             .as_mut()
-            .map_or(Ok(()), |report| writeln!(report, "{entry}"))
+            .map_or(Ok(()), |report| writeln!(report.writer()?, "{entry}"))
             .map_err(report_failure)
     }
 
@@ -226,7 +246,10 @@ impl Summary {
 
     /// Completes the report and prints the result. It is a failure if a line has failed.
     pub fn print(mut self, as_json: bool) -> Result<(), Failure> {
-        self.report.as_mut().map_or(Ok(()), Write::flush).map_err(report_failure)?;
+        self.report
+            .as_mut()
+            .map_or(Ok(()), |report| report.writer()?.flush())
+            .map_err(report_failure)?;
         print(&if as_json {
             serde_json::to_string(&self).map_err(failed)? + "\n"
         } else {
@@ -298,6 +321,6 @@ fn printable(text: &str) -> String {
         .collect()
 }
 
-fn report_failure(error: std::io::Error) -> Failure {
+fn report_failure(error: io::Error) -> Failure {
     failed(format!("the report cannot be written: {error}"))
 }

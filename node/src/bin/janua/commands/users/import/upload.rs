@@ -218,7 +218,9 @@ impl Upload {
     /// Reads the tenant, and checks that it has the providers of `--provider`.
     pub async fn read_tenant(&self) -> Result<CurrentTenant, Failure> {
         let tenant = self.send::<CurrentTenant>(Method::GET, "/tenant", |request| request).await;
-        let tenant = tenant.map_err(|failure| explain(failure, "Check --url and --tenant"))?;
+        let tenant = tenant.map_err(|failure| {
+            explain(failure, "Nothing was imported. If --url and --tenant are right, try again")
+        })?;
         match self.providers.values().find(|name| !tenant.has_provider(name)) {
             Some(name) => {
                 Err(Failure::Usage(format!("the tenant has no provider {name} (--provider)")))
