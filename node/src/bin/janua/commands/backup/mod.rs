@@ -272,6 +272,9 @@ enum ClusterRecipient {
     Unstored(Recipient),
 }
 
+const SAME_KEY: &str = "--new-recovery-key has received the current key: unset JANUA_RECOVERY_KEY and omit \
+    --recovery-key-file, so that the command creates a new one";
+
 /// Returns the recovery key of the cluster, and creates one for the first backup.
 async fn ensure_recovery_key(
     node: &OperatorClient,
@@ -288,6 +291,9 @@ async fn ensure_recovery_key(
     }
     let recipient =
         given_or_new_key(command, given, "the cluster's backups. Store it apart from them")?;
+    if current == Some(recipient.public) {
+        return Err(Failure::Usage(SAME_KEY.into()));
+    }
     let body = json!({
         "publicKey": recipient.public.to_string(),
         "authenticationKey": *recipient.authentication_text(),
