@@ -1,6 +1,7 @@
 //! The start, the end and the deletion of chains, and the status.
 
 use std::fs;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use janua_services::backup_store::BackupName;
@@ -68,7 +69,7 @@ async fn a_lost_file_or_a_new_key_begins_a_chain() {
     expect_state_of(time(&done.event("restored")["reached"]), &writes, &restored).await;
 }
 
-/// A node inspects the store at its start, and then every 30 intervals.
+/// A node inspects the store soon after its start, and then every 30 intervals.
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
 async fn an_inspection_repairs_a_lost_increment_and_reports_another_cluster() {
@@ -97,6 +98,65 @@ async fn an_inspection_repairs_a_lost_increment_and_reports_another_cluster() {
     wait::until("the status has a warning", async || warns().await.then_some(())).await;
     Janua::command(["backup", "--scheduled"]).against(&node).run().await.expect_success();
     wait::until("the warning ends", async || (!warns().await).then_some(())).await;
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn a_node_with_an_old_disk_image_names_the_moment_that_has_the_lost_writes() {
+    let store = Store::in_directory();
+    let node = store.node().start().await;
+    store.begin(&node).await;
+    assert_eq!(node.stop().await, Some(0));
+    let image = node.directory().join("image");
+    assert!(
+        Command::new("cp").arg("-a").args([&node.data_dir(), &image]).status().unwrap().success()
+    );
+    node.restart().await;
+    let clients = Clients::start([(&node.api, "default")]);
+    store.wait_for_increment().await;
+    store.wait_for_increment().await;
+    let writes = clients.stop().await;
+    assert_eq!(node.stop().await, Some(0));
+
+    fs::remove_dir_all(node.data_dir()).unwrap();
+    fs::rename(image, node.data_dir()).unwrap();
+    node.restart().await;
+    let moment = wait::until("the status names a moment", async || {
+        let warnings = status(&node).await["warnings"].to_string();
+        warnings.split_once("--at ")?.1.split_once('`')?.0.parse().ok()
+    });
+    let (moment, restored) = (moment.await, node.directory().join("restored"));
+    let latest = store.command("restore --scheduled latest --check").run().await;
+    assert!(latest.expect_success().stderr.contains("old disk image"));
+    store.restore(Some(moment), &restored).run().await.expect_success();
+    expect_state_of(moment, &writes, &restored).await;
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn a_cut_backup_is_replaced_and_its_error_names_the_increments_of_the_previous_one() {
+    let store = Store::in_directory();
+    let node = store.node().start().await;
+    store.begin(&node).await;
+    Janua::command(["backup", "--scheduled"]).against(&node).run().await.expect_success();
+    let same_key = store.command("backup --scheduled --new-recovery-key").against(&node);
+    same_key.run().await.expect_failure(2, "has received the current key");
+    assert_eq!(node.stop().await, Some(0));
+    let newest = store.list().await["backups"].as_array().unwrap().last().unwrap()["name"].clone();
+    let (name, whole) = (newest.as_str().unwrap(), store.read(newest.as_str().unwrap()).await);
+    let check = async || {
+        let command = store.command("restore --scheduled latest --check");
+        command.with("JANUA_STORAGE__KEY_FILE", "/missing/janua.key").run().await
+    };
+    for length in [100, whole.len() - 1] {
+        store.replace(name, Some(whole[..length].to_vec())).await;
+        check().await.expect_failure(1, "--check --at ");
+    }
+    node.restart().await;
+    wait::until("the latest state can be restored", async || {
+        (check().await.code == Some(0)).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 //! Decision: two increments may have the same predecessor, after an election or an upload without an answer. Both have
 //! only committed entries, so a restore follows either.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::timestamp::Timestamp;
 
@@ -88,6 +88,21 @@ impl IncrementIndex {
         IncrementPath { names, orphan }
     }
 
+    /// Returns the end of increments after a backup that the newest one does not continue. A node that has started from
+    /// an old disk image leaves them.
+    ///
+    /// Decision: one such increment does not count, because an election or a crash can leave it without any loss.
+    pub fn abandoned_end(&self, cluster: [u8; 16], begun: Timestamp) -> Option<Timestamp> {
+        let IncrementPath { names, orphan: None } = self.path(cluster, begun, Timestamp::MAX)
+        else {
+            return None;
+        };
+        let others =
+            self.after(cluster, begun).iter().filter(|it| names.binary_search(it).is_err());
+        let ends: BTreeSet<_> = others.clone().map(|name| name.until).collect();
+        others.filter(|name| ends.contains(&name.from)).map(|name| name.until).max()
+    }
+
     /// Returns the ranges that begin with these backups, by cluster and time.
     pub fn ranges<'a>(&self, backups: impl Iterator<Item = &'a BackupName>) -> Vec<CoveredRange> {
         let mut origins: Vec<_> = backups.filter_map(BackupName::origin).collect();
@@ -143,6 +158,18 @@ mod tests {
         assert_eq!(path(&index, 5, 15), (vec![10, 20], None));
         assert_eq!(path(&index, 12, 99), (vec![21, 30], None));
         assert_eq!(path(&index, 21, 99), (vec![21, 30], None));
+    }
+
+    #[test]
+    fn two_increments_beside_the_path_are_abandoned() {
+        let end = |times: &[[u64; 3]]| {
+            let end =
+                index(times.iter().copied()).abandoned_end(CLUSTER, Timestamp::from_unix_ms(5));
+            end.map(Timestamp::unix_ms)
+        };
+        assert_eq!(end(&[[5, 5, 10], [5, 10, 20], [5, 20, 30], [5, 10, 40]]), Some(30));
+        assert_eq!(end(&[[5, 5, 10], [5, 10, 20], [5, 10, 21], [5, 21, 30]]), None, "an election");
+        assert_eq!(end(&[[5, 5, 10], [5, 20, 30], [5, 30, 40]]), None, "a missing file");
     }
 
     #[test]

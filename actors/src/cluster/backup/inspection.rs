@@ -1,56 +1,78 @@
 //! Regular inspection of the store during continuous backup. It finds lost files before a restore needs them.
 //!
-//! Decision: it reads only names, because a node cannot decrypt the files.
+//! Decision: it reads only names and sizes, because a node cannot decrypt the files.
 
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_services::backup_store::{BackupName, BackupStore, StoreError};
 use janua_state::cluster::backup_chain::BackupChain;
+use janua_state::cluster::backups::BackupResult;
+use janua_storage::restore::exact;
 
 use super::ClusterBackups;
 use super::schedule::BackupRecords;
 
+/// Number of intervals before the first inspection, and after a failed one. The node writes an increment meanwhile.
+const SOON: u32 = 3;
 /// Number of intervals between two inspections.
-const INTERVALS: u32 = 30;
+const REGULAR: u32 = 30;
 
-/// The last inspection by this node.
+/// The inspections by this node.
 #[derive(Default)]
 pub(super) struct Inspection {
-    started: Timestamp,
-    /// Reason why the store could not be listed.
-    failure: Option<String>,
-    /// Time of the newest file of another cluster.
-    foreign_write: Option<Timestamp>,
+    /// Start of the wait for the next one.
+    since: Option<Timestamp>,
+    last: Option<Result<Findings, StoreError>>,
 }
 
 /// The result of an inspection.
 struct Findings {
     /// True if the newest backup and its increments reach the end of the chain.
     is_complete: bool,
+    /// Time of the newest file of another cluster.
     foreign_write: Option<Timestamp>,
+    /// End of increments that this cluster has written, but does not continue.
+    abandoned_end: Option<Timestamp>,
+}
+
+impl BackupRecords {
+    /// True if a file has another size than the backup that was written to it.
+    fn has_other_size(&self, name: &BackupName, size: u64) -> bool {
+        self.history.backups.iter().any(|backup| {
+            backup.location.as_ref().is_some_and(|location| location.ends_with(name.as_str()))
+                && matches!(backup.end, Some((_, BackupResult::Complete { bytes, .. })) if bytes != size)
+        })
+    }
 }
 
 /// Lists the increments first, so that no deletion of old files can look like a loss.
 async fn inspect(
     store: &BackupStore,
-    cluster: [u8; 16],
+    records: &BackupRecords,
     chain: &BackupChain,
     now: Timestamp,
 ) -> Result<Findings, StoreError> {
-    let increments = store.increments().await?;
-    let backups: Vec<_> = store.names().await?.iter().filter_map(BackupName::origin).collect();
+    let (cluster, increments, backups) =
+        (records.cluster, store.increments().await?, store.list().await?);
 
-    let own = backups.iter().filter(|(owner, begun)| *owner == cluster && *begun >= chain.begun);
-    let reached = own.map(|(_, begun)| *begun).max().map(|begun| {
+    let of_chain = backups.iter().filter_map(|(name, size)| {
+        let (owner, begun) = name.origin()?;
+        (owner == cluster && begun >= chain.begun)
+            .then(|| (begun, records.has_other_size(name, *size)))
+    });
+    let newest = of_chain.max().filter(|(_, is_damaged)| !is_damaged).map(|(begun, _)| begun);
+    let reached = newest.map(|begun| {
         let path = increments.path(cluster, begun, Timestamp::MAX);
         path.names.last().map_or(begun, |last| last.until)
     });
 
-    let files = increments.names().iter().map(|name| (name.cluster, name.until)).chain(backups);
+    let files = increments.names().iter().map(|name| (name.cluster, name.until));
+    let files = files.chain(backups.iter().filter_map(|(name, _)| name.origin()));
     let foreign = files.filter(|(owner, time)| *owner != cluster && *time <= now);
     Ok(Findings {
         is_complete: reached >= Some(chain.until),
         foreign_write: foreign.map(|(_, time)| time).max(),
+        abandoned_end: newest.and_then(|begun| increments.abandoned_end(cluster, begun)),
     })
 }
 
@@ -67,36 +89,39 @@ impl ClusterBackups<'_> {
         };
         let now = self.node.clock.now();
         {
-            let last = &mut continuous.progress.lock().inspection;
-            let intervals = if last.failure.is_some() { 1 } else { INTERVALS };
-            if now.distance(last.started) < continuous.interval.saturating_mul(intervals) {
+            let Inspection { since, last } = &mut continuous.progress.lock().inspection;
+            let intervals = if matches!(last, Some(Ok(_))) { REGULAR } else { SOON };
+            if now.distance(*since.get_or_insert(now))
+                < continuous.interval.saturating_mul(intervals)
+            {
                 return false;
             }
-            last.started = now;
+            *since = Some(now);
         }
-        let findings = inspect(store, records.cluster, &chain, now).await;
-        let last = &mut continuous.progress.lock().inspection;
-        match findings {
-            Ok(Findings { is_complete, foreign_write }) => {
-                (last.failure, last.foreign_write) = (None, foreign_write);
-                !is_complete
-            }
-            Err(StoreError(reason)) => {
-                last.failure = Some(reason);
-                false
-            }
-        }
+        let result = inspect(store, records, &chain, now).await;
+        let has_lost_files = result.as_ref().is_ok_and(|findings| !findings.is_complete);
+        continuous.progress.lock().inspection.last = Some(result);
+        has_lost_files
     }
 
-    /// The warning about the last inspection, at the node that inspects.
+    /// The warning about the last inspection, at the node that inspects. A full backup ends it.
     pub(super) fn inspection_warning(self) -> Option<String> {
         let leads = self.node.shards.of(TenantNumber::CLUSTER).is_leader();
         let records = self.records().filter(|_| leads)?;
-        let last = &self.active_continuous(&records)?.progress.lock().inspection;
-        if let Some(reason) = &last.failure {
-            return Some(format!("the backups cannot be listed: {reason}"));
+        let progress = self.active_continuous(&records)?.progress.lock();
+        let findings = match progress.inspection.last.as_ref()? {
+            Ok(findings) => findings,
+            Err(error) => return Some(format!("the backups cannot be listed: {error}")),
+        };
+        let recent =
+            |time: Option<Timestamp>| time.filter(|_| time > records.history.last_complete);
+        if let Some(end) = recent(findings.abandoned_end).map(exact) {
+            return Some(format!(
+                "the store has changes until {end} that this cluster may lack, as after a start from an old disk image: \
+                 restore them with `--scheduled latest --at {end}`, or go on with `janua backup --scheduled`"
+            ));
         }
-        let time = last.foreign_write.filter(|time| Some(*time) > records.history.last_complete)?;
+        let time = recent(findings.foreign_write)?;
         Some(format!(
             "another cluster wrote to the same store at {time}, so `janua restore --scheduled latest` cannot choose: \
              stop that cluster or give it its own store, and then run `janua backup --scheduled`"

@@ -19,7 +19,7 @@ use crate::runtime::LocalNode;
 
 /// Time without progress after which a backup fails. Until then, it holds the former copies of tenants.
 const MAX_STALL: Duration = Duration::from_secs(300);
-const STALLED: &str = "the reader of the backup has stalled for five minutes";
+const STALLED: &str = "the store or the download of the backup has stalled for five minutes";
 const INTERRUPTED: &str = "the backup was interrupted";
 
 /// Ids of the backups that this node is writing, with the time of their last chunk.

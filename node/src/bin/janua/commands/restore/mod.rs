@@ -22,6 +22,7 @@ use janua_identity::tenants::ForkReport;
 use janua_storage::membership::node_identity::hex;
 use janua_storage::restore::tenant::inspect_tenant;
 use janua_storage::restore::{ArchiveSummary, RestorePoint, Unpacked, exact, inspect, inventories};
+use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 
 use self::source::Source;
@@ -31,6 +32,8 @@ use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::{print, print_error, print_result};
 use crate::ownership::become_owner;
+
+const NEW_KEY: &str = "A restore does not need the former key: `openssl rand -base64 32` creates a new one for that file";
 
 /// `janua restore`
 #[derive(Debug, Args)]
@@ -77,7 +80,11 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
     let key = command.key.require()?;
     let cut = command.at.clone().unwrap_or(RestorePoint::End);
     let directory = &config.node.data_dir;
-    let wrapping = wiring::wrapping_keys(&config)?;
+    let wrapping = if command.check {
+        WrappingKeys::default()
+    } else {
+        wiring::wrapping_keys(&config).map_err(|error| failed(format!("{error}. {NEW_KEY}")))?
+    };
     let opened = command.source.open();
     if !command.check {
         become_owner(directory)?;

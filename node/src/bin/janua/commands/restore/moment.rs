@@ -11,6 +11,7 @@ use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_services::backup_store::{BackupName, BackupStore, IncrementIndex, IncrementName};
 use janua_storage::restore::{ArchiveSummary, exact, inspect};
 
+use super::source::advice_for;
 use crate::failure::{Failure, failed};
 use crate::output::print_error;
 
@@ -56,8 +57,16 @@ fn with_last_moment(problem: &str, contents: &ArchiveSummary) -> String {
 
 impl StoreReader<'_> {
     /// Reads a backup, and all increments after it.
-    pub async fn read_all(&self, backup: &StoredBackup) -> Result<VerifiedBackup, Failure> {
-        let mut verified = self.open(backup).await.map_err(failed)?;
+    pub async fn read_all(
+        &self,
+        backup: &StoredBackup,
+        earlier: &[StoredBackup],
+    ) -> Result<VerifiedBackup, Failure> {
+        let mut verified = self.open(backup).await.map_err(|problem| {
+            let earlier = earlier.iter().rfind(|(_, head)| head.cluster == backup.1.cluster);
+            let advice = earlier.map(|earlier| advice_for(earlier, self.increments));
+            failed(problem + &advice.unwrap_or_default())
+        })?;
         self.extend(&mut verified.contents, Timestamp::MAX).await.map_err(failed)?;
         let (_, head) = backup;
         let newest = self.increments.of_cluster(head.cluster).last();
@@ -65,6 +74,12 @@ impl StoreReader<'_> {
             let first = self.store.location(BackupName::new(later.cluster, later.chain).as_str());
             let problem = format!("later increments need {first}, which is missing or unusable");
             return Err(failed(with_last_moment(&problem, &verified.contents)));
+        }
+        if let Some(end) = self.increments.abandoned_end(head.cluster, head.begun) {
+            print_error(&format!(
+                "Warning: the cluster seems to have started from an old disk image. For its state before that, add --at {}",
+                exact(end)
+            ));
         }
         Ok(verified)
     }

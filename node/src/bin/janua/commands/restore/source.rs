@@ -101,25 +101,29 @@ impl LocalBackup {
         } else {
             IncrementIndex::default()
         };
-        let backups = select(&store, wanted, key).await?;
+        let backups = select(&store, wanted, key, &increments).await?;
         refuse_overlap(&backups, &increments, running_cluster)?;
         let reader =
             StoreReader { store: &store, increments: &increments, key, scratch: scratch.path() };
-        let VerifiedBackup { file, location, contents } = match (restore_point, backups.last()) {
-            (RestorePoint::Time(moment), _) => {
-                let earlier = backups.partition_point(|(_, head)| head.begun <= *moment);
-                refuse_overlap(&backups[..earlier], &increments, None)?;
-                reader.read_until(&backups, *moment).await?
-            }
-            (_, Some(newest)) => reader.read_all(newest).await?,
-            (_, None) => return Err(failed(missing(&store, wanted))),
-        };
+        let VerifiedBackup { file, location, contents } =
+            match (restore_point, backups.split_last()) {
+                (RestorePoint::Time(moment), _) => {
+                    let earlier = backups.partition_point(|(_, head)| head.begun <= *moment);
+                    refuse_overlap(&backups[..earlier], &increments, None)?;
+                    reader.read_until(&backups, *moment).await?
+                }
+                (_, Some((newest, earlier))) => reader.read_all(newest, earlier).await?,
+                (_, None) => return Err(failed(missing(&store, wanted))),
+            };
         Ok(Self { file, location, contents: Some(contents), _scratch: Some(scratch) })
     }
 }
 
 fn missing(store: &BackupStore, wanted: &str) -> String {
-    format!("{} has no backup {wanted}; --list shows all", store.location(""))
+    match wanted {
+        "latest" => format!("{} has no backup; check the directory or prefix", store.location("")),
+        name => format!("{} has no backup {name}; --list shows all", store.location("")),
+    }
 }
 
 /// Returns the backup with a name, or all for `latest`, sorted by time. There is at least one.
@@ -129,6 +133,7 @@ async fn select(
     store: &BackupStore,
     wanted: &str,
     key: &RecoveryKey,
+    increments: &IncrementIndex,
 ) -> Result<Vec<StoredBackup>, Failure> {
     let name_of = |head: &ClusterHead| BackupName::new(head.cluster, head.begun);
     let about = |name: &BackupName, error: &ArchiveError| {
@@ -153,7 +158,7 @@ async fn select(
     // A copy may be incomplete, so the original is preferred.
     authentic.sort_by_key(|(name, head, bytes)| (head.begun, *name == name_of(head), *bytes));
     let authentic: Vec<_> = authentic.into_iter().map(|(name, head, _)| (name, head)).collect();
-    let Some((name, head)) = authentic.last() else {
+    let Some(readable @ (_, head)) = authentic.last() else {
         let missing = || missing(store, wanted);
         return Err(failed(
             unusable.last().map_or_else(missing, |(name, error)| about(name, error)),
@@ -166,15 +171,17 @@ async fn select(
                 print_error(&format!("Warning: ignoring {problem}"));
             }
             // This may be the latest backup, so the operator decides.
-            _ => {
-                return Err(failed(format!(
-                    "{problem}; the latest readable backup is {}",
-                    name.as_str()
-                )));
-            }
+            _ => return Err(failed(problem + &advice_for(readable, increments))),
         }
     }
     Ok(authentic)
+}
+
+/// Completes an error with the command that restores an earlier backup, as far as its increments reach.
+pub(super) fn advice_for((name, head): &StoredBackup, increments: &IncrementIndex) -> String {
+    let path = increments.path(head.cluster, head.begun, Timestamp::MAX);
+    let command = command_for(name.as_str(), path.names.last().map(|last| last.until));
+    format!("; the latest readable backup is {}. Use it with `{command}`", name.as_str())
 }
 
 /// Fails if another cluster has written a file since the first backup of the latest cluster. Either may be a drill.
