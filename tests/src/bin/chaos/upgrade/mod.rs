@@ -112,10 +112,13 @@ impl Upgrade {
     /// Exchanges the program of one node under full load, and uses the cluster in its new mix.
     async fn exchange(&mut self, number: usize, program: Program) {
         eprintln!("node-{number} receives the program {program:?}");
+        let login = self.features.logins.begin(self.nodes.cluster.node(number)).await;
         self.budget.remove_limit();
         self.tenants.start_load(&self.nodes.cluster, &self.budget, &mut self.random).await;
         assert_eq!(self.nodes.cluster.node(number).stop().await, Some(0));
         self.nodes.restart(number, program).await;
+        self.nodes.expect_agreed_version().await;
+        self.features.logins.finish(self.nodes.cluster.node(number), login).await;
         self.tenants.revoke_sessions(&self.nodes.cluster, &mut self.random).await;
         match self.nodes.with_other_program(number) {
             Some(other) => {

@@ -1,15 +1,18 @@
 //! Provider logins that wait for a second factor. From data version 2, they change no group until they finish.
 
+use std::time::{Duration, Instant};
+
 use janua_tests::issuer::{CLIENT, Issuer, SECRET};
 use janua_tests::{App, Node, Session, User};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+/// Lifetime of a login that waits for an enrolment, less a minute for its last requests.
+const MAX_ENROLMENT_AGE: Duration = Duration::from_secs(14 * 60);
+
 pub struct Logins {
     provider: Provider,
-    /// A login that has begun in the previous mix, with the user's backup code. It lasts five minutes.
-    waiting: (Login, String),
-    /// A login of the old program whose user must enrol an app. It lasts 15 minutes, and so beyond the agreement.
+    /// A login of the old program whose user must enrol an app. It lasts longer than one that waits for a code.
     enrolment: Login,
 }
 
@@ -23,6 +26,13 @@ struct Provider {
 struct Login {
     user: String,
     token: String,
+    started: Instant,
+}
+
+/// A login that waits for a backup code.
+pub struct WaitingLogin {
+    login: Login,
+    code: String,
 }
 
 impl Logins {
@@ -36,36 +46,43 @@ impl Logins {
         });
         node.configure(json!({ "oauth": { "staff": settings } })).await;
         let mut provider = Provider { issuer, group, user_count: 0 };
-        Self {
-            waiting: provider.begin_with_app(node).await,
-            enrolment: provider.begin_enrolment(node).await,
-            provider,
-        }
+        Self { enrolment: provider.begin_enrolment(node).await, provider }
     }
 
     pub async fn renew_enrolment(&mut self, old_leader: &Node) {
         self.enrolment = self.provider.begin_enrolment(old_leader).await;
     }
 
+    pub async fn begin(&mut self, node: &Node) -> WaitingLogin {
+        let user = self.provider.register(node).await;
+        let code = user.enrol_app().await.backup_codes.pop().expect("a backup code");
+        WaitingLogin { login: self.provider.begin(node, user).await, code }
+    }
+
+    pub async fn finish(&self, node: &Node, WaitingLogin { login, code }: WaitingLogin) {
+        let finished = node.api.send_backup_code(&login.token, &code).await.expect_ok(200);
+        self.expect_session(node, &login, finished.data()).await;
+    }
+
     pub async fn check(&mut self, node: &Node, is_upgraded: bool) {
-        self.finish_waiting(node).await;
-        self.waiting = self.provider.begin_with_app(node).await;
-        assert_eq!(self.provider.has_member(node, &self.waiting.0.user).await, !is_upgraded);
+        let waiting = self.begin(node).await;
+        assert_eq!(self.provider.has_member(node, &waiting.login.user).await, !is_upgraded);
+        self.finish(node, waiting).await;
         if is_upgraded {
-            self.finish_waiting(node).await;
-            let token = &self.enrolment.token;
-            let secret =
-                node.api.post("/auth/login/mfa/enroll", json!({ "tempToken": token })).await;
-            let code = App::with_secret(&secret.expect_ok(200).text_of("secret")).code().await;
-            let finished = node.api.send_code(token, &code).await.expect_ok(200);
-            self.expect_session(node, &self.enrolment, finished.data()).await;
+            self.finish_enrolment(node).await;
         }
     }
 
-    async fn finish_waiting(&self, node: &Node) {
-        let (login, code) = &self.waiting;
-        let finished = node.api.send_backup_code(&login.token, code).await.expect_ok(200);
-        self.expect_session(node, login, finished.data()).await;
+    async fn finish_enrolment(&self, node: &Node) {
+        let Login { token, started, .. } = &self.enrolment;
+        if started.elapsed() > MAX_ENROLMENT_AGE {
+            println!("skipped: the last login of the old program has expired before the agreement");
+            return;
+        }
+        let secret = node.api.post("/auth/login/mfa/enroll", json!({ "tempToken": token })).await;
+        let code = App::with_secret(&secret.expect_ok(200).text_of("secret")).code().await;
+        let finished = node.api.send_code(token, &code).await.expect_ok(200);
+        self.expect_session(node, &self.enrolment, finished.data()).await;
     }
 
     async fn expect_session(&self, node: &Node, login: &Login, data: &Value) {
@@ -75,12 +92,6 @@ impl Logins {
 }
 
 impl Provider {
-    async fn begin_with_app(&mut self, node: &Node) -> (Login, String) {
-        let user = self.register(node).await;
-        let code = user.enrol_app().await.backup_codes.pop().expect("a backup code");
-        (self.begin(node, user).await, code)
-    }
-
     async fn begin_enrolment(&mut self, node: &Node) -> Login {
         let (user, change) =
             (self.register(node).await, json!({ "requiredActions": ["enroll_mfa"] }));
@@ -101,7 +112,11 @@ impl Provider {
         });
         let code = self.issuer.login_code(&node.api, "staff", &claims).await;
         let exchanged = node.api.post("/auth/oauth/exchange", json!({ "code": code })).await;
-        Login { user: user.id, token: exchanged.expect_ok(200).text_of("tempToken") }
+        Login {
+            user: user.id,
+            token: exchanged.expect_ok(200).text_of("tempToken"),
+            started: Instant::now(),
+        }
     }
 
     async fn has_member(&self, node: &Node, user: &str) -> bool {

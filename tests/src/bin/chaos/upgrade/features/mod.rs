@@ -21,7 +21,7 @@ use super::nodes::Nodes;
 
 pub struct Features {
     devices: Devices,
-    logins: Logins,
+    pub logins: Logins,
     members: Members,
     imports: Imports,
     saml: SamlClient,
