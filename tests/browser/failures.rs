@@ -120,6 +120,14 @@ async fn a_mistyped_address_fails_only_its_invitation() {
     assert!(!owner.page.text.contains("Not delivered"));
 }
 
+#[tokio::test]
+async fn an_inviter_learns_that_there_is_no_mail_server() {
+    let node = Node::with("http.public_url", "https://id.example.com").start().await;
+    let (_, mut owner) = sign_in_as_owner(&node).await;
+    let page = invite(&mut owner).await;
+    assert!(page.contains("no mail server is set up") && !page.contains("Invitation sent"));
+}
+
 /// A tenant with everything that it can depend on.
 struct TenantScene {
     node: Node,

@@ -95,8 +95,10 @@ const DELIVERY_CHECK: Duration = Duration::from_millis(50);
 pub enum MailState {
     /// No result is known yet.
     Pending,
-    /// The receiver has accepted it. Without a mail server, that is the outbox.
+    /// The mail server has accepted it.
     Sent,
+    /// There is no mail server, so only the operator can read it.
+    Stored,
     /// It was given up.
     Failed,
 }
@@ -105,6 +107,7 @@ impl MailState {
     fn of(view: &View<'_>, invitation: &Invitation) -> Result<Self, RequestError> {
         Ok(match invitation.mail {
             _ if invitation.delivery_error.is_some() => Self::Failed,
+            Some(id) if view.contains::<Message>((Channel::Stored, id))? => Self::Stored,
             Some(id) if !view.contains::<Message>((Channel::Mail, id))? => Self::Sent,
             _ => Self::Pending,
         })

@@ -7,6 +7,7 @@ use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::organizations::{Invitations, MailState, MemberInfo, Members};
 use janua_identity::roles::{RoleInfo, Roles};
+use janua_services::outbound::is_loopback;
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations::{Invitation, InvitationId, ListFilter, Member};
@@ -183,8 +184,7 @@ impl MembersForm {
             let ids: Vec<_> = outcome.invited.iter().map(ToString::to_string).collect();
             return selected.go_to(PATH, &format!("&done=sent&sent={}", ids.join(",")));
         }
-        let invitations = Invitations::of(&selected.page.owner);
-        let invited = invitations.await_mails(selected.organization.id, &outcome.invited).await?;
+        let invited = await_mails(selected, &outcome.invited).await?;
         let report = Report { invited, failed: outcome.failed };
         self.show(selected, outcome.status, report).await.map(|Raw(response)| response)
     }
@@ -289,7 +289,22 @@ async fn sent_invitations(selected: &Selected) -> Result<Vec<(Invitation, MailSt
     };
     let ids: Vec<_> =
         sent.split(',').take(MAX_ADDRESSES).filter_map(|id| id.parse().ok()).collect();
-    Ok(Invitations::of(&selected.page.owner).await_mails(selected.organization.id, &ids).await?)
+    await_mails(selected, &ids).await
+}
+
+/// Returns invitations with the state of their mails. On a developer's machine, the outbox counts as the mail server.
+async fn await_mails(
+    selected: &Selected,
+    ids: &[InvitationId],
+) -> Result<Vec<(Invitation, MailState)>, Error> {
+    let invitations = Invitations::of(&selected.page.owner);
+    let mut invited = invitations.await_mails(selected.organization.id, ids).await?;
+    if selected.call.app.settings.public_url.parse().is_ok_and(|url| is_loopback(&url)) {
+        for (_, state) in invited.iter_mut().filter(|(_, state)| *state == MailState::Stored) {
+            *state = MailState::Sent;
+        }
+    }
+    Ok(invited)
 }
 
 /// Returns the message about a single invitation, and the state of its mail.
@@ -301,6 +316,7 @@ fn invitation_result(report: &Report, t: &Texts) -> Option<(String, MailState)> 
     };
     let text = match state {
         MailState::Sent => &t.invitation_sent,
+        MailState::Stored => &t.invitation_unsent_lead,
         MailState::Pending => &t.invitation_waiting,
         MailState::Failed => &t.invitation_undelivered_lead,
     };
