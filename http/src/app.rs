@@ -130,6 +130,8 @@ pub struct App {
     stopping: AtomicBool,
     streams_end: CancellationToken,
     has_reported_proxy: AtomicBool,
+    /// True once the log has reported a proxy without `X-Forwarded-For`.
+    has_reported_missing_header: AtomicBool,
 }
 
 impl App {
@@ -190,6 +192,7 @@ impl App {
             streams_end: CancellationToken::new(),
             stopping: AtomicBool::new(false),
             has_reported_proxy: AtomicBool::new(false),
+            has_reported_missing_header: AtomicBool::new(false),
             settings,
             services,
         }))
@@ -407,6 +410,16 @@ impl App {
                 %peer,
                 "X-Forwarded-For is ignored, because http.trusted_proxies does not contain its \
                  sender: all clients behind this proxy share one rate limit"
+            );
+        }
+    }
+
+    /// Logs once that a proxy does not name its clients.
+    pub(crate) fn report_missing_header(&self, peer: IpAddr) {
+        if !self.has_reported_missing_header.swap(true, Ordering::Relaxed) {
+            tracing::warn!(
+                %peer,
+                "a proxy in http.trusted_proxies sends no X-Forwarded-For: all clients behind it share one rate limit"
             );
         }
     }

@@ -193,6 +193,21 @@ async fn an_untrusted_proxy_is_logged_once() {
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
+async fn a_proxy_that_names_no_client_is_logged_once() {
+    let node = Node::with("http.trusted_proxies", "127.0.0.1/32").start().await;
+    let (page, words) =
+        (|| node.api.request(Method::GET, "/ui/sign-in"), "sends no X-Forwarded-For");
+    page().header("X-Forwarded-For", "192.0.2.7").send().await.expect("an answer");
+    assert!(!node.log.text().contains(words));
+    for _ in 0..3 {
+        page().send().await.expect("an answer");
+    }
+    node.stop().await;
+    assert_eq!(node.log.text().matches(words).count(), 1);
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_without_ca_certificates_starts_with_a_warning() {
     let setup = Node::prepare().with_variable("SSL_CERT_FILE", "/nowhere");
     let node = setup.with_variable("SSL_CERT_DIR", "/nowhere").start().await;

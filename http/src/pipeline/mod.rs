@@ -95,6 +95,13 @@ where
             head.headers.remove("x-forwarded-for");
         }
     }
+    // Health checks and commands come from the same IP address, but open no page.
+    if head.uri.path().starts_with("/ui/")
+        && listener != Listener::Admin
+        && client_address::is_missing(peer, &head.headers, &app.settings.trusted_proxies)
+    {
+        app.report_missing_header(peer);
+    }
     let span = RequestSpan::start(endpoint, &mut head.headers);
     let mut request = RequestHead {
         listener,

@@ -35,6 +35,12 @@ pub fn is_ignored(peer: IpAddr, headers: &HeaderMap, trusted: &[IpNet]) -> bool 
     headers.contains_key("x-forwarded-for") && !trusted.iter().any(|net| net.contains(&peer))
 }
 
+/// True if a trusted proxy has sent no `X-Forwarded-For`.
+pub fn is_missing(peer: IpAddr, headers: &HeaderMap, trusted: &[IpNet]) -> bool {
+    let peer = peer.to_canonical();
+    !headers.contains_key("x-forwarded-for") && trusted.iter().any(|net| net.contains(&peer))
+}
+
 /// Returns the address of the user for whom a server with a secret key sends a request:
 /// `deviceInfo.ipAddress` of the body, else `X-Forwarded-For`, else `server`.
 ///
