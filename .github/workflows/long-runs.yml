@@ -23,7 +23,7 @@ jobs:
             command: tests/peers/provide namespaces && tests/long/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
           - name: upgrade
             # Another user owns the checkout.
-            command: git config --global --add safe.directory "$PWD" && tests/peers/provide xmlsec1 && tests/long/upgrade
+            command: git config --global --add safe.directory "$PWD" && tests/long/upgrade
           - name: fuzzing
             command: tests/long/fuzz
           - name: mutations
@@ -33,7 +33,7 @@ jobs:
           - name: certificates
             command: tests/peers/provide pebble && tests/long/certificates
           - name: packages
-            command: tests/long/packages
+            command: git config --global --add safe.directory "$PWD" && tests/long/packages
             # Its machines have the release of the container, and docs/install.md names that release.
             debian: bookworm
           - name: chart
@@ -58,8 +58,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          # The upgrade builds the last release from the history.
-          fetch-depth: ${{ matrix.name == 'upgrade' && '0' || '1' }}
+          # These two build the last release from the history.
+          fetch-depth: ${{ (matrix.name == 'upgrade' || matrix.name == 'packages') && '0' || '1' }}
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
