@@ -92,6 +92,8 @@ impl Monitoring {
         let mut warnings = Vec::new();
         if let Some(app) = self.app() {
             warnings.extend(app.membership().ok().and_then(|membership| membership.problem()));
+            warnings
+                .extend(app.document_problems.get().into_iter().flat_map(|it| it.faults.clone()));
             warnings.extend(app.warnings());
             if let Ok(runtime) = app.runtime() {
                 warnings.extend(ClusterBackups::of(runtime.node()).store_warnings());

@@ -3,6 +3,7 @@
 use http::Method;
 use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
+use janua_tests::wait;
 
 use super::Application;
 
@@ -35,6 +36,11 @@ async fn only_a_fault_of_the_file_itself_keeps_a_starting_node_unready() {
             |name: &&str| health.body[*name].to_string().contains("bootstrap.configuration");
         assert_eq!(["reasons", "warnings"].into_iter().find(is_named), list, "{text}");
         assert_eq!(health.status == 503, list == Some("reasons"), "{text}");
+        wait::until("the status names each fault", async || {
+            let cluster = format!("{:?}", application.node.cluster().status().await.ok()?);
+            (cluster.contains("bootstrap.configuration") == list.is_some()).then_some(())
+        })
+        .await;
         let email = format!("user{number}@example.com");
         application.api.registration(&email, PASSWORD).await.expect_http(status);
         application.node.shutdown().await.unwrap();
