@@ -229,8 +229,9 @@ impl Node {
     ///
     /// # Errors
     ///
-    /// Returns at once when the node stops because of a failure, for example after the cluster has rejected it. The
-    /// application should then exit, or start a new node.
+    /// Returns at once when the node stops because of a failure, for example because its data is outdated. The
+    /// application should then exit, or start a new node. A node that you remove from its cluster keeps running, and
+    /// [`unready`](Self::unready) says so.
     pub async fn run_until(&self, signal: impl Future) -> Result<(), Error> {
         tokio::select! {
             stopped = self.stopped.clone() => return stopped,

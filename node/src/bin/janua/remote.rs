@@ -209,7 +209,7 @@ impl Remote {
             return self.client(&format!("http://127.0.0.1:{}", access.port), token);
         }
         let token = token.ok_or(Failure::Usage(format!(
-            "no node runs in the data directory {}, or you may not open it: start it, use sudo or --config, or {help}",
+            "no node runs in the data directory {}, it is embedded in another program, or you may not open it: start it, use sudo or --config, or {help}",
             config.node.data_dir.display()
         )))?;
         let scheme = if config.has_tls() { "https" } else { "http" };
