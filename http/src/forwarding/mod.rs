@@ -353,8 +353,8 @@ fn leaderless() -> Error {
 }
 
 fn needs_upgrade() -> Error {
-    let message = "Another node must answer this call, which needs data version 2. Upgrade all nodes; \
-                   until that version is released, also set cluster.max_data_version = 2";
+    let message = "Another node must answer this call, which needs data version 2. Upgrade all nodes, \
+                   and remove cluster.max_data_version";
     Error::unavailable(message, Duration::from_secs(60))
 }
 

@@ -29,7 +29,7 @@ const LOOK_AHEAD: Duration = Duration::from_millis(500);
 /// Maximum time for which the last increment delays a stop.
 const MAX_STOP_DELAY: Duration = Duration::from_secs(10);
 
-const WAITS_FOR_VERSION: &str = "continuous backup waits for data version 2: upgrade all nodes, and check \
+const WAITS_FOR_VERSION: &str = "continuous backup waits for data version 2: upgrade all nodes, and remove \
     cluster.max_data_version";
 
 /// The continuous backup of a node.

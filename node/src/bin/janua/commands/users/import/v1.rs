@@ -10,7 +10,7 @@ use crate::remote::OperatorClient;
 use crate::reply::Resource;
 
 pub const NOTE: &str = "the cluster has data version 1: an account that was used or changed in Janua is not updated, \
-    and only a ban suspends it. Upgrade all nodes, set cluster.max_data_version=2, and repeat the import";
+    and only a ban suspends it. Upgrade all nodes, remove cluster.max_data_version, and repeat the import";
 
 const NOT_SUSPENDED: &str =
     "The account is not suspended, because it was released or has changed (data version 1)";
