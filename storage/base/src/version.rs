@@ -15,7 +15,7 @@ use tokio::sync::watch;
 /// Newest data version that this program supports: that of its newest command, field or rule.
 pub const NEWEST: u16 = 2;
 /// Newest data version of a release. The formats and rules of a later one may still change.
-pub const RELEASED: u16 = 1;
+pub const RELEASED: u16 = 2;
 /// The oldest supported data version, with which every cluster starts.
 pub const OLDEST: u16 = 1;
 
