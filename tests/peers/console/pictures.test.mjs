@@ -43,10 +43,10 @@ async function takePhoto(page) {
     const words = new Uint32Array(pixels.data.buffer);
     const noise = (mask) => (Math.random() * 2 ** 24) & mask;
     // Grain makes the file large. Patches survive the shrinking, as the details of a real photo do.
-    const patches = Array.from({ length: 125 * 94 }, () => noise(0x404040));
+    const patches = Array.from({ length: 63 * 47 }, () => noise(0x404040));
     for (let at = 0; at < words.length; at++) {
       const [x, y] = [at % 4000, Math.floor(at / 4000)];
-      words[at] = (x < 2000 ? 0xff00_0080 : 0xff80_0000) | patches[(y >> 5) * 125 + (x >> 5)] | noise(0x3f3f3f);
+      words[at] = (x < 2000 ? 0xff00_0080 : 0xff80_0000) | patches[(y >> 6) * 63 + (x >> 6)] | noise(0x3f3f3f);
     }
     canvas.getContext('2d').putImageData(pixels, 0, 0);
     return canvas.toDataURL('image/jpeg', 0.97).split(',')[1];
