@@ -299,7 +299,7 @@ async fn await_mails(
 ) -> Result<Vec<(Invitation, MailState)>, Error> {
     let invitations = Invitations::of(&selected.page.owner);
     let mut invited = invitations.await_mails(selected.organization.id, ids).await?;
-    if selected.call.app.settings.public_url.parse().is_ok_and(|url| is_loopback(&url)) {
+    if selected.page.owner.urls().base.parse().is_ok_and(|url| is_loopback(&url)) {
         for (_, state) in invited.iter_mut().filter(|(_, state)| *state == MailState::Stored) {
             *state = MailState::Sent;
         }
