@@ -178,7 +178,10 @@ function summary({ backups, schedule, store }, fingerprint, cluster) {
       ${facts([
         [t('Last complete backup'), time(backups.find((backup) => backup.status === 'complete')?.startedAt)],
         [t('Schedule'), interval ?? none(t('Not set'))],
-        [t('Continuous backup'), cluster?.deliveriesPausedAt ? none(t('Paused')) : continuous(cluster?.backupLagSeconds)],
+        [
+          t('Continuous backup'),
+          cluster?.deliveriesPausedAt ? none(t('Paused')) : continuous(cluster?.backupLagSeconds),
+        ],
         [t('Location'), store ?? none(t('Not set'))],
         [t('Fingerprint of the recovery key'), html`<${Id} value=${fingerprint} />`],
         [t('Fingerprint of the signer'), signer ? html`<${Id} value=${signer} />` : none()],
