@@ -4,6 +4,7 @@
 
 use std::cell::Cell;
 use std::fs;
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use base64::Engine;
@@ -193,11 +194,12 @@ async fn a_host_of_a_tenant_that_the_file_does_not_cover_is_validated_without_tl
 }
 
 /// Passes connections to the living nodes in turn. Pebble validates each challenge three times.
-async fn balance(listener: TcpListener, cluster: &Cluster, killed: &Cell<usize>) {
+async fn balance(port: u16, nodes: &[String; 3], killed: &Cell<usize>) {
+    let listener = TcpListener::bind(local(port)).await.unwrap();
     let turns = stream::iter((1..=3).cycle()).then(async |turn| (turn, listener.accept().await));
     let pass = turns.for_each_concurrent(None, async |(turn, accepted)| {
         let number = if turn == killed.get() { turn % 3 + 1 } else { turn };
-        if let Ok(mut node) = TcpStream::connect(cluster.node(number).api.address()).await {
+        if let Ok(mut node) = TcpStream::connect(&nodes[number - 1]).await {
             drop(tokio::io::copy_bidirectional(&mut accepted.unwrap().0, &mut node).await);
         }
     });
@@ -244,8 +246,12 @@ async fn three_nodes_finish_one_order_for_each_renewal_although_the_leader_is_ki
     let renewals: Option<usize> = std::env::var("RENEWALS").ok().map(|text| text.parse().unwrap());
     let lifetime = Duration::from_secs(if renewals.is_some() { 60 } else { 90 * 86_400 });
     let pebble = Pebble::start(Options { lifetime, ..Options::default() }).await;
-    let cluster = Cluster::with_setup(3, 2, Box::new(setup(&pebble))).await;
-    let listener = TcpListener::bind(local(pebble.tls_port)).await.unwrap();
+    // A kill can cut the authority's connection. The next order then needs the port of HTTP-01.
+    let http = [(); 3].map(|()| free_address());
+    let (base, unused) = (setup(&pebble), Mutex::new(http.clone().into_iter()));
+    let next = move || base().with("http.redirect_listen", unused.lock().unwrap().next().unwrap());
+    let cluster = Cluster::with_setup(3, 2, Box::new(next)).await;
+    let https = [1, 2, 3].map(|number| cluster.node(number).api.address());
     let (killed, handshakes) = (Cell::new(0), Cell::new(0));
     let path = format!("/admin/certificates/{HOST}/renew");
     let renew = async || cluster.node(2).operator(Method::POST, &path, None).await.expect_ok(200);
@@ -291,8 +297,10 @@ async fn three_nodes_finish_one_order_for_each_renewal_although_the_leader_is_ki
         current
     };
     let last = tokio::select! {
+        biased;
+        () = balance(pebble.tls_port, &https, &killed) => unreachable!("the balancer has no end"),
+        () = balance(pebble.http_port, &http, &killed) => unreachable!("the balancer has no end"),
         last = scenario => last,
-        () = balance(listener, &cluster, &killed) => unreachable!("the balancer has no end"),
     };
     println!(
         "{} handshakes, {} orders, {} certificates",
