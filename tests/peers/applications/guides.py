@@ -66,14 +66,16 @@ def check_login(project, start):
         assert "customElements.define" in browser.request(f"{project.url}/auth/elements.js").text
         page = browser.sign_in(f"{project.url}/dashboard")
         assert f"Hello {MEMBER}" in page.text, page
-        assert browser.request(f"{project.url}/billing").status == 403
+        # The user has no organization yet.
+        assert "page=continue" in browser.request(f"{project.url}/billing").target
+        assert browser.request(f"{project.url}/billing", headers={"Accept": "application/json"}).status == 403
         browser.request(f"{project.url}/auth/logout", form={}, headers={"Origin": project.url})
         assert "/ui/sign-in" in browser.open(f"{project.url}/dashboard").url
 
 
 def nextjs(site):
     project = Project(site, "nextjs")
-    register, create, install, auth, proxy, layout, styles, home, dashboard, billing, _, start = project.blocks
+    register, create, install, auth, proxy, layout, styles, home, dashboard, billing, _, _, start = project.blocks
     project.set_up(register, create, install)
     project.write({"auth.ts": auth, "proxy.ts": proxy, "app/layout.tsx": layout, "app/globals.css": styles})
     project.write({"app/page.tsx": home, "app/dashboard/page.tsx": dashboard, "app/billing/page.tsx": billing})
@@ -93,7 +95,7 @@ def react(site):
 
 def single_file(site, name, file):
     project = Project(site, name)
-    register, create, install, code, start = project.blocks
+    register, create, install, code, start = project.blocks[:5]
     project.set_up(register, create, install)
     project.write({file: code})
     check_login(project, start)
