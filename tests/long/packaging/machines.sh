@@ -1,7 +1,7 @@
 # Machines: minimal Debian systems that systemd-nspawn boots, and an operator who types the commands of the documents.
 
 # The first process of each running machine.
-declare -A init_pids
+declare -A init_pids=()
 cgroup=/sys/fs/cgroup/janua-packages-$SRANDOM
 
 # Runs a command as root on the machine $1.

@@ -48,15 +48,17 @@ check_certificate_files() {
   eventually request --pinnedpubkey "$work/tls.pub" "$url/health/ready"
 
   step "a drill beside the running node changes nothing in the directory"
-  local before
+  local cluster
   on site janua backup --scheduled
-  before=$(ls -l --full-time "$backups")
+  list_backups >"$work/before"
+  cluster=$(grep --only-matching --max-count=1 --extended-regexp '[0-9a-f]{32}' "$work/before")
   create_site_machine drill 32
   bring drill "$work/recovery.key"
   follow drill "$page" http.tls_key
   follow drill "$page" 'janua restore'
   at=32 as_user ada "$url/auth/login"
-  [ "$(ls -l --full-time "$backups")" = "$before" ]
+  # Only the running node has added files.
+  list_backups | comm -3 "$work/before" - | not grep --invert-match --perl-regexp "^\tincrement-$cluster-"
 
   step "after a real loss, the copy continues the backups"
   lose site
@@ -88,6 +90,8 @@ check_own_authority() {
   compgen -G "$backups/*.backup"
   lose copy
 }
+
+list_backups() { find "$backups" -type f -printf '%f %s %T@\n' | sort; }
 
 has_every_shard() {
   on "$1" janua cluster status --json | jq --exit-status 'all(.shards[]; [.replicas[].caughtUp] == [true, true])'
