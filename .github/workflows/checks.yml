@@ -27,5 +27,13 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - uses: Swatinem/rust-cache@v2
+      - uses: actions/cache@v4
+        with:
+          path: /var/cache/janua-ci
+          key: ci-${{ hashFiles('Cargo.lock', '**/Cargo.toml', 'tests/peers/provide', '**/requirements.txt') }}
+          restore-keys: ci-
+      # Another user owns the checkout.
+      - run: git config --global --add safe.directory "$PWD"
       - run: .ci/run
+        env:
+          CI_CACHE: /var/cache/janua-ci

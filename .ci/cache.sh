@@ -1,0 +1,32 @@
+# Keeps the compiled third-party crates in $CI_CACHE, outside the clone. They take most of a cold build, and rarely change.
+#
+# Invariant: the workspace's own crates are always compiled again. Cargo judges them by the age of their files,
+# so a library of another commit could otherwise pass for this one.
+
+crates=$CI_CACHE/crates
+compiler=$(rustc --version --verbose | digest)
+manifests=$(git ls-files -z Cargo.lock '*Cargo.toml' .cargo | xargs -0 cat | digest)
+
+restore_crates() {
+  if [ -d target/debug ]; then
+    echo "using target/debug"
+  elif [ -e "$crates/compiler-$compiler" ]; then
+    # The copy keeps the times of the files, which Cargo compares.
+    cp -a --reflink=auto "$crates/debug" target/debug.part && mv target/debug.part target/debug || rm -rf target/debug.part
+  else
+    echo "$CI_CACHE has no crates of this compiler, so all are built"
+  fi
+  cargo clean --workspace --locked --quiet
+}
+
+save_crates() {
+  [ -e "$crates/compiler-$compiler" ] && [ -e "$crates/manifests-$manifests" ] && return
+  # An interrupted run must not leave half a cache.
+  local new=$crates.part
+  rm -rf "$new" && mkdir -p "$new" &&
+    cp -a --reflink=auto target/debug target/CACHEDIR.TAG "$new" &&
+    cargo clean --workspace --locked --quiet --target-dir "$new" &&
+    touch "$new/compiler-$compiler" "$new/manifests-$manifests" &&
+    rm -rf "$crates" && mv "$new" "$crates" ||
+    echo "the crates were NOT SAVED in $CI_CACHE, so the next run builds them again"
+}
