@@ -18,7 +18,7 @@ pub struct ExtensionOptions {
     pub ldap: Networks,
 }
 
-/// Adds the commands, records, events, permissions and hooks of the extensions to the state machine. It must run before
+/// Adds the commands, records, events, permissions and callbacks of the extensions to the state machine. It must run before
 /// anything reads them. Further calls have no effect.
 pub fn register_extensions() {
     janua_state::frame::capability::register(&[

@@ -13,7 +13,7 @@ pub const LAYERS: [&str; 6] = ["frame", "space", "identity", "cluster", "feature
 
 /// The imports from a higher layer. None of them is a single capability. ARCHITECTURE.md explains them.
 const CYCLES: [&str; 2] = [
-    "frame/capability/mod.rs uses identity::hooks::Hooks",
+    "frame/capability/mod.rs uses identity::callbacks::Callbacks",
     "frame/capability/registry.rs uses composition::CORE",
 ];
 

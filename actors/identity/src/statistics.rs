@@ -3,7 +3,7 @@
 use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
 use janua_state::identity::api_keys::{ApiKey, Usage};
-use janua_state::identity::hooks::application_rules;
+use janua_state::identity::callbacks::application_rules;
 use janua_state::identity::statistics::{DAY_MS, DayCounts, Totals};
 
 /// Number of days with sample figures in a trial.

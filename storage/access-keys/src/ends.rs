@@ -8,14 +8,14 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::notice::Item;
 use janua_state::frame::view::View;
-use janua_state::identity::hooks::Hooks;
+use janua_state::identity::callbacks::Callbacks;
 use janua_state::identity::organizations::{Member, Withdrawal, credential_withdrawal};
 use janua_state::identity::sessions::{EndReason, ProviderEnd};
 
 use crate::key::{OrganizationKey, ProviderKey, UserKey};
 use crate::{AccessKey, Authority, REVOKED};
 
-pub(crate) const HOOKS: Hooks = Hooks {
+pub(crate) const CALLBACKS: Callbacks = Callbacks {
     erase_user: Some(|context, user| Ok(end_personal(context, user.profile.id, None)?)),
     reset_account: Some(|context, user, _| Ok(end_personal(context, user.profile.id, None)?)),
     end_all_sessions: Some(|context, user, reason| match reason {
@@ -32,7 +32,7 @@ pub(crate) const HOOKS: Hooks = Hooks {
     withdraw_credentials: Some(withdraw),
     list_credentials: Some(names),
     personal_key: Some(crate::verification::personal_key),
-    ..Hooks::NONE
+    ..Callbacks::NONE
 };
 
 /// Ends the keys of a user: those for one organization, or all.

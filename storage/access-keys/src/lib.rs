@@ -52,7 +52,7 @@ pub static CAPABILITY: Capability = Capability {
             "Create, rotate and revoke access keys",
         ),
     ],
-    hooks: ends::HOOKS,
+    callbacks: ends::CALLBACKS,
     ..Capability::EMPTY
 };
 

@@ -7,7 +7,7 @@ use janua_state::frame::capability::Capability;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::notice::NoticeKind;
 use janua_state::frame::permission::{Permission, Permissions};
-use janua_state::identity::hooks::Hooks;
+use janua_state::identity::callbacks::Callbacks;
 use janua_state::identity::organizations::{Delete, Member, RemoveMember, SetRole};
 use janua_state::identity::roles::{
     CreateRole, CustomRoleId, DeleteRole, Role, RoleId, SystemRole,
@@ -31,7 +31,7 @@ const CUSTOM: CustomRoleId = CustomRoleId::from_bytes([7; 16]);
 
 /// Reports each LDAP connection as enabled, so that only a [`ProviderEnd`] rejects its keys.
 static WITH_DIRECTORY: Capability = Capability {
-    hooks: Hooks { is_ldap_enabled: Some(|_, _| Ok(true)), ..crate::ends::HOOKS },
+    callbacks: Callbacks { is_ldap_enabled: Some(|_, _| Ok(true)), ..crate::ends::CALLBACKS },
     ..CAPABILITY
 };
 

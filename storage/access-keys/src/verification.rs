@@ -10,7 +10,7 @@ use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::permission::Permission;
 use janua_state::frame::view::View;
 use janua_state::identity::applications::{ApplicationId, KeyHolder, PersonalKey};
-use janua_state::identity::hooks::application_rules;
+use janua_state::identity::callbacks::application_rules;
 use janua_state::identity::organizations::access::{self, Authentication};
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::roles::{Grants, RoleId};

@@ -10,7 +10,7 @@ mod tests;
 pub use hook::{Delete, Hook, HookSettings, Point, RotateSecret, Set};
 use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};
-use janua_state::identity::hooks::Hooks;
+use janua_state::identity::callbacks::Callbacks;
 pub use migration::{MigratePassword, MigratedAddress};
 
 /// Registration of the capability.
@@ -27,13 +27,13 @@ pub static CAPABILITY: Capability = Capability {
         RecordType::of::<migration::MigrationKey>(),
     ],
     events: &[CREATED, UPDATED, DELETED],
-    hooks: Hooks {
+    callbacks: Callbacks {
         decider: Some(|view, occasion| {
             Ok(Hook::enabled(view, occasion.into())?.map(|hook| hook.decider()))
         }),
         leave_address: Some(migration::leave_address),
         list_failures: Some(hook::list_failures),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

@@ -19,7 +19,7 @@ pub use entry::{Entry, EntryAccount, EntryOutcome, EntryProblem};
 pub use janua_base::ids::LdapConnectionId;
 use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};
-use janua_state::identity::hooks::Hooks;
+use janua_state::identity::callbacks::Callbacks;
 pub use login::{AcceptEntry, AcceptedEntry};
 pub use reservation::ReserveGroup;
 pub use settings::{Attributes, Preset, Search, Settings};
@@ -45,7 +45,7 @@ pub static CAPABILITY: Capability = Capability {
         RecordType::of::<runs::Absence>(),
     ],
     events: &[CREATED, UPDATED, DELETED, runs::FAILED, runs::HELD, runs::CONFIRMED],
-    hooks: Hooks {
+    callbacks: Callbacks {
         erase_user: Some(entry::unlink),
         // The account of an entry never passes to the owner of its email address.
         reset_account: Some(|_, _, _| Ok(())),
@@ -58,7 +58,7 @@ pub static CAPABILITY: Capability = Capability {
             Ok(view.get::<LdapConnection>(id)?.map(|connection| connection.settings.name))
         }),
         list_failures: Some(failures::list),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

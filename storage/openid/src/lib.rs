@@ -43,7 +43,7 @@ mod trusted_issuer;
 
 use janua_state::frame::capability::{Capability, CommandType, JobType, RecordType};
 use janua_state::frame::permission::Permission;
-use janua_state::identity::hooks::Hooks;
+use janua_state::identity::callbacks::Callbacks;
 
 pub use self::access::{Access, Denial, Failure, Verdict, scopes};
 pub use self::admission::{AccessReason, AccessRule, AllowList, Applicant, RecordDenial};
@@ -162,7 +162,7 @@ pub static CAPABILITY: Capability = Capability {
     ],
     events: events::ALL,
     server_permissions: &SERVER_PERMISSIONS,
-    hooks: Hooks {
+    callbacks: Callbacks {
         erase_user: Some(grant::erase_user),
         reset_account: Some(|context, user, _| grant::revoke_all(context, user)),
         end_all_sessions: Some(grant::end_all_sessions),
@@ -173,7 +173,7 @@ pub static CAPABILITY: Capability = Capability {
         end_session: Some(logout::end_session),
         end_membership: Some(family_end::end_membership),
         application_rules: Some(&sdk::ClientRules),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     settings: &[settings::SECTION],
     ..Capability::EMPTY

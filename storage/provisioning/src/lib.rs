@@ -6,7 +6,7 @@ pub mod setup_links;
 mod tests;
 
 use janua_state::frame::capability::{Capability, CommandType, JobType, RecordType, TokenType};
-use janua_state::identity::hooks::Hooks;
+use janua_state::identity::callbacks::Callbacks;
 
 /// Registration of the extension.
 pub static CAPABILITY: Capability = Capability {
@@ -42,7 +42,7 @@ pub static CAPABILITY: Capability = Capability {
         setup_links::SETUP_LINK_REVOKED,
         setup_links::SETUP_COMPLETED,
     ],
-    hooks: Hooks {
+    callbacks: Callbacks {
         erase_user: Some(scim::erase_user),
         // A SCIM resource is no way into its account.
         reset_account: Some(|_, _, _| Ok(())),
@@ -55,7 +55,7 @@ pub static CAPABILITY: Capability = Capability {
         list_failures: Some(scim::list_failures),
         mapping_changed: Some(scim::mapping_changed),
         erase_organization: Some(scim::erase_organization),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

@@ -27,7 +27,7 @@ use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};
 use janua_state::frame::permission::entry;
 use janua_state::frame::view::View;
-use janua_state::identity::hooks::Hooks;
+use janua_state::identity::callbacks::Callbacks;
 pub use report::{DeliveryReport, ReportDeliveries};
 use serde::{Deserialize, Serialize};
 
@@ -59,12 +59,12 @@ pub static CAPABILITY: Capability = Capability {
             "Create, change and delete webhooks",
         ),
     ],
-    hooks: Hooks {
+    callbacks: Callbacks {
         disable_authored: Some(authors::disable_authored),
         list_authored: Some(authors::list_authored),
         object_name: Some(object_name),
         list_failures: Some(health::list_failures),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

@@ -14,7 +14,7 @@ use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, SessionId};
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_state::frame::one_time_token::{CODE_TTL_MS, OneTimeToken};
-use janua_state::identity::hooks::application_rules;
+use janua_state::identity::callbacks::application_rules;
 use url::{Origin, Url};
 
 /// Lifetime of a ticket.

@@ -18,8 +18,8 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::applications::{AccessStep, ApplicationId};
+use janua_state::identity::callbacks::application_rules;
 use janua_state::identity::device_tokens::RemoveDevice;
-use janua_state::identity::hooks::application_rules;
 use janua_state::identity::sessions::{
     LogOut, OrganizationChoice, Revoke, RevokeOthers, Session, TokenUse, Transfer,
 };

@@ -49,12 +49,12 @@ pub struct Log {
     /// Log writes of the other nodes, as stored when the log was opened.
     peer_writes: Option<Vec<u8>>,
     dir: PathBuf,
-    on_hold_up: Arc<Mutex<Option<HoldUpHook>>>,
+    on_hold_up: Arc<Mutex<Option<HoldUpCallback>>>,
     /// The hold with which each shard starts.
     first_hold: Hold,
 }
 
-type HoldUpHook = Box<dyn Fn(ShardId) + Send + Sync>;
+type HoldUpCallback = Box<dyn Fn(ShardId) + Send + Sync>;
 
 impl Log {
     /// Opens the log, and creates it if necessary. After a `clean` stop, a file that does not
@@ -168,17 +168,17 @@ impl Log {
         self.read_engine(|engine| engine.get_used_size() as u64).unwrap_or(0)
     }
 
-    /// Sets a hook that is called with each shard whose old entries prevent the deletion of files.
-    pub fn on_hold_up(&self, hook: impl Fn(ShardId) + Send + Sync + 'static) {
-        *self.on_hold_up.lock() = Some(Box::new(hook));
+    /// Sets a callback that is called with each shard whose old entries prevent the deletion of files.
+    pub fn on_hold_up(&self, callback: impl Fn(ShardId) + Send + Sync + 'static) {
+        *self.on_hold_up.lock() = Some(Box::new(callback));
     }
 
     /// Deletes files that no shard needs, after all earlier requests.
     fn free_files(&self) {
-        let hook = self.on_hold_up.clone();
+        let callback = self.on_hold_up.clone();
         let report = move |regions: Vec<u64>| {
-            if let Some(hook) = &*hook.lock() {
-                regions.into_iter().for_each(|region| hook(shard_of(region)));
+            if let Some(callback) = &*callback.lock() {
+                regions.into_iter().for_each(|region| callback(shard_of(region)));
             }
         };
         // A full queue means that appends wait; files can be deleted after the next snapshot.

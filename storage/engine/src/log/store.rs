@@ -37,7 +37,7 @@ const FORGOTTEN: &[u8] = b"forgotten";
 /// Key of the last entry that the shard had before any removal of its replica.
 const HELD: &[u8] = b"held";
 
-type GrowthHook = Box<dyn Fn(u64) + Send + Sync>;
+type GrowthCallback = Box<dyn Fn(u64) + Send + Sync>;
 
 #[derive(Default)]
 struct State {
@@ -69,8 +69,8 @@ struct Inner {
     deleting: tokio::sync::Mutex<()>,
     /// Bytes appended since the last snapshot.
     grown: AtomicU64,
-    /// Hook that is called after each append with the bytes since the last snapshot.
-    on_growth: Mutex<Option<GrowthHook>>,
+    /// Callback that is called after each append with the bytes since the last snapshot.
+    on_growth: Mutex<Option<GrowthCallback>>,
 }
 
 impl ShardLog {
@@ -128,10 +128,10 @@ impl ShardLog {
         })))
     }
 
-    /// Sets a hook that is called after each append with the bytes appended since the last
+    /// Sets a callback that is called after each append with the bytes appended since the last
     /// snapshot.
-    pub fn on_growth(&self, hook: impl Fn(u64) + Send + Sync + 'static) {
-        *self.0.on_growth.lock() = Some(Box::new(hook));
+    pub fn on_growth(&self, callback: impl Fn(u64) + Send + Sync + 'static) {
+        *self.0.on_growth.lock() = Some(Box::new(callback));
     }
 
     /// Subtracts `bytes`, which a new snapshot covers, from the bytes since the last snapshot.
@@ -440,8 +440,8 @@ impl RaftLogStorage<Types> for ShardLog {
         };
         let waiting = Waiting::Flushed { callback, on_disk };
         self.0.log.send(Request::Write { region: region(self.0.shard), items, waiting }).await?;
-        if let Some(hook) = &*self.0.on_growth.lock() {
-            hook(self.grown());
+        if let Some(callback) = &*self.0.on_growth.lock() {
+            callback(self.grown());
         }
         Ok(())
     }

@@ -20,7 +20,7 @@ use crate::frame::record::{self, Bound, Record, Restoration};
 use crate::frame::residence::{Residence, ResidenceState};
 use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKey, CurrentSecret, Usage};
-use crate::identity::hooks::application_rules;
+use crate::identity::callbacks::application_rules;
 use crate::identity::sessions::{self, EndReason};
 use crate::identity::tenants::{
     AuditKeyChange, Cause, InheritedEvents, LostTenant, Pause, SigningKey, Suspension, Tenant,

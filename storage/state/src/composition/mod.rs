@@ -21,8 +21,8 @@ use crate::space;
 
 /// The capabilities of the core.
 ///
-/// Invariant: hooks run in this order, and then in that of the extensions. The order is part of `apply`. After a release,
-/// it never changes.
+/// Invariant: callbacks run in this order, and then in that of the extensions. The order is part of `apply`.
+/// After a release, it never changes.
 pub(crate) static CORE: &[&Capability] = &[
     &api_keys::CAPABILITY,
     &audit::CAPABILITY,

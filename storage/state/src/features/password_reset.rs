@@ -18,8 +18,8 @@ use crate::frame::subject_index::{Subject, remove_tokens};
 use crate::frame::view::View;
 use crate::identity::api_keys::KeyAuthority;
 use crate::identity::authorship::Ending;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::email_verification::{AccountProof, MailRequested};
-use crate::identity::hooks::Hooks;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::reset::{Claimant, claim_at_login};
 use crate::identity::sessions::EndReason;
@@ -36,9 +36,9 @@ pub const CAPABILITY: Capability = Capability {
     ],
     tokens: &[TokenType::of::<Reset>()],
     events: &[RESET, LINK_CREATED],
-    hooks: Hooks {
+    callbacks: Callbacks {
         reset_account: Some(|context, user, _| end_links(context, user)),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

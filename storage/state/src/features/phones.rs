@@ -12,17 +12,17 @@ use crate::frame::event::PendingEvent;
 use crate::frame::outbox::{OutgoingMessage, Urgency};
 use crate::frame::record::{Bound, Record};
 use crate::frame::subject_index::{self, Subject};
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::users::{self, User};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
     commands: &[CommandType::of::<SendCode>(), CommandType::of::<Confirm>()],
     records: &[RecordType::of::<PhoneCode>(), RecordType::of::<SentCodes>()],
-    hooks: Hooks {
+    callbacks: Callbacks {
         erase_user: Some(erase),
         reset_account: Some(|context, user, _| remove_number(context, user)),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

@@ -8,15 +8,15 @@ use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::Grant;
 use crate::frame::subject_index::{Subject, remove_tokens};
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::sessions::{Login, Session};
 use crate::identity::users::{Profile, User};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
-    hooks: Hooks {
+    callbacks: Callbacks {
         reset_account: Some(|context, user, _| revoke_tokens(context, user)),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

@@ -1,4 +1,4 @@
-//! Commands and hooks for tests only.
+//! Commands and callbacks for tests only.
 
 use std::cell::RefCell;
 
@@ -10,14 +10,14 @@ use serde::{Deserialize, Serialize};
 use crate::frame::capability::{Capability, CommandType};
 use crate::frame::command::{ApplyError, Command, Reply};
 use crate::frame::context::ApplyContext;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::groups::GroupId;
-use crate::identity::hooks::Hooks;
 use crate::identity::users::{EmailOwner, RegisteredUser, Registration};
 
-/// Registration of the commands and hooks.
+/// Registration of the commands and callbacks.
 pub static CAPABILITY: Capability = Capability {
     commands: &[CommandType::of::<Register>(), CommandType::of::<Annotate>()],
-    hooks: Hooks {
+    callbacks: Callbacks {
         erase_user: Some(|_, _| called("erase_user")),
         reset_account: Some(|_, _, _| called("reset_account")),
         end_session: Some(|_, _, reason| called(reason.name())),
@@ -25,7 +25,7 @@ pub static CAPABILITY: Capability = Capability {
         relies_on_factor: Some(|view, user, methods| {
             Ok(methods.is_empty() && view.is_in_group(user.profile.id, &[application_group()])?)
         }),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };
@@ -36,17 +36,17 @@ pub fn application_group() -> GroupId {
 }
 
 thread_local! {
-    static HOOK_CALLS: RefCell<Vec<&'static str>> = RefCell::default();
+    static CALLBACK_CALLS: RefCell<Vec<&'static str>> = RefCell::default();
 }
 
-fn called<E>(hook: &'static str) -> Result<(), E> {
-    HOOK_CALLS.with_borrow_mut(|calls| calls.push(hook));
+fn called<E>(callback: &'static str) -> Result<(), E> {
+    CALLBACK_CALLS.with_borrow_mut(|calls| calls.push(callback));
     Ok(())
 }
 
-/// The hooks that have run on this thread since the last call. The end of a session appears as its reason.
-pub fn take_hook_calls() -> Vec<&'static str> {
-    HOOK_CALLS.take()
+/// The callbacks that have run on this thread since the last call. The end of a session appears as its reason.
+pub fn take_callback_calls() -> Vec<&'static str> {
+    CALLBACK_CALLS.take()
 }
 
 /// Registers a user without a mail.

@@ -40,7 +40,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<import::OrganizationOrigin>(),
         RecordType::of::<import::FormerOrganizationId>(),
     ],
-    hooks: import::HOOKS,
+    callbacks: import::CALLBACKS,
     ..Capability::EMPTY
 };
 

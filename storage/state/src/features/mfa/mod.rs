@@ -21,7 +21,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::event_type::details::METHOD;
 use crate::identity::audit::resources;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::users::User;
 
 /// Registration of the capability.
@@ -39,10 +39,10 @@ pub const CAPABILITY: Capability = Capability {
     ],
     records: &[RecordType::of::<Factors>(), RecordType::of::<FailedCodes>()],
     events: &[ENABLED, DISABLED],
-    hooks: Hooks {
+    callbacks: Callbacks {
         erase_user: Some(erase),
         reset_account: Some(disown::after_reset),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

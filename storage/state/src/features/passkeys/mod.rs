@@ -19,7 +19,7 @@ use crate::frame::event_type::DetailType;
 use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::reset::ResetCause;
 use crate::identity::sessions::{Login, LoginOutcome, Method, NewCookie, NewSession};
@@ -39,7 +39,7 @@ pub const CAPABILITY: Capability = Capability {
     records: &[RecordType::of::<Passkey>(), RecordType::of::<CredentialOwner>()],
     tokens: &[TokenType::of::<Ceremony>()],
     events: &[REGISTERED, REMOVED],
-    hooks: Hooks { erase_user: Some(erase), reset_account: Some(reset), ..Hooks::NONE },
+    callbacks: Callbacks { erase_user: Some(erase), reset_account: Some(reset), ..Callbacks::NONE },
     ..Capability::EMPTY
 };
 

@@ -23,7 +23,7 @@ pub use saml_responses::{
 pub use test_login::RecordTestLogin;
 
 use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -48,6 +48,6 @@ pub const CAPABILITY: Capability = Capability {
         TokenType::of::<LoginCode>(),
         TokenType::of::<PendingLink>(),
     ],
-    hooks: Hooks { apply_login: Some(login::apply_pending), ..Hooks::NONE },
+    callbacks: Callbacks { apply_login: Some(login::apply_pending), ..Callbacks::NONE },
     ..Capability::EMPTY
 };

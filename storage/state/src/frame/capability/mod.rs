@@ -3,8 +3,8 @@
 //! A capability declares its parts in a constant. A module of the core adds that constant to `CORE`. An extension is a
 //! crate of its own, and the program passes its constant to [`register`].
 //!
-//! Decision: `CORE` and [`Hooks`] are the frame's only imports from higher layers. Without them, each program would have
-//! to register the core, and a capability could be registered without its hooks.
+//! Decision: `CORE` and [`Callbacks`] are the frame's only imports from higher layers. Without them, each program would
+//! have to register the core, and a capability could be registered without its callbacks.
 
 mod registry;
 mod settings;
@@ -17,7 +17,7 @@ pub use types::{CommandType, EncodedReply, JobType, RecordType, TokenType};
 use crate::frame::credential::CredentialType;
 use crate::frame::event::EventType;
 use crate::frame::permission::{CatalogueEntry, Permission};
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 
 /// A capability's part of the state machine.
 pub struct Capability {
@@ -34,7 +34,7 @@ pub struct Capability {
     pub permissions: &'static [CatalogueEntry],
     /// Permissions that only servers hold.
     pub server_permissions: &'static [Permission],
-    pub hooks: Hooks,
+    pub callbacks: Callbacks,
 }
 
 impl Capability {
@@ -49,6 +49,6 @@ impl Capability {
         settings: &[],
         permissions: &[],
         server_permissions: &[],
-        hooks: Hooks::NONE,
+        callbacks: Callbacks::NONE,
     };
 }

@@ -140,8 +140,9 @@ fn check(all: &[&'static Capability]) {
     let events = all.iter().flat_map(|one| one.events);
     assert_unique("event", events.flat_map(|one| BTreeSet::from([one.audit_name, one.name])));
     assert!(
-        all.iter().all(|one| one.hooks.erase_user.is_none() || one.hooks.reset_account.is_some()),
-        "a capability with the hook `erase_user` must also declare `reset_account`"
+        all.iter()
+            .all(|one| one.callbacks.erase_user.is_none() || one.callbacks.reset_account.is_some()),
+        "a capability with the callback `erase_user` must also declare `reset_account`"
     );
 }
 
@@ -157,7 +158,7 @@ mod tests {
     use janua_base::version::NEWEST;
 
     use super::*;
-    use crate::identity::hooks::Hooks;
+    use crate::identity::callbacks::Callbacks;
     use crate::identity::users::User;
 
     #[test]
@@ -172,7 +173,7 @@ mod tests {
     #[should_panic = "must also declare `reset_account`"]
     fn an_extension_with_records_of_users_cannot_omit_the_revocation_of_access() {
         static EXTENSION: Capability = Capability {
-            hooks: Hooks { erase_user: Some(|_, _| Ok(())), ..Hooks::NONE },
+            callbacks: Callbacks { erase_user: Some(|_, _| Ok(())), ..Callbacks::NONE },
             ..Capability::EMPTY
         };
         Registry::new(&[&EXTENSION]);

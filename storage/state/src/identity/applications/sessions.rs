@@ -13,7 +13,7 @@ use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::job::Job;
 use crate::frame::view::View;
-use crate::identity::hooks::application_rules;
+use crate::identity::callbacks::application_rules;
 use crate::identity::sessions::{EndReason, Session};
 use crate::identity::users::User;
 

@@ -22,7 +22,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::record;
 use crate::frame::view::View;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::login_policy::LoginPolicy;
 use crate::identity::sessions::Login;
 use crate::identity::users::EmailOwner;
@@ -31,7 +31,7 @@ use crate::identity::users::EmailOwner;
 pub const CAPABILITY: Capability = Capability {
     commands: &[CommandType::of::<RemoveDevice>()],
     records: &[RecordType::of::<DeviceTokens>(), RecordType::of::<SignOuts>()],
-    hooks: Hooks {
+    callbacks: Callbacks {
         erase_user: Some(|context, user| {
             end_all(context, user.profile.id);
             Ok(())
@@ -40,7 +40,7 @@ pub const CAPABILITY: Capability = Capability {
             end_all(context, user.profile.id);
             Ok(())
         }),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

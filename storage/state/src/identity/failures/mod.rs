@@ -1,7 +1,7 @@
 //! Failures of the external systems that a tenant depends on, and of single mails.
 //!
 //! A capability records the result of a call with [`RecordResult`], unless its own records show it. An extension lists
-//! its present failures with the hook `list_failures`.
+//! its present failures with the callback `list_failures`.
 
 mod mail;
 mod records;

@@ -33,7 +33,7 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::permission::Permission;
 use crate::identity::audit::resources;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -53,7 +53,7 @@ pub const CAPABILITY: Capability = Capability {
     ],
     server_permissions: &PERMISSIONS,
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED],
-    hooks: Hooks {
+    callbacks: Callbacks {
         erase_user: Some(|context, user| {
             leave_all(context, Scope::Tenant, user.profile.id, Vec::new())
         }),
@@ -62,7 +62,7 @@ pub const CAPABILITY: Capability = Capability {
         end_membership: Some(|context, member| {
             leave_all(context, Scope::Organization(member.organization), member.user, Vec::new())
         }),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

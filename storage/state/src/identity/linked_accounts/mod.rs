@@ -22,7 +22,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::details::PROVIDER;
 use crate::frame::view::View;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::organizations::Member;
 use crate::identity::sessions::ProviderEnd;
 use crate::identity::single_sign_on::ConnectionOwner;
@@ -45,10 +45,10 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<records::ClientChange>(),
     ],
     events: &[LINKED, UNLINKED, TOKEN_READ],
-    hooks: Hooks {
+    callbacks: Callbacks {
         erase_user: Some(erase),
         reset_account: Some(|context, user, _| unlink_all(context, user)),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

@@ -33,7 +33,7 @@ enum Extent {
     Unauthorized,
     /// All credentials.
     Credentials,
-    /// Also the things that the hook `disable_authored` disables.
+    /// Also the things that the callback `disable_authored` disables.
     Everything,
 }
 

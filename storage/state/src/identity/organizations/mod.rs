@@ -59,7 +59,7 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::{EMAIL, FIELDS};
 use crate::identity::audit::resources;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -123,10 +123,10 @@ pub const CAPABILITY: Capability = Capability {
         INVITE_ACCEPTED,
         INVITE_REVOKED,
     ],
-    hooks: Hooks {
+    callbacks: Callbacks {
         erase_user: Some(deleted_accounts::erase_user),
         reset_account: Some(credential_withdrawal::after_reset),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

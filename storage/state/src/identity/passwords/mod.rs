@@ -18,7 +18,7 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::{EMAIL, METHOD, REASON, USERNAME};
 use crate::identity::audit::resources;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::reset::ResetCause;
 use crate::identity::sessions::{self, EndReason, NewCookie, wrong_proof};
@@ -36,7 +36,7 @@ pub const CAPABILITY: Capability = Capability {
     ],
     records: &[RecordType::of::<Lockout>()],
     events: &[CHANGED, REMOVED, ACCOUNT_LOCKED],
-    hooks: Hooks { reset_account: Some(remove_password), ..Hooks::NONE },
+    callbacks: Callbacks { reset_account: Some(remove_password), ..Callbacks::NONE },
     ..Capability::EMPTY
 };
 

@@ -29,7 +29,7 @@ use crate::frame::capability::{Capability, CommandType, JobType, RecordType};
 use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
 use crate::identity::audit;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -72,7 +72,7 @@ pub const CAPABILITY: Capability = Capability {
         RESOURCE_GRANTED,
         RESOURCE_REVOKED,
     ],
-    hooks: Hooks { end_membership: Some(resources::end_membership), ..Hooks::NONE },
+    callbacks: Callbacks { end_membership: Some(resources::end_membership), ..Callbacks::NONE },
     permissions: catalogue::PERMISSIONS,
     ..Capability::EMPTY
 };

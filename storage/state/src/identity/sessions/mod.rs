@@ -53,7 +53,7 @@ use crate::frame::event_type::details::{
 };
 use crate::frame::view::View;
 use crate::identity::applications::ApplicationRef;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::organizations::Timeouts;
 use crate::identity::organizations::access::{self, SessionRequest};
 use crate::identity::roles::Grants;
@@ -98,9 +98,9 @@ pub const CAPABILITY: Capability = Capability {
         impersonation::REQUESTED,
         impersonation::STARTED,
     ],
-    hooks: Hooks {
+    callbacks: Callbacks {
         reset_account: Some(|context, user, _| end::after_reset(context, user)),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

@@ -2,7 +2,7 @@
 //!
 //! Invariant: the entry that disables a provider stores a [`ProviderEnd`], which rejects all its sessions at once. Their
 //! removal follows in steps. The record remains until that is complete, also if the provider is enabled again.
-//! The credentials of extensions follow the sessions, by the hook `end_provider`.
+//! The credentials of extensions follow the sessions, by the callback `end_provider`.
 
 use std::time::Duration;
 

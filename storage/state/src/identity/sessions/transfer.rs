@@ -14,7 +14,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{CODE_TTL_MS, Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::identity::applications::{AccessStep, AdmittedLogin, ApplicationId};
-use crate::identity::hooks::application_rules;
+use crate::identity::callbacks::application_rules;
 use crate::identity::users::User;
 
 /// Issues a code by which an application obtains a session that belongs to the current one.

@@ -25,7 +25,7 @@ use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
 use crate::identity::audit::resources;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -58,10 +58,10 @@ pub const CAPABILITY: Capability = Capability {
         DOMAIN_VERIFIED,
         DOMAIN_REMOVED,
     ],
-    hooks: Hooks {
+    callbacks: Callbacks {
         disable_authored: Some(connections::disable_authored),
         list_authored: Some(connections::list_authored),
-        ..Hooks::NONE
+        ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };

@@ -3,6 +3,7 @@
 mod accounts;
 mod api_keys;
 mod browser_sessions;
+mod callbacks;
 mod change_notices;
 mod cluster;
 mod configuration;
@@ -15,7 +16,6 @@ mod events;
 mod factors;
 mod fixtures;
 mod hidden_accounts;
-mod hooks;
 mod impersonation;
 mod imports;
 mod key_management;

@@ -31,7 +31,7 @@ pub use lines::{DryRunWrites, ImportLines, ImportLoss, ImportedLine};
 pub use members::ImportedMembership;
 pub(super) use organizations::OrganizationOrigin;
 pub use organizations::{FormerOrganizationId, ImportedOrganization};
-pub(super) use record::{HOOKS, ImportedAccount, invalidate_digest_v1};
+pub(super) use record::{CALLBACKS, ImportedAccount, invalidate_digest_v1};
 use serde::{Deserialize, Serialize};
 
 use super::UpdateAccount;

@@ -15,12 +15,12 @@ use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::hooks::Hooks;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::reset::ResetCause;
 use crate::identity::users::{RequiredAction, User};
 
-pub const HOOKS: Hooks =
-    Hooks { erase_user: Some(erase), reset_account: Some(reset), ..Hooks::NONE };
+pub const CALLBACKS: Callbacks =
+    Callbacks { erase_user: Some(erase), reset_account: Some(reset), ..Callbacks::NONE };
 
 /// An account, as imports have left it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

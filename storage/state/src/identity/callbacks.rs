@@ -1,7 +1,7 @@
-//! Lifecycle hooks. The core runs them without naming the capabilities that declare them.
+//! Lifecycle callbacks. The core runs them without naming the capabilities that declare them.
 //!
-//! A hook runs in the log entry of its cause, and is as deterministic as `apply`. It has no loop without a limit: see
-//! [`ApplyContext::has_room`].
+//! A callback runs in the log entry of its cause, and is as deterministic as `apply`. It has no loop without a
+//! limit: see [`ApplyContext::has_room`].
 
 use std::net::IpAddr;
 
@@ -25,11 +25,11 @@ use crate::identity::sessions::{EndReason, Login, Method, ProviderEnd, Session};
 use crate::identity::users;
 use crate::identity::users::{LdapIdentity, User};
 
-/// The hooks of one capability.
+/// The callbacks of one capability.
 ///
 /// Invariant: a capability with `erase_user` also declares `reset_account`, or its registration fails. A login method
-/// stores records of users, and therefore cannot omit the second hook by mistake.
-pub struct Hooks {
+/// stores records of users, and therefore cannot omit the second callback by mistake.
+pub struct Callbacks {
     /// Removes the records of a user whose account ends.
     pub erase_user: Option<EraseUser>,
     /// Runs before an account leaves its email address, by a change or, with `true`, by its deletion.
@@ -120,8 +120,8 @@ type ObjectName = fn(&View<'_>, &str) -> Result<Option<String>, StorageError>;
 type DisableAuthored =
     fn(&mut ApplyContext<'_, '_>, &Withdrawal, &mut Vec<Item>) -> Result<bool, StorageError>;
 
-impl Hooks {
-    /// No hooks, as the base of a partial declaration.
+impl Callbacks {
+    /// No callbacks, as the base of a partial declaration.
     pub const NONE: Self = Self {
         erase_user: None,
         leave_address: None,
@@ -153,19 +153,19 @@ impl Hooks {
     };
 }
 
-/// The declared hooks of one kind, in the order of registration.
-fn declared<H>(select: fn(&Hooks) -> Option<H>) -> impl Iterator<Item = H> {
-    registry().capabilities().filter_map(move |capability| select(&capability.hooks))
+/// The declared callbacks of one kind, in the order of registration.
+fn declared<H>(select: fn(&Callbacks) -> Option<H>) -> impl Iterator<Item = H> {
+    registry().capabilities().filter_map(move |capability| select(&capability.callbacks))
 }
 
 /// The access rules of clients; `None` if the program lacks that extension.
 pub fn application_rules() -> Option<&'static dyn ApplicationRules> {
-    declared(|hooks| hooks.application_rules).next()
+    declared(|callbacks| callbacks.application_rules).next()
 }
 
 impl ApplyContext<'_, '_> {
     pub(crate) fn erase_user(&mut self, user: &User) -> Result<(), ApplyError> {
-        declared(|hooks| hooks.erase_user).try_for_each(|hook| hook(self, user))
+        declared(|callbacks| callbacks.erase_user).try_for_each(|callback| callback(self, user))
     }
 
     /// Returns false if another account waits for the entry, or if the program lacks LDAP.
@@ -174,40 +174,45 @@ impl ApplyContext<'_, '_> {
         identity: &LdapIdentity,
         user: UserId,
     ) -> Result<bool, StorageError> {
-        let hook = declared(|hooks| hooks.await_ldap_entry).next();
-        hook.map_or(Ok(false), |hook| hook(self, identity, user))
+        let callback = declared(|callbacks| callbacks.await_ldap_entry).next();
+        callback.map_or(Ok(false), |callback| callback(self, identity, user))
     }
 
     pub(crate) fn leave_address(&mut self, user: &User) -> Result<(), StorageError> {
         let is_deleted = self.deleted_users.iter().any(|(id, _)| *id == user.profile.id);
-        declared(|hooks| hooks.leave_address).try_for_each(|hook| hook(self, user, is_deleted))
+        declared(|callbacks| callbacks.leave_address)
+            .try_for_each(|callback| callback(self, user, is_deleted))
     }
 
-    /// Runs the hooks `reset_account`. The caller saves the user.
+    /// Runs the callbacks `reset_account`. The caller saves the user.
     pub(crate) fn reset_account(
         &mut self,
         user: &mut User,
         cause: ResetCause,
     ) -> Result<(), ApplyError> {
-        declared(|hooks| hooks.reset_account).try_for_each(|hook| hook(self, user, cause))
+        declared(|callbacks| callbacks.reset_account)
+            .try_for_each(|callback| callback(self, user, cause))
     }
 
     pub(crate) fn update_users(&mut self) -> Result<(), StorageError> {
         for user in self.subjects_of(users::UPDATED) {
-            declared(|hooks| hooks.update_user).try_for_each(|hook| hook(self, user))?;
+            declared(|callbacks| callbacks.update_user)
+                .try_for_each(|callback| callback(self, user))?;
         }
         let (own, mut former) = (self.tenant, std::mem::take(&mut self.former_members));
         former.dedup();
         let reviewed = former.into_iter().try_for_each(|(tenant, user)| {
             self.tenant = tenant;
-            declared(|hooks| hooks.review_access).try_for_each(|hook| hook(self, user))
+            declared(|callbacks| callbacks.review_access)
+                .try_for_each(|callback| callback(self, user))
         });
         self.tenant = own;
         reviewed
     }
 
     pub(crate) fn apply_login(&mut self, login: &Login, user: &User) -> Result<(), ApplyError> {
-        declared(|hooks| hooks.apply_login).try_for_each(|hook| hook(self, login, user))
+        declared(|callbacks| callbacks.apply_login)
+            .try_for_each(|callback| callback(self, login, user))
     }
 
     pub(crate) fn end_session(
@@ -215,31 +220,35 @@ impl ApplyContext<'_, '_> {
         session: &Session,
         reason: EndReason,
     ) -> Result<(), StorageError> {
-        declared(|hooks| hooks.end_session).try_for_each(|hook| hook(self, session, reason))
+        declared(|callbacks| callbacks.end_session)
+            .try_for_each(|callback| callback(self, session, reason))
     }
 
-    /// Runs the hooks `end_all_sessions`.
+    /// Runs the callbacks `end_all_sessions`.
     pub fn end_all_sessions(
         &mut self,
         user: UserId,
         reason: EndReason,
     ) -> Result<(), StorageError> {
-        declared(|hooks| hooks.end_all_sessions).try_for_each(|hook| hook(self, user, reason))
+        declared(|callbacks| callbacks.end_all_sessions)
+            .try_for_each(|callback| callback(self, user, reason))
     }
 
     /// Returns true if all capabilities have finished.
     pub(crate) fn end_provider(&mut self, end: &ProviderEnd) -> Result<bool, StorageError> {
-        declared(|hooks| hooks.end_provider)
-            .try_fold(true, |done, hook| Ok(done && hook(self, end)?))
+        declared(|callbacks| callbacks.end_provider)
+            .try_fold(true, |done, callback| Ok(done && callback(self, end)?))
     }
 
     pub(crate) fn assign_provider(&mut self, user: UserId, name: &str) -> Result<(), StorageError> {
-        declared(|hooks| hooks.assign_provider).try_for_each(|hook| hook(self, user, name))
+        declared(|callbacks| callbacks.assign_provider)
+            .try_for_each(|callback| callback(self, user, name))
     }
 
     pub(crate) fn end_membership(&mut self, member: &Member) -> Result<(), ApplyError> {
         self.former_members.push((self.tenant, member.user));
-        declared(|hooks| hooks.end_membership).try_for_each(|hook| hook(self, member))
+        declared(|callbacks| callbacks.end_membership)
+            .try_for_each(|callback| callback(self, member))
     }
 
     /// Returns true if all capabilities have finished.
@@ -248,8 +257,8 @@ impl ApplyContext<'_, '_> {
         withdrawal: &Withdrawal,
         disabled: &mut Vec<Item>,
     ) -> Result<bool, StorageError> {
-        for hook in declared(|hooks| hooks.disable_authored) {
-            if !hook(self, withdrawal, disabled)? {
+        for callback in declared(|callbacks| callbacks.disable_authored) {
+            if !callback(self, withdrawal, disabled)? {
                 return Ok(false);
             }
         }
@@ -262,8 +271,8 @@ impl ApplyContext<'_, '_> {
         withdrawal: &Withdrawal,
         ended: &mut Vec<Item>,
     ) -> Result<bool, StorageError> {
-        for hook in declared(|hooks| hooks.withdraw_credentials) {
-            if !hook(self, withdrawal, ended)? {
+        for callback in declared(|callbacks| callbacks.withdraw_credentials) {
+            if !callback(self, withdrawal, ended)? {
                 return Ok(false);
             }
         }
@@ -275,18 +284,19 @@ impl ApplyContext<'_, '_> {
         organization: OrganizationId,
         groups: &[Group],
     ) -> Result<(), StorageError> {
-        declared(|hooks| hooks.mapping_changed)
-            .try_for_each(|hook| hook(self, organization, groups))
+        declared(|callbacks| callbacks.mapping_changed)
+            .try_for_each(|callback| callback(self, organization, groups))
     }
 
     pub(crate) fn erase_organization(&mut self, id: OrganizationId) -> Result<(), StorageError> {
-        declared(|hooks| hooks.erase_organization).try_for_each(|hook| hook(self, id))
+        declared(|callbacks| callbacks.erase_organization)
+            .try_for_each(|callback| callback(self, id))
     }
 
     pub(crate) fn list_authored(&self, author: &Member) -> Result<Vec<Item>, StorageError> {
         let mut items = Vec::new();
-        for hook in declared(|hooks| hooks.list_authored) {
-            items.extend(hook(&self.view(), author)?);
+        for callback in declared(|callbacks| callbacks.list_authored) {
+            items.extend(callback(&self.view(), author)?);
         }
         Ok(items)
     }
@@ -300,13 +310,13 @@ impl View<'_> {
         address: Option<IpAddr>,
         now: Timestamp,
     ) -> Result<Option<PersonalKey>, StorageError> {
-        let hook = declared(|hooks| hooks.personal_key).next();
-        hook.map_or(Ok(None), |hook| hook(self, hash, address, now))
+        let callback = declared(|callbacks| callbacks.personal_key).next();
+        callback.map_or(Ok(None), |callback| callback(self, hash, address, now))
     }
 
     pub(crate) fn decider(&self, occasion: Occasion) -> Result<Option<Decider>, StorageError> {
-        declared(|hooks| hooks.decider)
-            .find_map(|hook| hook(self, occasion).transpose())
+        declared(|callbacks| callbacks.decider)
+            .find_map(|callback| callback(self, occasion).transpose())
             .transpose()
     }
 
@@ -316,22 +326,24 @@ impl View<'_> {
         now: Timestamp,
     ) -> Result<Vec<DependencyFailure>, StorageError> {
         let mut failures = Vec::new();
-        for hook in declared(|hooks| hooks.list_failures) {
-            failures.extend(hook(self, now)?);
+        for callback in declared(|callbacks| callbacks.list_failures) {
+            failures.extend(callback(self, now)?);
         }
         Ok(failures)
     }
 
     /// The name of an object of an extension, such as a client.
     pub fn object_name(&self, id: &str) -> Result<Option<String>, StorageError> {
-        declared(|hooks| hooks.object_name).find_map(|hook| hook(self, id).transpose()).transpose()
+        declared(|callbacks| callbacks.object_name)
+            .find_map(|callback| callback(self, id).transpose())
+            .transpose()
     }
 
     /// The names of the credentials of extensions that end with a member.
     pub fn credentials_of(&self, member: &Member) -> Result<Vec<String>, StorageError> {
         let mut names = Vec::new();
-        for hook in declared(|hooks| hooks.list_credentials) {
-            names.extend(hook(self, member)?);
+        for callback in declared(|callbacks| callbacks.list_credentials) {
+            names.extend(callback(self, member)?);
         }
         Ok(names)
     }
@@ -341,8 +353,8 @@ impl View<'_> {
         user: &User,
         methods: &[Method],
     ) -> Result<bool, StorageError> {
-        for hook in declared(|hooks| hooks.relies_on_factor) {
-            if hook(self, user, methods)? {
+        for callback in declared(|callbacks| callbacks.relies_on_factor) {
+            if callback(self, user, methods)? {
                 return Ok(true);
             }
         }
@@ -351,7 +363,9 @@ impl View<'_> {
 
     /// True if an LDAP connection exists and is enabled.
     pub fn is_ldap_enabled(&self, id: LdapConnectionId) -> Result<bool, StorageError> {
-        declared(|hooks| hooks.is_ldap_enabled).next().map_or(Ok(false), |hook| hook(self, id))
+        declared(|callbacks| callbacks.is_ldap_enabled)
+            .next()
+            .map_or(Ok(false), |callback| callback(self, id))
     }
 
     /// True if an LDAP directory has not confirmed an account for longer than `maxStaleness`.
@@ -361,8 +375,8 @@ impl View<'_> {
         user: UserId,
         now: Timestamp,
     ) -> Result<bool, StorageError> {
-        let hook = declared(|hooks| hooks.is_ldap_stale).next();
-        hook.map_or(Ok(false), |hook| hook(self, id, user, now))
+        let callback = declared(|callbacks| callbacks.is_ldap_stale).next();
+        callback.map_or(Ok(false), |callback| callback(self, id, user, now))
     }
 
     pub(crate) fn is_provisioned(
@@ -370,8 +384,8 @@ impl View<'_> {
         organization: OrganizationId,
         user: UserId,
     ) -> Result<bool, StorageError> {
-        for hook in declared(|hooks| hooks.is_provisioned) {
-            if hook(self, organization, user)? {
+        for callback in declared(|callbacks| callbacks.is_provisioned) {
+            if callback(self, organization, user)? {
                 return Ok(true);
             }
         }
