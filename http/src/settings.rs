@@ -44,9 +44,9 @@ pub struct Settings {
     pub connections: Connections,
     /// Maximum size of the cache of responses to token checks, in bytes.
     pub check_cache_bytes: usize,
-    /// Hash of the token in a trial's sign-in link to the console. `None` unless the node runs a trial.
-    pub trial_token: Option<SecretHash>,
-    /// True in a trial with sample data: the statistics of the default tenant have sample figures.
+    /// Hash of the token in a development server's sign-in link to the console. `None` on other nodes.
+    pub dev_server_token: Option<SecretHash>,
+    /// True on a development server with sample data: the statistics of the default tenant have sample figures.
     pub has_sample_figures: bool,
     /// Hash of the further operator token that the local listener accepts.
     pub local_token: Option<SecretHash>,
@@ -74,7 +74,7 @@ impl Default for Settings {
             timeouts: Timeouts::default(),
             connections: Connections::default(),
             check_cache_bytes: 160 << 20,
-            trial_token: None,
+            dev_server_token: None,
             has_sample_figures: false,
             local_token: None,
             advice: Vec::new(),

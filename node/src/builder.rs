@@ -50,7 +50,7 @@ pub struct Builder {
     pub(crate) replaces: bool,
     pub(crate) metrics: Option<RenderMetrics>,
     pub(crate) hooks: Handlers,
-    pub(crate) trial_token: Option<SecretHash>,
+    pub(crate) dev_server_token: Option<SecretHash>,
     pub(crate) has_sample_figures: bool,
 }
 
@@ -241,10 +241,10 @@ impl Builder {
         self
     }
 
-    /// Makes the node a trial, whose console opens with the token that has this hash.
+    /// Makes the node a development server, whose console opens with the token that has this hash.
     #[doc(hidden)]
-    pub fn trial(self, token: SecretHash, has_sample_figures: bool) -> Self {
-        Self { trial_token: Some(token), has_sample_figures, ..self }
+    pub fn dev_server(self, token: SecretHash, has_sample_figures: bool) -> Self {
+        Self { dev_server_token: Some(token), has_sample_figures, ..self }
     }
 
     /// First step of `start`. The program sets up its log before the next one.

@@ -35,8 +35,8 @@ fn the_search_of_the_documentation_answers_questions() {
 
 #[test]
 #[ignore = "needs Chromium and Node.js"]
-fn a_trial_opens_signed_in() {
-    pass("trial.test.mjs");
+fn a_dev_server_opens_signed_in() {
+    pass("dev-server.test.mjs");
 }
 
 #[test]

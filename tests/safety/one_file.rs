@@ -156,9 +156,9 @@ async fn init_hides_the_metrics_and_an_earlier_file_receives_advice() {
 }
 
 #[tokio::test]
-async fn the_commands_of_a_trial_need_no_token() {
+async fn the_commands_of_a_dev_server_need_no_token() {
     let home = tempdir().unwrap();
-    let _trial = serve(home.path(), "--dev --empty --port 0 --set cluster.shards=2").await;
+    let _dev_server = serve(home.path(), "--dev --empty --port 0 --set cluster.shards=2").await;
     let status = succeed(home.path(), "cluster status --json").await.json();
     assert!(status["advice"].to_string().contains("storage.key_file"), "{status}");
 }

@@ -19,7 +19,7 @@ use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_console_state::{
     Account, IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
-    StartTrialSession,
+    StartDevServerSession,
 };
 use janua_identity::mfa::{Enrolment, Mfa};
 use janua_identity::passkeys;
@@ -251,11 +251,15 @@ impl Console {
         .await
     }
 
-    /// Starts a session of the trial's administrator. The caller has verified the link of the trial.
-    pub async fn start_trial_session(&self, context: &Context) -> Result<LoggedIn, RequestError> {
+    /// Starts a session of the development server's administrator. The caller has verified the printed link.
+    pub async fn start_dev_server_session(
+        &self,
+        context: &Context,
+    ) -> Result<LoggedIn, RequestError> {
         let started = self.tenant.propose_with(context, async {
             let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
-            let start = StartTrialSession { id: self.tenant.new_id(AdministratorId::new), session };
+            let start =
+                StartDevServerSession { id: self.tenant.new_id(AdministratorId::new), session };
             Ok(PreparedCommand::new(&start)?.with_secrets(seed))
         });
         let (started, seed) = started.await?.with_secrets()?;

@@ -6,7 +6,7 @@ use janua_state::identity::api_keys::{ApiKey, Usage};
 use janua_state::identity::callbacks::application_rules;
 use janua_state::identity::statistics::{DAY_MS, DayCounts, Totals};
 
-/// Number of days with sample figures in a trial.
+/// Number of days with sample figures on a development server.
 const SAMPLE_DAYS: u64 = 30;
 
 /// The statistics of a tenant.
@@ -43,7 +43,7 @@ impl<'a> Statistics<'a> {
         Ok(false)
     }
 
-    /// Fills the days before the tenant's creation with the sample figures of a trial.
+    /// Fills the days before the tenant's creation with the sample figures of a development server.
     ///
     /// Decision: they are not stored, so the stored counters still follow from the events.
     pub async fn add_sample_figures(self, days: &mut [DayCounts]) -> Result<(), RequestError> {

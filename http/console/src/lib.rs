@@ -6,6 +6,7 @@
 
 pub mod administrators;
 mod assets;
+pub mod dev_server;
 pub mod documentation;
 mod health;
 mod modules;
@@ -15,7 +16,6 @@ mod preview;
 mod protocol;
 mod setup;
 mod sign_in;
-pub mod trial;
 
 use janua_http::capability::Capability;
 

@@ -47,7 +47,7 @@ struct SignIn<'a> {
     email: &'a str,
     /// True if the page that adds a passkey has asked for a recent login.
     is_repeated: bool,
-    is_trial: bool,
+    is_dev_server: bool,
 }
 
 #[derive(Template)]
@@ -171,6 +171,6 @@ fn session_of(result: LoginResult) -> Result<LoggedIn, Error> {
 
 fn render(page: &Page, call: &Call, status: StatusCode, email: &str) -> Result<Raw, Error> {
     let is_repeated = parameter(&call.query, "reauthenticate").is_some();
-    let is_trial = call.app.settings.trial_token.is_some();
-    page.show(call, status, &SignIn { page, email, is_repeated, is_trial })
+    let is_dev_server = call.app.settings.dev_server_token.is_some();
+    page.show(call, status, &SignIn { page, email, is_repeated, is_dev_server })
 }

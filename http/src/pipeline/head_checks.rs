@@ -24,8 +24,8 @@ pub(crate) fn check(
     check_size(app, request)?;
     check_framing(request)?;
     context.version.map_or(Ok(()), |version| check_host(request, version))?;
-    if app.settings.trial_token.is_some() && context.host.is_none() {
-        check_host_of_trial(app, request)
+    if app.settings.dev_server_token.is_some() && context.host.is_none() {
+        check_host_of_dev_server(app, request)
     } else {
         Ok(())
     }
@@ -95,8 +95,8 @@ fn check_host(request: &RequestHead, version: Version) -> Result<(), Error> {
 
 /// Accepts only loopback hosts, and those of the configured URLs.
 ///
-/// Invariant: no web page reaches a trial by resolving its own name to a loopback address (DNS rebinding).
-fn check_host_of_trial(app: &App, request: &RequestHead) -> Result<(), Error> {
+/// Invariant: no web page reaches a development server by resolving its own name to a loopback address (DNS rebinding).
+fn check_host_of_dev_server(app: &App, request: &RequestHead) -> Result<(), Error> {
     let configured = [app.settings.public_url.as_str(), app.settings.console_url()];
     let is_own = |url: Url| {
         is_loopback(&url)
@@ -108,7 +108,7 @@ fn check_host_of_trial(app: &App, request: &RequestHead) -> Result<(), Error> {
     if hosts.all(|host| Url::parse(&format!("http://{host}")).is_ok_and(is_own)) {
         return Ok(());
     }
-    let message = "must be localhost, a loopback address or the host of http.public_url in a trial";
+    let message = "must be localhost, a loopback address or the host of http.public_url on a development server";
     Err(Error::invalid(vec![Detail::new("Host", message)]).closing())
 }
 

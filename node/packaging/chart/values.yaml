@@ -39,7 +39,7 @@ backup: {}
 
 zones:
   spread: true # false for machines without the label topology.kubernetes.io/zone
-  onePodPerMachine: true # false for trials on one machine
+  onePodPerMachine: true # false for tests on one machine
 
 disruptionBudget:
   maxUnavailable: 1 # three replicas of a shard keep their quorum while one is down

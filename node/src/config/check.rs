@@ -339,8 +339,8 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
         });
     }
     let is_encrypted = config.storage.key_file.is_some() || config.storage.key_secret.is_some();
-    let is_trial = data_dir::is_trial(&config.node.data_dir);
-    if !is_encrypted && !is_trial {
+    let is_dev_server = data_dir::is_dev_server(&config.node.data_dir);
+    if !is_encrypted && !is_dev_server {
         let directory = config.node.data_dir.display();
         warnings.push(format!("the cluster key is stored unencrypted in the data directory ({directory}): anyone who copies the directory can read every secret, and can join the cluster if its secret was generated; set storage.key_file or storage.key_secret to encrypt both"));
     }
@@ -351,7 +351,7 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
         warnings.push("outbound.allow_private_addresses opens every internal address to every registered user: list the networks of the receivers in outbound.allowed_networks instead".into());
     }
     let networks = &config.outbound.allowed_networks;
-    if !is_trial && networks.iter().any(|network| network.contains(&METADATA_SERVICE)) {
+    if !is_dev_server && networks.iter().any(|network| network.contains(&METADATA_SERVICE)) {
         warnings.push(format!("outbound.allowed_networks contains {METADATA_SERVICE}, the metadata service of cloud providers: the secret keys and administrators of every tenant can send requests to it"));
     }
     warnings.extend(backup::warning(config));

@@ -16,12 +16,12 @@ pub const JOIN_TICKET: &str = "join.ticket";
 pub const INCOMPLETE: &str = ".unfinished";
 /// Subdirectory that keeps the files that a recovery has replaced.
 pub const REPLACED_FILES: &str = "before-recovery";
-/// File with the keys of a trial. It marks the directory as that of a trial.
-pub const TRIAL: &str = "trial.json";
+/// File with the keys of a development server. Only the directory of such a server has it.
+pub const DEV_SERVER_FILE: &str = "dev-server.json";
 
 /// Checks whether `janua serve --dev` has created the directory.
-pub fn is_trial(directory: &Path) -> bool {
-    directory.join(TRIAL).exists()
+pub fn is_dev_server(directory: &Path) -> bool {
+    directory.join(DEV_SERVER_FILE).exists()
 }
 
 /// Creates the data directory, if it is missing, with access for this user only.

@@ -154,7 +154,7 @@ impl ClusterPort {
     /// Decision: without an explicit step, a node creates a cluster only if its public URL and cluster port are on
     /// loopback. Elsewhere an empty directory is more often a lost disk than a new cluster. On loopback
     /// a short wait shows whether members of an earlier cluster look for this node. Without a
-    /// configured secret the node does not wait, so that the first start of a trial is immediate.
+    /// configured secret the node does not wait, so that the first start of a development server is immediate.
     async fn check_founding(&self, config: &Config, run: u64) -> Result<(), Error> {
         let directory = config.node.data_dir.display();
         // A replacement never wants a new cluster, although `janua init` has permitted one.
@@ -163,7 +163,7 @@ impl ClusterPort {
         }
         let is_local =
             config.http.public_url.is_loopback() && config.cluster.listen.ip().is_loopback();
-        if !is_local && !data_dir::is_trial(&config.node.data_dir) {
+        if !is_local && !data_dir::is_dev_server(&config.node.data_dir) {
             return Err(failed(format!(
                 "data directory {directory} is empty. If this node has lost its data, run \
                  `janua restore` with a backup. If other nodes still run, start it instead with \

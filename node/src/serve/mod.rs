@@ -64,7 +64,7 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
         .and_then(|url| url.join("/"))
         .ok()
         .filter(|_| ports.public.is_none());
-    settings.trial_token = builder.trial_token;
+    settings.dev_server_token = builder.dev_server_token;
     settings.has_sample_figures = builder.has_sample_figures;
     let http_address = ports.public.as_ref().map_or(config.http.listen, |port| port.address);
     let admin_address = ports.admin.as_ref().map(|port| port.address);
@@ -94,7 +94,7 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
     if let Some(port) = ports.metrics {
         server.listen(port.register()?, Listener::Metrics);
     }
-    let claim = claim(&config, &builder.inputs, builder.trial_token.is_some())?;
+    let claim = claim(&config, &builder.inputs, builder.dev_server_token.is_some())?;
     let access = ports.local.as_ref().map(|port| LocalAccess { port: port.address.port(), token });
     if let Some(port) = ports.local {
         server.listen(port.register()?, Listener::Local);
@@ -140,17 +140,17 @@ fn capabilities(builder: &Builder) -> Vec<Capability> {
         }
     }
     capabilities.push(crate::sessions::capability());
-    capabilities.extend(builder.trial_token.map(|_| janua_console::trial::capability()));
+    capabilities.extend(builder.dev_server_token.map(|_| janua_console::dev_server::capability()));
     capabilities
 }
 
 /// Locks the data directory, and creates it if it is missing.
-fn claim(config: &Config, inputs: &[Input], is_trial: bool) -> Result<Claim, Error> {
+fn claim(config: &Config, inputs: &[Input], is_dev_server: bool) -> Result<Claim, Error> {
     let directory = &config.node.data_dir;
-    if !is_trial && data_dir::is_trial(directory) {
+    if !is_dev_server && data_dir::is_dev_server(directory) {
         let directory = directory.display();
         return Err(failed(format!(
-            "{directory} belongs to a trial, and has its keys in plain text: start it with `janua serve --dev`, or choose another --data-dir"
+            "{directory} belongs to a development server, and has its keys in plain text: start it with `janua serve --dev`, or choose another --data-dir"
         )));
     }
     data_dir::make_private(directory)?;
@@ -246,7 +246,7 @@ impl Storage {
             opened => opened.map_err(failed)?,
         };
         let mut options = wiring::actor_options(config, hooks)?;
-        options.outbound.allows_local_providers = app.settings.trial_token.is_some();
+        options.outbound.allows_local_providers = app.settings.dev_server_token.is_some();
         options.acme = wiring::acme(config, app.file_certificate.clone())?;
         let runtime = Runtime::start(self.shards.clone(), key.clone(), clock.clone(), options);
         Ok((runtime.await.map_err(failed)?, key))

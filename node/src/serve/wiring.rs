@@ -396,7 +396,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
         check_cache_bytes: usize::try_from(config.storage.cache_bytes.0 / 4)
             .unwrap_or(usize::MAX)
             .min(saturate(config.storage.check_cache_bytes)),
-        trial_token: None,
+        dev_server_token: None,
         has_sample_figures: false,
         local_token: None,
         advice: config::advice(config).into_iter().chain(config::root_advice(config)).collect(),

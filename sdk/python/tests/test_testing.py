@@ -14,7 +14,7 @@ import pytest
 from conftest import URLS
 
 from janua import APIError
-from janua.testing import TestUser, Trial, TrialError, connect_trial, start_trial
+from janua.testing import DevServer, DevServerError, TestUser, connect_dev_server, start_dev_server
 
 EXAMPLES = Path(__file__).parent.parent / "examples"
 CONFIGURATION = """
@@ -27,17 +27,21 @@ clients:
 
 
 @pytest.fixture(scope="module")
-def trial(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Trial]:
-    """A trial whose application runs in another process."""
-    configuration = tmp_path_factory.mktemp("trial") / "janua.yaml"
+def dev_server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[DevServer]:
+    """A development server whose application runs in another process."""
+    configuration = tmp_path_factory.mktemp("dev-server") / "janua.yaml"
     configuration.write_text(CONFIGURATION)
     with (
         socket.create_server(("127.0.0.1", 0)) as listener,
-        start_trial(app_url=f"http://localhost:{listener.getsockname()[1]}", configuration=configuration) as trial,
+        start_dev_server(
+            app_url=f"http://localhost:{listener.getsockname()[1]}", configuration=configuration
+        ) as dev_server,
     ):
         command = [sys.executable, "-m", "uvicorn", "fastapi_app:app", "--fd", str(listener.fileno())]
-        with subprocess.Popen(command, cwd=EXAMPLES, env=os.environ | trial.env, pass_fds=[listener.fileno()]) as app:
-            yield trial
+        with subprocess.Popen(
+            command, cwd=EXAMPLES, env=os.environ | dev_server.env, pass_fds=[listener.fileno()]
+        ) as app:
+            yield dev_server
             app.kill()
 
 
@@ -46,45 +50,50 @@ def test_the_examples_pass_their_own_tests() -> None:
     subprocess.run([sys.executable, "-m", "pytest", "tests"], cwd=EXAMPLES, env=environment, check=True)
 
 
-def test_the_cookies_have_the_role_in_the_named_organization(trial: Trial) -> None:
-    accountant = trial.sign_in(role="accountant")
-    assert httpx.get(f"{trial.app_url}/billing", headers=accountant.headers).status_code == 200
-    assert trial.sign_in().client.get("/auth/session").json()["organization"] is None
-    viewer = trial.sign_in(role="viewer", organization_id=accountant.organization_id)
+def test_the_cookies_have_the_role_in_the_named_organization(dev_server: DevServer) -> None:
+    accountant = dev_server.sign_in(role="accountant")
+    assert httpx.get(f"{dev_server.app_url}/billing", headers=accountant.headers).status_code == 200
+    assert dev_server.sign_in().client.get("/auth/session").json()["organization"] is None
+    viewer = dev_server.sign_in(role="viewer", organization_id=accountant.organization_id)
     assert viewer.client.get("/billing").status_code == 403
-    own = trial.client.organizations.create(name="Own", owner_id=viewer.id)
-    assert trial.sign_in_as(replace(viewer, organization_id=own.id)).client.get("/billing").status_code == 200
+    own = dev_server.client.organizations.create(name="Own", owner_id=viewer.id)
+    assert dev_server.sign_in_as(replace(viewer, organization_id=own.id)).client.get("/billing").status_code == 200
 
 
-def test_the_newest_mail_is_that_of_its_recipient(trial: Trial) -> None:
-    organizations = trial.client.organizations
+def test_the_newest_mail_is_that_of_its_recipient(dev_server: DevServer) -> None:
+    organizations = dev_server.client.organizations
     for name, email in [("First", "ada@example.com"), ("Second", "ada@example.com"), ("Third", "bob@example.com")]:
         organizations.invites.create(organizations.create(name=name).id, email=email, role="member")
-        trial.newest_mail(email, containing=name)
-    assert "Second" in trial.newest_mail("Ada@example.com").text
-    assert "First" in trial.newest_mail("ada@example.com", containing="First").text
-    with pytest.raises(TrialError, match="no such email"):
-        trial.newest_mail("eve@example.com", timeout=0)
+        dev_server.newest_mail(email, containing=name)
+    assert "Second" in dev_server.newest_mail("Ada@example.com").text
+    assert "First" in dev_server.newest_mail("ada@example.com", containing="First").text
+    with pytest.raises(DevServerError, match="no such email"):
+        dev_server.newest_mail("eve@example.com", timeout=0)
 
 
-def test_the_helpers_use_a_running_trial_and_no_other_server(trial: Trial, tmp_path: Path) -> None:
-    (tmp_path / "trial.json").write_text(json.dumps({"operatorToken": trial.env["JANUA_OPERATOR_TOKEN"]}))
-    with connect_trial(base_url=trial.url, data_dir=tmp_path, tenant_id="shop", app_url=trial.app_url) as running:
+def test_the_helpers_use_a_running_dev_server_and_no_other_server(dev_server: DevServer, tmp_path: Path) -> None:
+    (tmp_path / "dev-server.json").write_text(json.dumps({"operatorToken": dev_server.env["JANUA_OPERATOR_TOKEN"]}))
+    with connect_dev_server(
+        base_url=dev_server.url, data_dir=tmp_path, tenant_id="shop", app_url=dev_server.app_url
+    ) as running:
         assert running.sign_in().client.get("/dashboard").status_code == 200
-    with pytest.raises(TrialError, match="is no trial"):
-        connect_trial(base_url=URLS[0])
-    with start_trial(app_url=trial.app_url) as other, pytest.raises(TrialError, match="must lead to the trial"):
+    with pytest.raises(DevServerError, match="is not a development server"):
+        connect_dev_server(base_url=URLS[0])
+    with (
+        start_dev_server(app_url=dev_server.app_url) as other,
+        pytest.raises(DevServerError, match="must lead to the development server"),
+    ):
         other.sign_in()
-    with pytest.raises(TrialError, match="does not answer"):
-        connect_trial(base_url=other.url)
+    with pytest.raises(DevServerError, match="does not answer"):
+        connect_dev_server(base_url=other.url)
 
 
-def test_a_failure_names_its_reason(trial: Trial) -> None:
+def test_a_failure_names_its_reason(dev_server: DevServer) -> None:
     with pytest.raises(APIError, match="; role "):
-        trial.sign_in(role="nope")
-    with pytest.raises(TrialError, match="janua-missing"):
-        start_trial(program="janua-missing")
-    with pytest.raises(TrialError, match=r"missing\.yaml"):
-        start_trial(configuration="missing.yaml")
-    with pytest.raises(TrialError, match=r"stopped at .* Sign in"):
-        trial.sign_in_as(TestUser("", "eve@example.com", "wrong"))
+        dev_server.sign_in(role="nope")
+    with pytest.raises(DevServerError, match="janua-missing"):
+        start_dev_server(program="janua-missing")
+    with pytest.raises(DevServerError, match=r"missing\.yaml"):
+        start_dev_server(configuration="missing.yaml")
+    with pytest.raises(DevServerError, match=r"stopped at .* Sign in"):
+        dev_server.sign_in_as(TestUser("", "eve@example.com", "wrong"))

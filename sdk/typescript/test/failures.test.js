@@ -6,26 +6,26 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 
 import { createAuth } from '@janua/sdk/server';
-import { startTrial } from '@janua/sdk/testing';
+import { startDevServer } from '@janua/sdk/testing';
 
 let handler;
-const trial = await startTrial({ fetch: (request) => handler(request) });
-after(() => trial.stop());
+const devServer = await startDevServer({ fetch: (request) => handler(request) });
+after(() => devServer.stop());
 
 /** Replaces the application by one with other options. */
 function deploy(options) {
-  const { JANUA_APP_KEY: apiKey, JANUA_COOKIE_SECRET: cookieSecret } = trial.env;
-  const auth = createAuth({ baseUrl: trial.url, appUrl: trial.appUrl, apiKey, cookieSecret, ...options });
+  const { JANUA_APP_KEY: apiKey, JANUA_COOKIE_SECRET: cookieSecret } = devServer.env;
+  const auth = createAuth({ baseUrl: devServer.url, appUrl: devServer.appUrl, apiKey, cookieSecret, ...options });
   handler = auth.middleware(async (_, visitor) => (await visitor.guard('content:write')) ?? new Response());
 }
 
-const statusOf = async (path, headers) => (await handler(new Request(trial.appUrl + path, { headers }))).status;
+const statusOf = async (path, headers) => (await handler(new Request(devServer.appUrl + path, { headers }))).status;
 
 test('a rejected key admits nobody and loses no session', async (context) => {
   const log = context.mock.method(console, 'error', () => {});
   const wrong = { apiKey: `jsk_${'0'.repeat(64)}` };
   deploy();
-  const user = await trial.signIn({ role: 'owner' });
+  const user = await devServer.signIn({ role: 'owner' });
   const post = async (path) => (await user.fetch(path, { method: 'POST', redirect: 'manual' })).status;
   deploy(wrong);
   assert.equal(await post('/'), 401);
@@ -54,8 +54,8 @@ test('a rejected key is not reported as an invalid access key', async (context) 
 test('only the last cookies of a request count', async () => {
   deploy({ cookieName: 'app' });
   const forged = Array.from({ length: 400 }, (_, number) => `app.session-${number}=AA; `).join('');
-  const Cookie = forged + (await trial.signIn({ role: 'owner' })).headers.Cookie;
-  const response = await handler(new Request(trial.appUrl, { headers: { Cookie } }));
+  const Cookie = forged + (await devServer.signIn({ role: 'owner' })).headers.Cookie;
+  const response = await handler(new Request(devServer.appUrl, { headers: { Cookie } }));
   assert.equal(response.status, 200);
   assert.ok(response.headers.getSetCookie().length <= 16);
 });
@@ -63,14 +63,14 @@ test('only the last cookies of a request count', async () => {
 test('a login deletes an unreadable logout', async () => {
   deploy({ cookieName: 'app' });
   const headers = { Cookie: 'app.logout-12345678=AA' };
-  const response = await handler(new Request(`${trial.appUrl}/auth/login`, { headers }));
+  const response = await handler(new Request(`${devServer.appUrl}/auth/login`, { headers }));
   assert.equal(response.status, 303);
   assert.match(response.headers.getSetCookie().join(), /logout-12345678=;/);
 });
 
 test('a guard tells a user without an organization to choose one', async () => {
   deploy();
-  const response = await (await trial.signIn()).fetch('/', { method: 'POST' });
+  const response = await (await devServer.signIn()).fetch('/', { method: 'POST' });
   assert.equal(response.status, 403);
   assert.match(await response.text(), /Choose an organization/);
 });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import test, { after } from 'node:test';
 
 import { createAuth } from '@janua/sdk/server';
-import { connectTrial, startTrial } from '@janua/sdk/testing';
+import { connectDevServer, startDevServer } from '@janua/sdk/testing';
 
 import { until } from './support/applications.js';
 import { baseUrl } from './support/node.js';
@@ -21,73 +21,76 @@ clients:
   shop: {name: Shop, secretKey: {env: JANUA_APP_KEY}, sdk: {origin: {env: JANUA_APP_URL}, callbackPath: /id/callback}}`,
 );
 const application = { appUrl: 'https://shop.example', basePath: '/id', fetch: (request) => handler(request) };
-const trial = await startTrial({ ...application, configuration });
-after(() => Promise.all([trial.stop(), rm(directory, { recursive: true })]));
-Object.assign(process.env, trial.env);
+const devServer = await startDevServer({ ...application, configuration });
+after(() => Promise.all([devServer.stop(), rm(directory, { recursive: true })]));
+Object.assign(process.env, devServer.env);
 const handler = createAuth({ basePath: '/id' }).middleware((_, visitor) => Response.json(visitor.claims ?? {}));
 
 const claimsOf = async (user) => (await user.fetch('/')).json();
 
 test('the cookies belong to a new user in the configured application', async () => {
-  const owner = await trial.signIn({ role: 'owner' });
-  const claims = await (await handler(new Request(trial.appUrl, { headers: owner.headers }))).json();
+  const owner = await devServer.signIn({ role: 'owner' });
+  const claims = await (await handler(new Request(devServer.appUrl, { headers: owner.headers }))).json();
   assert.deepEqual([claims.sub, claims.org, claims.client_id], [owner.id, owner.organizationId, 'shop']);
-  assert.equal((await claimsOf(await trial.signIn())).org, undefined);
+  assert.equal((await claimsOf(await devServer.signIn())).org, undefined);
   await assert.rejects(owner.fetch('https://other.example/'), TypeError);
   await owner.fetch('/id/logout', { method: 'POST' });
   assert.deepEqual(await claimsOf(owner), {});
 });
 
 test('a member of two organizations signs in to the named one', async () => {
-  const user = await trial.createUser({ role: 'admin' });
-  const { id } = await trial.client.organizations.create({ name: 'Other', ownerId: user.id });
-  assert.equal((await claimsOf(await trial.signInAs({ ...user, organizationId: id }))).org, id);
+  const user = await devServer.createUser({ role: 'admin' });
+  const { id } = await devServer.client.organizations.create({ name: 'Other', ownerId: user.id });
+  assert.equal((await claimsOf(await devServer.signInAs({ ...user, organizationId: id }))).org, id);
 });
 
 test('the rate limit of logins does not stop the helpers', async () => {
-  const { organizationId } = await trial.createUser({ role: 'owner' });
+  const { organizationId } = await devServer.createUser({ role: 'owner' });
   for (let count = 0; count < 25; count++) {
-    const user = await trial.signIn({ organizationId });
+    const user = await devServer.signIn({ organizationId });
     assert.equal((await claimsOf(user)).sub, user.id);
   }
 });
 
 test('the newest mail is that of its recipient', async () => {
   const invite = async (name, email) => {
-    const { id } = await trial.client.organizations.create({ name });
-    await trial.client.organizations.invites.create(id, { email, role: 'member' });
-    await trial.newestMail(email, { containing: name });
+    const { id } = await devServer.client.organizations.create({ name });
+    await devServer.client.organizations.invites.create(id, { email, role: 'member' });
+    await devServer.newestMail(email, { containing: name });
   };
   await invite('First', 'ada@example.com');
   await invite('Second', 'ada@example.com');
   await invite('Third', 'bob@example.com');
-  assert.match((await trial.newestMail('Ada@example.com')).text, /Second/);
-  assert.match((await trial.newestMail('ada@example.com', { containing: 'First' })).text, /First/);
-  await assert.rejects(trial.newestMail('eve@example.com', { timeout: 0 }), /no such email/);
+  assert.match((await devServer.newestMail('Ada@example.com')).text, /Second/);
+  assert.match((await devServer.newestMail('ada@example.com', { containing: 'First' })).text, /First/);
+  await assert.rejects(devServer.newestMail('eve@example.com', { timeout: 0 }), /no such email/);
 });
 
-test('the helpers use a running trial, and no other server', async () => {
-  await writeFile(join(directory, 'trial.json'), JSON.stringify({ operatorToken: trial.env.JANUA_OPERATOR_TOKEN }));
-  const user = await (await connectTrial({ ...application, dataDir: directory })).signIn();
+test('the helpers use a running development server, and no other server', async () => {
+  await writeFile(
+    join(directory, 'dev-server.json'),
+    JSON.stringify({ operatorToken: devServer.env.JANUA_OPERATOR_TOKEN }),
+  );
+  const user = await (await connectDevServer({ ...application, dataDir: directory })).signIn();
   assert.equal((await claimsOf(user)).sub, user.id);
-  await assert.rejects(connectTrial({ baseUrl }), /is no trial/);
-  const misdirected = await connectTrial({ fetch: () => Response.redirect(`${baseUrl}/ui/sign-in`) });
-  await assert.rejects(misdirected.signIn(), /must lead to the trial/);
+  await assert.rejects(connectDevServer({ baseUrl }), /is not a development server/);
+  const misdirected = await connectDevServer({ fetch: () => Response.redirect(`${baseUrl}/ui/sign-in`) });
+  await assert.rejects(misdirected.signIn(), /must lead to the development server/);
 });
 
 test('a failure names its reason', async () => {
-  await assert.rejects(trial.signIn({ role: 'nope' }), /; role /);
-  await assert.rejects(startTrial({ program: 'janua-missing' }), /janua-missing ENOENT/);
-  await assert.rejects(startTrial({ configuration: 'missing.yaml' }), /missing\.yaml/);
-  await assert.rejects(startTrial({ command: 'echo No database >&2' }), /did not start: No database/);
-  await assert.rejects(trial.signInAs({ email: 'eve@example.com', password: 'wrong' }), /stopped at .* Sign in/);
+  await assert.rejects(devServer.signIn({ role: 'nope' }), /; role /);
+  await assert.rejects(startDevServer({ program: 'janua-missing' }), /janua-missing ENOENT/);
+  await assert.rejects(startDevServer({ configuration: 'missing.yaml' }), /missing\.yaml/);
+  await assert.rejects(startDevServer({ command: 'echo No database >&2' }), /did not start: No database/);
+  await assert.rejects(devServer.signInAs({ email: 'eve@example.com', password: 'wrong' }), /stopped at .* Sign in/);
 });
 
 for (const ending of ['', "process.kill(process.pid, 'SIGKILL')"]) {
-  test(`the trial and the application stop when the tests ${ending ? 'crash' : 'end'}`, async () => {
-    const code = `import { startTrial } from '@janua/sdk/testing';
-      const trial = await startTrial({ command: 'node -e "http.createServer((_, it) => it.end()).listen($PORT)"' });
-      console.log(trial.url, trial.appUrl);
+  test(`the development server and the application stop when the tests ${ending ? 'crash' : 'end'}`, async () => {
+    const code = `import { startDevServer } from '@janua/sdk/testing';
+      const server = await startDevServer({ command: 'node -e "http.createServer((_, it) => it.end()).listen($PORT)"' });
+      console.log(server.url, server.appUrl);
       ${ending}`;
     const env = { ...process.env, TMPDIR: await mkdtemp(join(directory, 'tmp-')) };
     const tests = spawn('node', ['--input-type=module', '-e', code], { env, stdio: ['ignore', 'pipe', 'inherit'] });

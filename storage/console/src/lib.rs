@@ -4,12 +4,12 @@
 //! therefore has its sessions, passkeys and lockout. A command of the cluster records its events in the same log.
 
 mod accounts;
+mod dev_server;
 mod grants;
 mod links;
 mod role_losses;
 #[cfg(test)]
 mod tests;
-mod trial;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -33,10 +33,10 @@ use janua_state::identity::users::{Passkey, User};
 use serde::{Deserialize, Serialize};
 
 pub use self::accounts::{Invite, InvitedAccount, Remove, Update};
+pub use self::dev_server::StartDevServerSession;
 pub use self::grants::{MAX_GRANTS, Manager, RequestedGrant};
 pub use self::links::{IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Redeem};
 pub use self::role_losses::{AuthorshipStep, CompleteRoleLoss, EndAuthorship, RoleLoss};
-pub use self::trial::StartTrialSession;
 
 /// Registration of the extension.
 pub static CAPABILITY: Capability = Capability {
@@ -50,7 +50,7 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<IssueFirstLink>(),
         CommandType::of::<Redeem>(),
         CommandType::of::<ExpireSession>(),
-        CommandType::of::<StartTrialSession>(),
+        CommandType::of::<StartDevServerSession>(),
     ],
     records: &[
         RecordType::of::<Administrator>(),

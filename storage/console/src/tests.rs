@@ -16,7 +16,7 @@ use janua_state::testing::{
 
 use crate::{
     CAPABILITY, CompleteRoleLoss, EndAuthorship, ExpireSession, Invite, IssueFirstLink, IssueLink,
-    LoginMethod, NewLink, Redeem, Remove, RequestedGrant, RoleLoss, StartTrialSession, Update,
+    LoginMethod, NewLink, Redeem, Remove, RequestedGrant, RoleLoss, StartDevServerSession, Update,
 };
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
@@ -96,10 +96,10 @@ fn of_two_first_links_only_one_creates_an_operator() {
 }
 
 #[test]
-fn all_sessions_of_a_trial_belong_to_one_operator() {
+fn all_sessions_of_a_dev_server_belong_to_one_operator() {
     let mut world = new_world();
     for number in [1, 2] {
-        let start = StartTrialSession { id: id(number), session: new_session(number) };
+        let start = StartDevServerSession { id: id(number), session: new_session(number) };
         world.administer(Principal::Anonymous, start).expect("a session");
     }
     let all = View::new(&world.records, CONSOLE).list::<crate::Administrator>(()).expect("a list");

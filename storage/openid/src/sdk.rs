@@ -40,7 +40,7 @@ impl Default for Sdk {
 }
 
 impl ClientSettings {
-    /// The defaults of an application with an SDK. It has no grant type, and a first trial needs no mail server.
+    /// The defaults of an application with an SDK. It has no grant type, and a first test needs no mail server.
     pub fn for_sdk() -> Self {
         Self {
             sdk: Some(Sdk::default()),

@@ -39,7 +39,7 @@ async fn a_node_can_remove_itself() {
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn a_trial_second_node_can_be_thrown_away() {
+async fn a_temporary_second_node_can_be_thrown_away() {
     let cluster = Cluster::of(2).await;
     let alice = cluster.node(2).register("alice").await;
     cluster.node(2).kill_9();

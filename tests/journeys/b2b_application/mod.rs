@@ -8,13 +8,15 @@ use crate::deployment::Deployment;
 #[tokio::test]
 #[ignore = "needs Chromium, nginx, Node.js and Python"]
 async fn a_colleague_is_invited_arrives_and_is_removed() {
-    // The guide begins with a trial, so one step checks its sample data.
+    // The guide begins with a development server, so one step checks its sample data.
     let directory = tempfile::tempdir().unwrap();
-    let mut trial =
+    let mut dev_server =
         Janua::command(["serve", "--dev", "--json", "--port", "0"]).start(directory.path());
-    let mut printed = trial.wait_for_event("ready").await;
-    printed["publicUrl"] = trial.wait_for_event("listening").await["publicUrl"].clone();
+    let mut printed = dev_server.wait_for_event("ready").await;
+    printed["publicUrl"] = dev_server.wait_for_event("listening").await["publicUrl"].clone();
 
     let deployment = Deployment::start(&[]).await;
-    deployment.run("b2b_application/steps.mjs", &[("TRIAL", printed.to_string().as_str())]).await;
+    deployment
+        .run("b2b_application/steps.mjs", &[("DEV_SERVER", printed.to_string().as_str())])
+        .await;
 }

@@ -9,14 +9,14 @@ import { password, server } from '../../../sdk/typescript/test/support/node.js';
 import * as deployment from '../deployment/index.mjs';
 import { browser, OFFICES, Person } from '../deployment/person.mjs';
 
-const { TRIAL } = process.env;
+const { DEV_SERVER } = process.env;
 
 /** The `checkInterval` of the applications, in milliseconds. */
 const CHECK_INTERVAL = 5_000;
 
-/** Runs the example as the trial's sample application, but on a free port. */
-async function signInToTrial(context) {
-  const { publicUrl, operatorToken, secretKey, sampleAppKey, sampleEmail, samplePassword } = JSON.parse(TRIAL);
+/** Runs the example as the development server's sample application, but on a free port. */
+async function signInToDevServer(context) {
+  const { publicUrl, operatorToken, secretKey, sampleAppKey, sampleEmail, samplePassword } = JSON.parse(DEV_SERVER);
   const variables = { JANUA_URL: publicUrl, JANUA_OPERATOR_TOKEN: operatorToken, JANUA_WEBHOOK_SECRET: `whsec_${newSecret()}` };
   const trellis = await startExample(context, 'b2b', { id: 'default' }, { ...variables, JANUA_APP_KEY: sampleAppKey });
   await new JanuaClient({ baseUrl: publicUrl, apiKey: secretKey }).clients.update('sample', { sdk: { origin: trellis.url } });
@@ -177,7 +177,7 @@ test('the application of a business', { concurrency: 2 }, async (context) => {
     context.test('an owner invites from the members page', (context) => inviteFromMembersPage(context, url)),
     context.test('React: a colleague arrives', (context) => arriveAt(context, react.url, 'Rita Sousa', 'Contoso')),
     context.test('FastAPI: a colleague arrives, and is removed', (context) => arriveAndRemove(context, fastapi.url)),
-    context.test('the sample user of a trial signs in', signInToTrial),
+    context.test('the sample user of a development server signs in', signInToDevServer),
     context.test('the webhook rejects an event without a signature', async () => {
       const forged = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}' };
       assert.equal((await fetch(`${url}/webhooks`, forged)).status, 400);

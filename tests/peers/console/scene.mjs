@@ -1,7 +1,7 @@
 /** The server and the browser of one screenshot. Each screenshot has its own server, so none depends on another. */
 
 import { DESKTOP, Visitor } from './browser.mjs';
-import { Node, startTrial } from './server.mjs';
+import { Node, startDevServer } from './server.mjs';
 
 const PROFILE = { deviceScaleFactor: 1.5, locale: 'en-US', timezoneId: 'UTC' };
 /** The content is about as wide as the text of a guide, and no dialog scrolls. */
@@ -41,9 +41,9 @@ export class Scene {
     this.visitor = await Visitor.signIn(this.browser, this.node, undefined, { ...PROFILE, viewport: TALL });
   }
 
-  /** Starts a trial, and opens its printed link. */
-  async startTrial() {
-    const { consoleUrl } = await startTrial();
+  /** Starts a development server, and opens its printed link. */
+  async startDevServer() {
+    const { consoleUrl } = await startDevServer();
     this.url = new URL(consoleUrl).origin;
     await this.visit(consoleUrl, DESKTOP);
     await this.page.locator('.shell').waitFor();

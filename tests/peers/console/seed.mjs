@@ -14,8 +14,8 @@ Sofía Márquez,Liam Walsh,Hana Novak,Grace Hopper`.split(/,\n?/);
 const DOMAINS = ['globex.example', 'initech.example', 'example.com'];
 const AGENT = 'Mozilla/5.0 (Macintosh; Intel Mac OS X 14_5) AppleWebKit/605.1.15 Version/17.5 Safari/605.1.15';
 
-/** Returns a picture of the trial's sample data. */
-export const picture = (name) => readFileSync(`${ROOT}node/src/bin/janua/commands/serve/trial/pictures/${name}.png`);
+/** Returns a picture of the development server's sample data. */
+export const picture = (name) => readFileSync(`${ROOT}node/src/bin/janua/commands/serve/dev_server/pictures/${name}.png`);
 
 /** Fills a new tenant. `mark` changes each text that a stranger can choose. */
 export async function seed(node, slug, mark = (text) => text) {

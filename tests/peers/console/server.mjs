@@ -61,18 +61,18 @@ export async function freePort() {
 }
 
 /** Starts `janua serve --dev` on a free port. Returns its line `ready`. */
-export async function startTrial() {
-  const directory = mkdtempSync(join(tmpdir(), 'janua-trial-'));
+export async function startDevServer() {
+  const directory = mkdtempSync(join(tmpdir(), 'janua-dev-server-'));
   const options = { cwd: directory, env: {}, stdio: ['ignore', 'pipe', 'inherit'] };
-  const trial = spawn(PROGRAM, ['serve', '--dev', '--json', '--port', '0'], options);
+  const devServer = spawn(PROGRAM, ['serve', '--dev', '--json', '--port', '0'], options);
   process.on('exit', () => {
-    trial.kill('SIGKILL');
+    devServer.kill('SIGKILL');
     rmSync(directory, { recursive: true, maxRetries: 5 });
   });
   let output = '';
-  trial.stdout.on('data', (text) => (output += text)).unref();
-  trial.unref();
-  return until('the trial is ready', () => JSON.parse(output.split('\n').find((line) => line.includes('"ready"'))));
+  devServer.stdout.on('data', (text) => (output += text)).unref();
+  devServer.unref();
+  return until('the development server is ready', () => JSON.parse(output.split('\n').find((line) => line.includes('"ready"'))));
 }
 
 export class Node {

@@ -60,7 +60,7 @@ const ofProvider = (name, clientId) =>
     return scene.shootDialog();
   });
 
-/** README.md, docs/console.md, the tutorial and the trial. */
+/** README.md, docs/console.md, the tutorial and the development server. */
 const INTRODUCTION = {
   'console-overview': ofSample(() => 'overview'),
   'console-users': ofSample(() => 'users'),
@@ -110,8 +110,8 @@ const INTRODUCTION = {
     await scene.open('email');
     return scene.shootPage();
   }),
-  async trial(scene) {
-    await scene.startTrial();
+  async 'development-server'(scene) {
+    await scene.startDevServer();
     await scene.open('users');
     return scene.shootWindow();
   },

@@ -158,8 +158,8 @@ impl Outbound {
 
     /// Returns the source by which the URL of an organization's identity provider is judged.
     ///
-    /// Decision: in a trial, a provider on loopback counts as the backend's. No web page can set one: that needs a setup
-    /// link, or an owner with a verified email address and the feature `sso`.
+    /// Decision: on a development server, a provider on loopback counts as the backend's. No web page can set one:
+    /// that needs a setup link, or an owner with a verified email address and the feature `sso`.
     pub fn provider_source(&self, url: &str, source: UrlSource) -> UrlSource {
         let is_local = Url::parse(url).is_ok_and(|url| is_loopback(&url));
         if self.settings.allows_local_providers && is_local { UrlSource::Server } else { source }

@@ -44,7 +44,7 @@ pub struct OutboundSettings {
     pub allows_private_addresses: bool,
     /// Networks that the URLs of servers may reach besides the public addresses, also by `http`.
     pub allowed_networks: Vec<IpNet>,
-    /// True in a trial: the identity provider of an organization may run on loopback.
+    /// True on a development server: the identity provider of an organization may run on loopback.
     pub allows_local_providers: bool,
     /// The proxy that carries all calls but its exceptions.
     pub proxy: Option<Proxy>,

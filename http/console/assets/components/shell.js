@@ -82,7 +82,7 @@ export function Shell({ navigation, tenant, children }) {
       </header>
       <${Sidebar} groups=${groups} current=${page} onClick=${() => setMenuOpen(false)} />
       <main ref=${main} tabindex="-1">
-        <${TrialBanner} /><${OutageBanner} hasData />
+        <${DevServerBanner} /><${OutageBanner} hasData />
         <div class="content ${isOutage ? 'outdated' : ''}">${children}</div>
       </main>
     </div>`;
@@ -173,13 +173,13 @@ function useShortcut(search) {
   });
 }
 
-function TrialBanner() {
-  if (!session.administrator?.trial) return null;
-  const guide = html`<${ExternalLink} href="docs/guides/trial.html" kind="plain small">${t('About the trial')}<//>`;
+function DevServerBanner() {
+  if (!session.administrator?.devServer) return null;
+  const guide = html`<${ExternalLink} href="docs/guides/development-server.html" kind="plain small">${t('About the development server')}<//>`;
   return html`
-    <div class="trial">
+    <div class="dev-server">
       <${Notice} tone="warn" action=${guide}>
-        <p>${t('This is a trial: rate limits are off, and private addresses are allowed. Do not use it in production.')}</p>
+        <p>${t('This is a development server: rate limits are off, and private addresses are allowed. Do not use it in production.')}</p>
       <//>
     </div>`;
 }

@@ -37,7 +37,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 async fn show(call: Call, _: Empty) -> Result<Data<Administrator>, Error> {
     let console = Console::of(call.app.runtime()?).await?;
     let mut me = Administrator::from(console.account(call.administrator()?.id).await?);
-    me.trial = call.app.settings.trial_token.map(|_| true);
+    me.dev_server = call.app.settings.dev_server_token.map(|_| true);
     Ok(Data(me))
 }
 

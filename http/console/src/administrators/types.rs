@@ -127,7 +127,7 @@ pub struct Administrator {
     /// True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    pub(super) trial: Option<bool>,
+    pub(super) dev_server: Option<bool>,
 }
 
 impl From<Account> for Administrator {
@@ -141,7 +141,7 @@ impl From<Account> for Administrator {
             methods: account.methods.into_iter().map(|method| method.name()).collect(),
             created_at: account.created,
             last_login_at: account.last_login,
-            trial: None,
+            dev_server: None,
         }
     }
 }

@@ -37,7 +37,7 @@ use crate::remote::{Options, Remote, Target};
 /// An identity server in one program: registration, login and sessions for many tenants.
 #[derive(Debug, Parser)]
 #[command(name = "janua", version, propagate_version = true, max_term_width = 100)]
-#[command(after_help = "`janua serve --dev` starts a trial with sample data.\n\
+#[command(after_help = "`janua serve --dev` starts the development server with sample data.\n\
     `janua init DOMAIN` prepares a node for production.\n\
     Without a file, `janua serve` starts a node on 127.0.0.1:3000 with its data in ./data.\n\
     Exit codes: 0 success, 1 failure, 2 invalid command line or configuration, 3 cluster not healthy, \
@@ -145,10 +145,10 @@ pub struct Serve {
     /// Sources of the configuration.
     #[command(flatten)]
     pub settings: Settings,
-    /// Start a trial: sample data in ./data-dev, a link that opens the console signed in, no rate limits
+    /// Start the development server: sample data in ./data-dev, a link that opens the console signed in, no rate limits
     #[arg(long, conflicts_with = "replace")]
     pub dev: bool,
-    /// Create the trial without sample data
+    /// Create the development server without sample data
     #[arg(long, requires = "dev")]
     pub empty: bool,
     /// Print one JSON object per event instead of text
@@ -257,7 +257,7 @@ impl Settings {
 pub fn suggest_command(given: &str) -> Option<Failure> {
     let meant = match given {
         "start" | "start-dev" | "run" | "dev" => {
-            "`janua serve`, or `janua serve --dev` for a trial"
+            "`janua serve`, or `janua serve --dev` for the development server"
         }
         "status" => "`janua cluster status`, or `janua health` for one node",
         "stop" => "Ctrl-C or SIGTERM to stop a node",

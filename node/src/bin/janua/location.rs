@@ -15,8 +15,8 @@ use crate::ownership::is_of_caller;
 pub const LOCAL_CONFIG: &str = "./janua.toml";
 /// Configuration file of the packaged service.
 pub const INSTALLED_CONFIG: &str = "/etc/janua/janua.toml";
-/// Default data directory of a trial.
-pub const TRIAL_DIRECTORY: &str = "data-dev";
+/// Default data directory of a development server.
+pub const DEV_SERVER_DIRECTORY: &str = "data-dev";
 
 /// The flags that name a node on this machine.
 #[derive(Debug, Clone, Args)]
@@ -51,7 +51,7 @@ impl Location {
         }
     }
 
-    /// Returns the node's configuration, and the access to it or else to a trial, if one of them runs.
+    /// Returns the node's configuration, and the access to it or else to a development server, if one of them runs.
     pub fn find(&self) -> Result<(Config, Option<LocalAccess>), Failure> {
         let directory = |path: &str| {
             Input::Value(Source::Flag("--data-dir".into()), "node.data_dir".into(), path.into())
@@ -69,10 +69,11 @@ impl Location {
             Ok((config, access))
         };
         let (config, access) = open(None, self.file()?)?;
-        let of_trial = || {
-            let (trial, access) = open(Some(TRIAL_DIRECTORY), self.config.clone()).ok()?;
-            access.filter(|_| data_dir::is_trial(&trial.node.data_dir))
+        let of_dev_server = || {
+            let (dev_server, access) =
+                open(Some(DEV_SERVER_DIRECTORY), self.config.clone()).ok()?;
+            access.filter(|_| data_dir::is_dev_server(&dev_server.node.data_dir))
         };
-        Ok((config, access.or_else(of_trial)))
+        Ok((config, access.or_else(of_dev_server)))
     }
 }

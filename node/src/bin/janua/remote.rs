@@ -51,8 +51,8 @@ pub struct Remote {
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Node")]
 pub struct Address {
-    /// URL of a node's API or admin listener, with the token in JANUA_OPERATOR_TOKEN [default: the node or trial on
-    /// this machine, which needs no token if you may open its data directory]
+    /// URL of a node's API or admin listener, with the token in JANUA_OPERATOR_TOKEN [default: the node or
+    /// development server on this machine, which needs no token if you may open its data directory]
     #[arg(long, global = true, value_name = "URL", env = "JANUA_URL")]
     url: Option<String>,
     /// PEM file of an additional trusted certificate authority

@@ -2,11 +2,11 @@ import os
 
 import pytest
 
-from janua.testing import start_trial
+from janua.testing import start_dev_server
 
 
 @pytest.fixture(scope="session")
-def trial():
-    with start_trial() as trial:
-        os.environ.update(trial.env)
-        yield trial
+def dev_server():
+    with start_dev_server() as dev_server:
+        os.environ.update(dev_server.env)
+        yield dev_server

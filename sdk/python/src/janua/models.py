@@ -2521,6 +2521,8 @@ class Administrator(Model):
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
     """Time at which the account was created."""
+    dev_server: bool | None = Field(None, alias="devServer")
+    """True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise."""
     email: str
     """Email address with which the administrator signs in."""
     grants: list[AdministratorGrant]
@@ -2535,8 +2537,6 @@ class Administrator(Model):
     """Display name of the administrator."""
     status: Literal["invited", "active"] | str
     """State of the account: `invited` until it is set up, then `active`."""
-    trial: bool | None = None
-    """True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise."""
 
 
 class Administrators(PageInfo):

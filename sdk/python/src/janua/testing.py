@@ -1,4 +1,4 @@
-"""Helpers for the tests of your application. They work only with a trial (`janua serve --dev`)."""
+"""Helpers for the tests of your application. They work only with a development server (`janua serve --dev`)."""
 
 import html
 import json
@@ -21,7 +21,7 @@ from typing_extensions import Self, Unpack
 
 from . import JanuaClient, models, params
 
-__all__ = ["SignedInUser", "TestUser", "Trial", "TrialError", "connect_trial", "start_trial"]
+__all__ = ["DevServer", "DevServerError", "SignedInUser", "TestUser", "connect_dev_server", "start_dev_server"]
 
 _APP_URL = "http://localhost:4000"
 _PAGE_HEADERS = {"Accept": "text/html", "Accept-Language": "en"}
@@ -33,8 +33,8 @@ _START_TIMEOUT = 120
 _FAST_SETTINGS = {"JANUA_CLUSTER__SHARDS": "1", "JANUA_PASSWORDS__MEMORY_KIB": "8", "JANUA_PASSWORDS__ITERATIONS": "1"}
 
 
-class TrialError(RuntimeError):
-    """A trial did not start, a login did not finish, or an email did not arrive."""
+class DevServerError(RuntimeError):
+    """A development server did not start, a login did not finish, or an email did not arrive."""
 
 
 @dataclass(frozen=True)
@@ -69,8 +69,8 @@ class SignedInUser(TestUser):
         return {"Cookie": "; ".join(f"{name}={value}" for name, value in self.cookies.items())}
 
 
-class Trial:
-    """A running trial, and the application that uses it. `start_trial` and `connect_trial` return one."""
+class DevServer:
+    """A running development server and its application. `start_dev_server` and `connect_dev_server` return one."""
 
     def __init__(self, *, url: str, operator_token: str, tenant_id: str, app_url: str, base_path: str) -> None:
         self.url = url
@@ -78,7 +78,7 @@ class Trial:
         self.app_url = app_url
         """Origin of the application."""
         self.env: dict[str, str] = {}
-        """After `start_trial`: environment variables for the application, and for `connect_trial`."""
+        """After `start_dev_server`: environment variables for the application, and for `connect_dev_server`."""
         self._resources = ExitStack()
         self.client = self._resources.enter_context(
             JanuaClient(base_url=url, token=operator_token, tenant_id=tenant_id)
@@ -96,7 +96,7 @@ class Trial:
         self.stop()
 
     def stop(self) -> None:
-        """Closes the connections. After `start_trial`, it also stops the trial and deletes its data."""
+        """Closes the connections. After `start_dev_server`, it also stops the server and deletes its data."""
         self._resources.close()
 
     def create_user(
@@ -131,7 +131,7 @@ class Trial:
         """Starts a new session in `user.organization_id`, through the routes of the application.
 
         `client` is a test client of FastAPI or Django, one for each user. Without it, the application must run at
-        `app_url`. Raises `TrialError` if it uses another server, or if the login needs more than a password.
+        `app_url`. Raises `DevServerError` if it uses another server, or if the login needs more than a password.
         """
         client = client or self._new_browser(self.app_url)
         query = f"?organization={user.organization_id}" if user.organization_id else ""
@@ -139,19 +139,21 @@ class Trial:
         page_url = _redirect_target(login)
         if not page_url.startswith(f"{self.url}/"):
             found = f"leads to {page_url.partition('?')[0]}" if page_url else f"returns {login.status_code}"
-            raise TrialError(f"{self._login_path} must lead to the trial at {self.url}, but {found}")
+            raise DevServerError(f"{self._login_path} must lead to the development server at {self.url}, but {found}")
         path = self._submit_sign_in(page_url, user).raw_path.decode()
         callback = client.get(path, headers=_PAGE_HEADERS, follow_redirects=False)
         target = _redirect_target(callback)
         # A callback that fails may start another login.
         if not target or httpx.URL(target).path == self._login_path:
-            raise TrialError(f"the application refused the login with {callback.status_code}: {_summarize(callback)}")
+            raise DevServerError(
+                f"the application refused the login with {callback.status_code}: {_summarize(callback)}"
+            )
         return SignedInUser(user.id, user.email, user.password, user.organization_id, client=client)
 
     def newest_mail(self, to: str, *, containing: str = "", timeout: float = 10) -> models.OutboxMail:
         """Returns the newest email to a recipient that has the text `containing` in its subject or body.
 
-        Waits if there is none yet, and raises `TrialError` after `timeout` seconds.
+        Waits if there is none yet, and raises `DevServerError` after `timeout` seconds.
         """
         deadline = time.monotonic() + timeout
         while True:
@@ -159,7 +161,7 @@ class Trial:
                 if mail.to.lower() == to.lower() and (containing in mail.subject or containing in mail.text):
                     return mail
             if time.monotonic() >= deadline:
-                raise TrialError(f"the outbox has no such email to {to}")
+                raise DevServerError(f"the outbox has no such email to {to}")
             time.sleep(0.05)
 
     def _new_browser(self, url: str) -> httpx.Client:
@@ -180,22 +182,24 @@ class Trial:
             if next_url.netloc != page.url.netloc:
                 return next_url
             page = browser.get(next_url)
-        raise TrialError(f"the login of {user.email} stopped at this page of Janua: {_summarize(page)}")
+        raise DevServerError(f"the login of {user.email} stopped at this page of Janua: {_summarize(page)}")
 
 
-def start_trial(
+def start_dev_server(
     *,
     app_url: str = _APP_URL,
     base_path: str = "/auth",
     configuration: str | Path | None = None,
     env: Mapping[str, str] | None = None,
     program: str | Path | None = None,
-) -> Trial:
-    """Starts an empty trial at a free port, and registers the application in it. Give `trial.env` to the application.
+) -> DevServer:
+    """Starts an empty development server at a free port, and registers the application in it.
+
+    Give the `env` of the result to the application.
 
     `configuration` is a file with your permissions, roles and settings. `env` has further variables for Janua, that
     file and the application. `program` is `JANUA_PROGRAM` or `janua` by default.
-    Raises `TrialError` with the reason if Janua does not start.
+    Raises `DevServerError` with the reason if Janua does not start.
     """
     app_url = app_url.rstrip("/")
     variables = {**(env or {}), "JANUA_APP_URL": app_url, "JANUA_APP_KEY": f"jsk_{uuid4()}"}
@@ -204,20 +208,20 @@ def start_trial(
         with JanuaClient(base_url=url, token=token) as operator:
             # A configuration file may have created its own tenant.
             tenant_id = next((one.id for one in operator.admin.tenants.list() if one.id != "default"), "default")
-        trial = Trial(url=url, operator_token=token, tenant_id=tenant_id, app_url=app_url, base_path=base_path)
-        trial.env = variables | {
+        dev_server = DevServer(url=url, operator_token=token, tenant_id=tenant_id, app_url=app_url, base_path=base_path)
+        dev_server.env = variables | {
             "JANUA_URL": url,
             "JANUA_TENANT_ID": tenant_id,
-            "JANUA_APP_KEY": _register_application(trial.client, app_url, f"{base_path}/callback"),
+            "JANUA_APP_KEY": _register_application(dev_server.client, app_url, f"{base_path}/callback"),
             "JANUA_COOKIE_SECRET": str(uuid4()),
-            "JANUA_SECRET_KEY": trial.client.api_keys.create(name="Tests", type="secret", scopes=["*"]).key,
+            "JANUA_SECRET_KEY": dev_server.client.api_keys.create(name="Tests", type="secret", scopes=["*"]).key,
             "JANUA_OPERATOR_TOKEN": token,
         }
-        trial._resources.push(resources.pop_all())
-        return trial
+        dev_server._resources.push(resources.pop_all())
+        return dev_server
 
 
-def connect_trial(
+def connect_dev_server(
     *,
     base_url: str | None = None,
     operator_token: str | None = None,
@@ -225,26 +229,28 @@ def connect_trial(
     tenant_id: str | None = None,
     app_url: str | None = None,
     base_path: str = "/auth",
-) -> Trial:
-    """Uses a trial that already runs. The application must have its URL and key.
+) -> DevServer:
+    """Uses a development server that already runs. The application must have its URL and key.
 
     Absent options come from `JANUA_URL`, `JANUA_OPERATOR_TOKEN`, `JANUA_TENANT_ID` and `JANUA_APP_URL`, or else are the
-    defaults of `janua serve --dev`. Raises `TrialError` if the server is no trial, or if its operator token is missing.
+    defaults of `janua serve --dev`.
+
+    Raises `DevServerError` if the server is not a development server, or if its operator token is missing.
     `JANUA_APP_KEY` selects the tenant too.
     """
     url = (base_url or os.environ.get("JANUA_URL") or "http://localhost:3000").rstrip("/")
-    # Only a trial has this path. The check keeps test users out of production, and sends no credential.
+    # Only a development server has this path. The check keeps test users out of production, and sends no credential.
     try:
-        probe = httpx.get(f"{url}/console/trial", timeout=_REQUEST_TIMEOUT, trust_env=False)
+        probe = httpx.get(f"{url}/console/dev-server", timeout=_REQUEST_TIMEOUT, trust_env=False)
     except httpx.TransportError as error:
-        raise TrialError(f"{url} does not answer. Start a trial with: janua serve --dev") from error
+        raise DevServerError(f"{url} does not answer. Start a development server with: janua serve --dev") from error
     if probe.status_code != 303:
-        raise TrialError(f"{url} is no trial. Start one with: janua serve --dev")
+        raise DevServerError(f"{url} is not a development server. Start one with: janua serve --dev")
     if not operator_token and not data_dir:
         operator_token = os.environ.get("JANUA_OPERATOR_TOKEN")
     with JanuaClient(base_url=url, api_key=os.environ.get("JANUA_APP_KEY")) as client:
         tenant_id = tenant_id or os.environ.get("JANUA_TENANT_ID") or client.auth.tenant().id
-    return Trial(
+    return DevServer(
         url=url,
         operator_token=operator_token or _read_token(Path(data_dir or "data-dev")),
         tenant_id=tenant_id,
@@ -255,20 +261,22 @@ def connect_trial(
 
 def _read_token(directory: Path) -> str:
     try:
-        return str(json.loads((directory / "trial.json").read_text())["operatorToken"])
+        return str(json.loads((directory / "dev-server.json").read_text())["operatorToken"])
     except OSError as error:
-        raise TrialError(f"{directory} has no trial. Set the option data_dir, or JANUA_OPERATOR_TOKEN") from error
+        raise DevServerError(
+            f"{directory} has no development server. Set the option data_dir, or JANUA_OPERATOR_TOKEN"
+        ) from error
 
 
 @contextmanager
 def _run_janua(
     program: str | Path | None, configuration: str | Path | None, env: dict[str, str]
 ) -> Iterator[tuple[str, str]]:
-    """Yields the URL and operator token of a new trial. It ends with its standard input, so also after a crash."""
+    """Yields the URL and operator token of a new server. It ends with its standard input, so also after a crash."""
     program = program or os.environ.get("JANUA_PROGRAM") or "janua"
-    # Settings of another node, such as its mail server, must not reach the trial.
+    # Settings of another node, such as its mail server, must not reach the development server.
     inherited = {name: value for name, value in os.environ.items() if not re.match("JANUA_.*__", name)}
-    with tempfile.TemporaryDirectory(prefix="janua-trial-") as directory, tempfile.TemporaryFile("w+") as log:
+    with tempfile.TemporaryDirectory(prefix="janua-dev-server-") as directory, tempfile.TemporaryFile("w+") as log:
         command = [program, "serve", "--dev", "--empty", "--json", "--attached", "--port", "0", "--data-dir", directory]
         if configuration:
             command += ["--set", f"bootstrap.configuration={configuration}"]
@@ -277,12 +285,12 @@ def _run_janua(
                 command, env=inherited | _FAST_SETTINGS | env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log
             )
         except OSError as error:
-            raise TrialError(f"Janua did not start: {error}. Is it installed, and in PATH?") from error
+            raise DevServerError(f"Janua did not start: {error}. Is it installed, and in PATH?") from error
         with process:
             try:
                 if not (printed := _wait_until_ready(process)):
                     log.seek(0)
-                    raise TrialError(f"Janua did not start: {log.read()}")
+                    raise DevServerError(f"Janua did not start: {log.read()}")
                 yield printed["publicUrl"], printed["operatorToken"]
             finally:
                 # A forked process may keep the standard input open.

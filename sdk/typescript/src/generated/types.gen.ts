@@ -171,6 +171,10 @@ export type Administrator = {
      */
     createdAt: string;
     /**
+     * True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise.
+     */
+    devServer?: boolean;
+    /**
      * Email address with which the administrator signs in.
      */
     email: string;
@@ -198,10 +202,6 @@ export type Administrator = {
      * State of the account: `invited` until it is set up, then `active`.
      */
     status: 'invited' | 'active';
-    /**
-     * True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise.
-     */
-    trial?: boolean;
 };
 
 /**

@@ -1,13 +1,13 @@
-/** Helpers for the tests of your application, in Node.js. They work only with a trial (`janua serve --dev`). */
+/** Helpers for the tests of your application, in Node.js. They need a development server (`janua serve --dev`). */
 export type { BrowserCookie } from './browser.js';
-export { type StartedTrial, type StartOptions, startTrial } from './start.js';
 export {
   type ApplicationOptions,
   type ConnectOptions,
-  connectTrial,
+  connectDevServer,
+  type DevServer,
   type MailOptions,
   type SignedInUser,
   type TestUser,
-  type Trial,
   type UserOptions,
-} from './trial.js';
+} from './dev-server.js';
+export { type StartedDevServer, type StartOptions, startDevServer } from './start.js';

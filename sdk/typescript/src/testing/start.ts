@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { JanuaClient } from '../client.js';
+import { type ApplicationOptions, DevServer } from './dev-server.js';
 import { AttachedProcess, freePort, isListening } from './processes.js';
-import { type ApplicationOptions, Trial } from './trial.js';
 
-/** Options of `startTrial`. */
+/** Options of `startDevServer`. */
 export interface StartOptions extends ApplicationOptions {
-  /** Shell command that starts the application. It receives `trial.env`, and must listen at the port in `PORT`. */
+  /** Shell command that starts the application. It receives `devServer.env`, and must listen at the port in `PORT`. */
   command?: string;
   /** Path of a configuration file with your permissions, roles and settings. */
   configuration?: string;
@@ -19,11 +19,11 @@ export interface StartOptions extends ApplicationOptions {
   program?: string;
 }
 
-/** A trial that belongs to this process. */
-export interface StartedTrial extends Trial {
-  /** Environment variables for the application, and for `connectTrial` in other processes. */
+/** A development server that belongs to this process. */
+export interface StartedDevServer extends DevServer {
+  /** Environment variables for the application, and for `connectDevServer` in other processes. */
   readonly env: Record<string, string>;
-  /** Stops the application and the trial, and deletes its data. The end of this process does the same. */
+  /** Stops the application and the development server, and deletes its data. The end of this process does the same. */
   stop(): Promise<void>;
 }
 
@@ -35,12 +35,12 @@ const FAST_SETTINGS = {
 };
 
 /**
- * Starts an empty trial at a free port, and registers the application in it.
+ * Starts an empty development server at a free port, and registers the application in it.
  * @throws {Error} Janua or the application does not start. The message contains the reason.
  */
-export async function startTrial(options: StartOptions = {}): Promise<StartedTrial> {
+export async function startDevServer(options: StartOptions = {}): Promise<StartedDevServer> {
   const { origin: appUrl, port } = new URL(options.appUrl ?? `http://localhost:${await freePort()}`);
-  const directory = mkdtempSync(join(tmpdir(), 'janua-trial-'));
+  const directory = mkdtempSync(join(tmpdir(), 'janua-dev-server-'));
   const deleteData = () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
   process.on('exit', deleteData);
   const janua = spawnJanua(directory, appUrl, options);
@@ -58,23 +58,23 @@ export async function startTrial(options: StartOptions = {}): Promise<StartedTri
     // A configuration file may have created its own tenant.
     const { tenants } = await new JanuaClient({ baseUrl }).withToken(operatorToken).admin.tenants.list();
     const tenantId = tenants.find(({ id }) => id !== 'default')?.id ?? 'default';
-    const trial = new Trial({ ...options, baseUrl, appUrl, operatorToken, tenantId });
+    const devServer = new DevServer({ ...options, baseUrl, appUrl, operatorToken, tenantId });
     const env = {
       ...options.env,
       PORT: port,
       JANUA_URL: baseUrl,
       JANUA_TENANT_ID: tenantId,
       JANUA_APP_URL: appUrl,
-      JANUA_APP_KEY: await registerApplication(trial, options),
+      JANUA_APP_KEY: await registerApplication(devServer, options),
       JANUA_COOKIE_SECRET: randomUUID(),
-      JANUA_SECRET_KEY: (await trial.client.apiKeys.create({ name: 'Tests', type: 'secret', scopes: ['*'] })).key,
+      JANUA_SECRET_KEY: (await devServer.client.apiKeys.create({ name: 'Tests', type: 'secret', scopes: ['*'] })).key,
       JANUA_OPERATOR_TOKEN: operatorToken,
     };
     if (options.command) {
       application = AttachedProcess.shell(options.command, { ...process.env, ...env });
       await application.waitUntil(`${options.command} at ${appUrl}`, () => isListening(Number(port)));
     }
-    return Object.assign(trial, { env, stop });
+    return Object.assign(devServer, { env, stop });
   } catch (error) {
     await stop();
     throw error;
@@ -84,7 +84,7 @@ export async function startTrial(options: StartOptions = {}): Promise<StartedTri
 function spawnJanua(directory: string, appUrl: string, { program, configuration, env }: StartOptions) {
   const args = ['serve', '--dev', '--empty', '--json', '--attached', '--port', '0', '--data-dir', directory];
   if (configuration) args.push('--set', `bootstrap.configuration=${configuration}`);
-  // Settings of another node, such as its mail server, must not reach the trial.
+  // Settings of another node, such as its mail server, must not reach the development server.
   const inherited = Object.entries(process.env).filter(([name]) => !/^JANUA_.*__/.test(name));
   const forConfiguration = { JANUA_APP_URL: appUrl, JANUA_APP_KEY: `jsk_${randomUUID()}` };
   const variables = { ...Object.fromEntries(inherited), ...FAST_SETTINGS, ...env, ...forConfiguration };
@@ -92,7 +92,10 @@ function spawnJanua(directory: string, appUrl: string, { program, configuration,
 }
 
 /** Creates the application unless the configuration has it, and returns a key for it. */
-async function registerApplication({ client, appUrl }: Trial, { basePath = '/auth' }: StartOptions): Promise<string> {
+async function registerApplication(
+  { client, appUrl }: DevServer,
+  { basePath = '/auth' }: StartOptions,
+): Promise<string> {
   const callbackPath = `${basePath}/callback`;
   for await (const { id, sdk } of client.clients.list()) {
     if (sdk?.origin === appUrl && sdk.callbackPath === callbackPath) {

@@ -1,12 +1,12 @@
-import { connectTrial } from '@janua/sdk/testing';
+import { connectDevServer } from '@janua/sdk/testing';
 import { expect, test } from '@playwright/test';
 
 test('a contributor adds a project, which only colleagues see', async () => {
-  const trial = await connectTrial();
-  const contributor = await trial.signIn({ role: 'contributor' });
+  const devServer = await connectDevServer();
+  const contributor = await devServer.signIn({ role: 'contributor' });
   const { organizationId } = contributor;
-  const viewer = await trial.signIn({ role: 'viewer', organizationId });
-  const outsider = await trial.signIn({ role: 'owner' });
+  const viewer = await devServer.signIn({ role: 'viewer', organizationId });
+  const outsider = await devServer.signIn({ role: 'owner' });
 
   const form = { method: 'POST', body: new URLSearchParams({ name: 'Apollo', organization: organizationId }) };
   expect((await viewer.fetch('/projects', form)).status).toBe(403);

@@ -1,8 +1,8 @@
-import { startTrial } from '@janua/sdk/testing';
+import { startDevServer } from '@janua/sdk/testing';
 
 export default async function setup() {
   const env = { JANUA_WEBHOOK_SECRET: `whsec_${btoa(crypto.randomUUID())}` };
-  const trial = await startTrial({ command: 'node server.js', configuration: 'janua.yaml', env });
-  Object.assign(process.env, trial.env);
-  return () => trial.stop();
+  const devServer = await startDevServer({ command: 'node server.js', configuration: 'janua.yaml', env });
+  Object.assign(process.env, devServer.env);
+  return () => devServer.stop();
 }

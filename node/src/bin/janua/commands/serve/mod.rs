@@ -3,10 +3,10 @@
 
 mod collector;
 mod descriptors;
+mod dev_server;
 mod first_link;
 mod log_limit;
 mod telemetry;
-mod trial;
 
 use std::convert::Infallible;
 
@@ -17,7 +17,7 @@ use janua_base::task;
 use tokio::signal::unix::Signal;
 
 use self::collector::Collector;
-use self::trial::Trial;
+use self::dev_server::DevServer;
 use crate::cli::Serve;
 use crate::failure::{Failure, failed};
 use crate::output::{GeneratedKeys, Output};
@@ -28,19 +28,19 @@ use crate::{shutdown, systemd};
 pub fn run(command: &Serve) -> Result<(), Failure> {
     let location = &command.settings.location;
     let file = if command.dev { location.config.clone() } else { location.file()? };
-    let defaults = if command.dev { trial::defaults() } else { Vec::new() };
+    let defaults = if command.dev { dev_server::defaults() } else { Vec::new() };
     let inputs = [defaults, command.settings.inputs_with(file.clone())].concat();
     let mut builder = Node::builder().inputs(inputs).replace(command.replace);
     let mut config = builder.load()?;
     if command.dev {
-        trial::require_local(&config)?;
+        dev_server::require_local(&config)?;
     }
     let ports = Ports::open(&config, true)?;
     become_owner(&config.node.data_dir)?;
-    let trial = command.dev.then(|| Trial::open(&config, command.empty)).transpose()?;
-    if let Some(trial) = &trial {
+    let dev_server = command.dev.then(|| DevServer::open(&config, command.empty)).transpose()?;
+    if let Some(dev_server) = &dev_server {
         let listen = ports.public.as_ref().map_or(config.http.listen, |port| port.address);
-        builder = trial.configure(builder, listen);
+        builder = dev_server.configure(builder, listen);
         config = builder.load()?;
     }
     let output = Output::of(command, file);
@@ -61,7 +61,7 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
         move || telemetry::keep_up(metrics.clone())
     });
     let builder = builder.metrics(move || metrics.render());
-    let served = executor.block_on(serve(builder, &config, ports, output, trial));
+    let served = executor.block_on(serve(builder, &config, ports, output, dev_server));
     executor.shutdown_timeout(shutdown::THREADS_TIMEOUT);
     served
 }
@@ -71,7 +71,7 @@ async fn serve(
     config: &Config,
     ports: Ports,
     output: Output,
-    trial: Option<Trial>,
+    dev_server: Option<DevServer>,
 ) -> Result<(), Failure> {
     let (stop, sighups) = (shutdown::watch_signals(config)?, shutdown::watch_sighup()?);
     systemd::notify("STATUS=opening the data directory, or waiting for a cluster; see the log");
@@ -80,9 +80,9 @@ async fn serve(
         node = builder.open(config.clone(), ports) => node?,
         () = shutdown::requested(stop.clone()) => return Ok(()),
     };
-    // A trial prints its keys and its own link at each start.
+    // A development server prints its keys and its own link at each start.
     let mut _first_link = None;
-    if trial.is_none() {
+    if dev_server.is_none() {
         if let Some(keys) = node.keys()
             && let Err(failure) = output.print_keys(&generated(config, keys))
         {
@@ -98,14 +98,14 @@ async fn serve(
         () = node.admit_requests() => {}
         () = shutdown::requested(stop.clone()) => return Ok(node.shutdown().await?),
     }
-    // Nothing checks the readiness of a trial.
-    if trial.is_some()
+    // Nothing checks the readiness of a development server.
+    if dev_server.is_some()
         && let Some(fault) = node.document_fault()
     {
         node.shutdown().await?;
         return Err(failed(fault));
     }
-    if let Some(advice) = janua::config::root_advice(config).filter(|_| trial.is_none()) {
+    if let Some(advice) = janua::config::root_advice(config).filter(|_| dev_server.is_none()) {
         tracing::warn!("{advice}");
     }
     let (public_url, console_url) = (&config.http.public_url, config.admin_url());
@@ -116,8 +116,8 @@ async fn serve(
         public_url.as_str(),
         console_url.as_ref().unwrap_or(public_url).as_str(),
     );
-    if let Some(trial) = trial
-        && let Err(failure) = trial.present(&node, config, &output).await
+    if let Some(dev_server) = dev_server
+        && let Err(failure) = dev_server.present(&node, config, &output).await
     {
         node.shutdown().await?;
         return Err(failure);

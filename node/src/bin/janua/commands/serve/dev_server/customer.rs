@@ -1,4 +1,4 @@
-//! The sample customer with single sign-on. A second tenant of the trial is its identity provider.
+//! The sample customer with single sign-on. A second tenant of the development server is its identity provider.
 
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,7 @@ const DOMAIN: &str = "globex.example";
 const PROVIDER_TENANT: &str = "globex-idp";
 
 /// Client id of the connection at the provider.
-const CLIENT_ID: &str = "trial";
+const CLIENT_ID: &str = "dev-server";
 
 /// A new client with a secret.
 #[derive(Deserialize)]

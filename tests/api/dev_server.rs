@@ -13,13 +13,13 @@ use janua_tests::{Node, User};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-struct Trial {
+struct DevServer {
     _process: Process,
     api: Api,
     ready: Value,
 }
 
-impl Trial {
+impl DevServer {
     async fn start(directory: &Path, more: &[&str]) -> Self {
         let arguments = ["serve", "--dev", "--json", "--port", "0"];
         let mut process = Janua::command(arguments.iter().chain(more)).start(directory);
@@ -100,115 +100,122 @@ async fn refusal(directory: &Path, arguments: &[&str]) -> String {
 }
 
 #[tokio::test]
-async fn a_trial_has_sample_data_and_a_user_who_can_sign_in() {
+async fn a_dev_server_has_sample_data_and_a_user_who_can_sign_in() {
     let directory = tempfile::tempdir().unwrap();
-    let trial = Trial::start(directory.path(), &[]).await;
-    let users = trial.get("secretKey", "/users?limit=100").await.expect_ok(200);
+    let dev_server = DevServer::start(directory.path(), &[]).await;
+    let users = dev_server.get("secretKey", "/users?limit=100").await.expect_ok(200);
     let users = users.data()["users"].as_array().unwrap();
     assert_eq!(users.len(), 50);
     // Midnight may have passed since the start.
-    assert!(trial.days_with_logins().await >= 29);
+    assert!(dev_server.days_with_logins().await >= 29);
     assert!(users.iter().any(|user| user["status"] == "suspended"));
     assert!(users.iter().any(|user| user["mfaEnabled"] == true));
     for list in ["organizations", "groups"] {
-        let found = trial.get("secretKey", &format!("/{list}")).await.expect_ok(200);
+        let found = dev_server.get("secretKey", &format!("/{list}")).await.expect_ok(200);
         assert_eq!(found.data()[list].as_array().unwrap().len(), 3);
     }
-    let roles = trial.get("secretKey", "/tenant/roles").await.expect_ok(200);
+    let roles = dev_server.get("secretKey", "/tenant/roles").await.expect_ok(200);
     assert_eq!(roles.data()["roles"].as_array().unwrap().len(), 3);
-    let client = trial.get("secretKey", "/clients/sample").await.expect_ok(200);
+    let client = dev_server.get("secretKey", "/clients/sample").await.expect_ok(200);
     assert_eq!(client.data()["sdk"]["origin"], "http://localhost:4000");
-    trial.get("sampleAppKey", "/users").await.expect_error(403, "insufficient_permissions");
+    dev_server.get("sampleAppKey", "/users").await.expect_error(403, "insufficient_permissions");
 
     // The eleventh login would exceed the usual limit.
     for _ in 0..11 {
-        let login = trial.api.login(trial.printed("sampleEmail"), trial.printed("samplePassword"));
+        let login = dev_server
+            .api
+            .login(dev_server.printed("sampleEmail"), dev_server.printed("samplePassword"));
         assert!(!login.await.expect_ok(200).text_of("session.accessToken").is_empty());
     }
     let webhook = json!({ "url": "http://localhost:4000/events", "events": ["user.created"] });
-    trial.post("/webhooks", webhook).await;
+    dev_server.post("/webhooks", webhook).await;
 }
 
 #[tokio::test]
 async fn the_employee_has_single_sign_on_at_each_port_until_the_provider_is_replaced() {
     let directory = tempfile::tempdir().unwrap();
     let admin_listener = ["--set", "http.admin_listen=127.0.0.1:0"];
-    Trial::start(directory.path(), &admin_listener).await.sign_in_employee().await;
-    let trial = Trial::start(directory.path(), &[]).await;
-    trial.sign_in_employee().await;
+    DevServer::start(directory.path(), &admin_listener).await.sign_in_employee().await;
+    let dev_server = DevServer::start(directory.path(), &[]).await;
+    dev_server.sign_in_employee().await;
 
-    let listed = trial.get("secretKey", "/organizations?search=globex").await;
+    let listed = dev_server.get("secretKey", "/organizations?search=globex").await;
     let path =
         format!("/organizations/{}", listed.data()["organizations"][0]["id"].as_str().unwrap());
-    let link = trial.post(&format!("{path}/setup-links"), json!({})).await.text_of("url");
-    let link = format!("{}&step=connection", link.trim_start_matches(trial.api.base().as_str()));
-    let mut visitor = Visitor::of(&trial.api, &link).await;
-    let local = format!("{}/tenants/default", trial.api.base());
+    let link = dev_server.post(&format!("{path}/setup-links"), json!({})).await.text_of("url");
+    let link =
+        format!("{}&step=connection", link.trim_start_matches(dev_server.api.base().as_str()));
+    let mut visitor = Visitor::of(&dev_server.api, &link).await;
+    let local = format!("{}/tenants/default", dev_server.api.base());
     for (issuer, is_refused) in [("http://169.254.169.254", true), (local.as_str(), false)] {
         let fields =
             [("action", "connect"), ("issuer", issuer), ("clientId", "a"), ("clientSecret", "b")];
         visitor.submit("/ui/setup", &fields).await;
         assert_eq!(visitor.page.text.contains(r#"aria-invalid="true""#), is_refused, "{issuer}");
     }
-    drop(trial);
+    drop(dev_server);
 
-    let trial = Trial::start(directory.path(), &[]).await;
-    assert_eq!(trial.ready["ssoEmail"], Value::Null);
-    let listed = trial.get("secretKey", &format!("{path}/connections")).await;
+    let dev_server = DevServer::start(directory.path(), &[]).await;
+    assert_eq!(dev_server.ready["ssoEmail"], Value::Null);
+    let listed = dev_server.get("secretKey", &format!("{path}/connections")).await;
     assert_eq!(listed.data()["connections"][0]["issuer"], local);
 }
 
 #[tokio::test]
-async fn the_keys_of_a_trial_stay_and_its_link_ends_with_the_program() {
+async fn the_keys_of_a_dev_server_stay_and_its_link_ends_with_the_program() {
     let directory = tempfile::tempdir().unwrap();
-    let first = Trial::start(directory.path(), &[]).await;
+    let first = DevServer::start(directory.path(), &[]).await;
     let link = first.printed("consoleUrl").to_owned();
     assert!(link.starts_with(&first.api.base()), "{link}");
     let me = first.open(&link).await.expect_ok(200);
     assert_eq!(
-        (&me.data()["trial"], &me.data()["grants"][0]["role"]),
+        (&me.data()["devServer"], &me.data()["grants"][0]["role"]),
         (&json!(true), &json!("operator"))
     );
     first.open(&link).await.expect_ok(200);
     let mut printed = first.ready.clone();
     drop(first);
 
-    let second = Trial::start(directory.path(), &[]).await;
+    let second = DevServer::start(directory.path(), &[]).await;
     printed["consoleUrl"] = second.ready["consoleUrl"].clone();
     assert_eq!(second.ready, printed);
     assert_eq!(second.open(&link).await.status, 401);
     assert_eq!(second.open(second.printed("consoleUrl")).await.text_of("id"), me.text_of("id"));
-    let file = directory.path().join("data-dev/trial.json").metadata().unwrap();
+    let file = directory.path().join("data-dev/dev-server.json").metadata().unwrap();
     assert_eq!(file.permissions().mode() & 0o777, 0o600);
 }
 
 #[tokio::test]
-async fn an_empty_trial_stays_empty() {
+async fn an_empty_dev_server_stays_empty() {
     let directory = tempfile::tempdir().unwrap();
     for flags in [&["--empty"][..], &[]] {
-        let trial = Trial::start(directory.path(), flags).await;
-        assert_eq!(trial.get("secretKey", "/users").await.data()["users"], json!([]));
-        assert_eq!(trial.ready["sampleEmail"], Value::Null);
-        assert_eq!(trial.days_with_logins().await, 0);
+        let dev_server = DevServer::start(directory.path(), flags).await;
+        assert_eq!(dev_server.get("secretKey", "/users").await.data()["users"], json!([]));
+        assert_eq!(dev_server.ready["sampleEmail"], Value::Null);
+        assert_eq!(dev_server.days_with_logins().await, 0);
     }
 }
 
 #[tokio::test]
-async fn a_trial_and_a_real_node_refuse_the_directory_of_the_other() {
+async fn a_dev_server_and_a_real_node_refuse_the_directory_of_the_other() {
     let node = Node::start().await;
-    assert_eq!(node.api.get("/console/trial?token=").await.status, 404);
+    assert_eq!(node.api.get("/console/dev-server?token=").await.status, 404);
     node.stop().await;
-    assert!(refusal(&node.data_dir(), &["--dev"]).await.contains("not the directory of a trial"));
+    assert!(
+        refusal(&node.data_dir(), &["--dev"])
+            .await
+            .contains("not the directory of a development server")
+    );
     node.restart().await;
 
-    drop(Trial::start(node.directory(), &["--empty"]).await);
+    drop(DevServer::start(node.directory(), &["--empty"]).await);
     let free_ports = ["--port", "0", "--set", "cluster.listen=127.0.0.1:0"];
     let refused = refusal(&node.directory().join("data-dev"), &free_ports).await;
-    assert!(refused.contains("belongs to a trial"), "{refused}");
+    assert!(refused.contains("belongs to a development server"), "{refused}");
 }
 
 #[tokio::test]
-async fn a_fault_of_the_configuration_document_ends_a_trial_with_its_reason() {
+async fn a_fault_of_the_configuration_document_ends_a_dev_server_with_its_reason() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("acme.yaml");
     let setting = format!("bootstrap.configuration={}", file.display());
@@ -222,14 +229,17 @@ async fn a_fault_of_the_configuration_document_ends_a_trial_with_its_reason() {
     assert!(refused.output.event("ready").is_none());
 
     std::fs::write(&file, "settings: {registration: closed}").unwrap();
-    let trial = Trial::start(directory.path(), &["--set", &setting]).await;
-    assert_eq!(trial.get("secretKey", "/tenant").await.text_of("settings.registration"), "closed");
+    let dev_server = DevServer::start(directory.path(), &["--set", &setting]).await;
+    assert_eq!(
+        dev_server.get("secretKey", "/tenant").await.text_of("settings.registration"),
+        "closed"
+    );
 }
 
 #[tokio::test]
-async fn no_other_machine_reaches_a_trial() {
+async fn no_other_machine_reaches_a_dev_server() {
     let directory = tempfile::tempdir().unwrap();
-    let data = directory.path().join("trial");
+    let data = directory.path().join("dev-server");
     for setting in ["http.listen=0.0.0.0:0", "http.admin_listen=[::]:0", "cluster.join=a:7000"] {
         let refused = refusal(&data, &["--dev", "--set", setting]).await;
         assert!(refused.contains(setting.split('=').next().unwrap()), "{refused}");
@@ -238,19 +248,19 @@ async fn no_other_machine_reaches_a_trial() {
 }
 
 #[tokio::test]
-async fn no_web_page_reaches_a_trial_or_the_services_beside_it() {
+async fn no_web_page_reaches_a_dev_server_or_the_services_beside_it() {
     let directory = tempfile::tempdir().unwrap();
-    let trial = Trial::start(directory.path(), &["--empty"]).await;
+    let dev_server = DevServer::start(directory.path(), &["--empty"]).await;
     for (hosts, status) in [
         (["localhost:1", "127.0.0.1", "[::1]:1", "Acme.localhost"], 200),
         (["evil.example:1", "localhost.evil.example", "127.0.0.1.evil.example", "0.0.0.0"], 400),
     ] {
         for host in hosts {
-            let request = trial.api.request(Method::GET, "/health/ready").header("Host", host);
+            let request = dev_server.api.request(Method::GET, "/health/ready").header("Host", host);
             assert_eq!(answer(request).await.status, status, "{host}");
         }
     }
-    let owner = User::register(trial.api.clone(), "eve").await.session;
+    let owner = User::register(dev_server.api.clone(), "eve").await.session;
     owner.creates_organization("Evil").await;
     for url in ["http://localhost:4000/", "https://127.0.0.1/"] {
         let webhook = json!({ "url": url, "events": ["user.updated"] });

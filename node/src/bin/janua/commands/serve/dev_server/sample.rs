@@ -1,4 +1,4 @@
-//! Sample data of a trial. It is created through the REST API, as a backend would create it.
+//! Sample data of a development server. It is created through the REST API, as a backend would create it.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The account with which the link of a trial signs in.
+//! The account with which the link of a development server signs in.
 
 use janua_state::frame::administrator::{AdministratorId, Grant};
 use janua_state::frame::authorization::Principal;
@@ -10,19 +10,19 @@ use serde::{Deserialize, Serialize};
 use super::Administrator;
 
 const EMAIL: &str = "admin@janua.example";
-const NAME: &str = "Trial administrator";
+const NAME: &str = "Developer";
 
-/// Starts a session of the trial's administrator. Creates that account as an operator without a login method, if it is
-/// missing. Only a node of `janua serve --dev` proposes it.
+/// Starts a session of the development server's administrator. Creates that account as an operator without a login
+/// method, if it is missing. Only a node of `janua serve --dev` proposes it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StartTrialSession {
+pub struct StartDevServerSession {
     /// Id of the account, if it is a new one.
     pub id: AdministratorId,
     pub session: NewSession,
 }
 
-impl Command for StartTrialSession {
-    const NAME: &'static str = "administrators.start_trial_session";
+impl Command for StartDevServerSession {
+    const NAME: &'static str = "administrators.start_dev_server_session";
     const CLASS: Class = Class::Login;
     type Reply = StartedSession;
 

@@ -12,7 +12,7 @@ import { Browser, type BrowserCookie, type Send, submitSignIn, summarize } from 
 
 /** The application under test. */
 export interface ApplicationOptions {
-  /** Its origin. By default, `startTrial` selects a free port, and `connectTrial` reads `JANUA_APP_URL`. */
+  /** Its origin. By default, `startDevServer` selects a free port, and `connectDevServer` reads `JANUA_APP_URL`. */
   appUrl?: string;
   /** The `basePath` of its middleware; `/auth` by default. */
   basePath?: string;
@@ -20,13 +20,13 @@ export interface ApplicationOptions {
   fetch?: Send;
 }
 
-/** Options of `connectTrial`. */
+/** Options of `connectDevServer`. */
 export interface ConnectOptions extends ApplicationOptions {
-  /** URL of the trial; `JANUA_URL` or `http://localhost:3000` by default. */
+  /** URL of the development server; `JANUA_URL` or `http://localhost:3000` by default. */
   baseUrl?: string;
-  /** Operator token of the trial; `JANUA_OPERATOR_TOKEN` or that in `dataDir` by default. */
+  /** Operator token of the development server; `JANUA_OPERATOR_TOKEN` or that in `dataDir` by default. */
   operatorToken?: string;
-  /** Data directory of the trial; `data-dev` by default. */
+  /** Data directory of the development server; `data-dev` by default. */
   dataDir?: string;
   /** Tenant of the application; by default `JANUA_TENANT_ID`, that of `JANUA_APP_KEY`, or `default`. */
   tenantId?: string;
@@ -66,20 +66,21 @@ export interface MailOptions {
   timeout?: number;
 }
 
-export type TrialSettings = ApplicationOptions & Record<'baseUrl' | 'appUrl' | 'operatorToken' | 'tenantId', string>;
+export type DevServerSettings = ApplicationOptions &
+  Record<'baseUrl' | 'appUrl' | 'operatorToken' | 'tenantId', string>;
 
-/** A running trial, and the application that uses it. */
-export class Trial {
+/** A running development server, and the application that uses it. */
+export class DevServer {
   /** URL of Janua. */
   readonly url: string;
   /** Origin of the application. */
   readonly appUrl: string;
   /** A client with all rights in the application's tenant. */
   readonly client: JanuaClient;
-  readonly #settings: TrialSettings;
+  readonly #settings: DevServerSettings;
 
   /** @internal */
-  constructor(settings: TrialSettings) {
+  constructor(settings: DevServerSettings) {
     const { baseUrl, appUrl, tenantId, operatorToken } = settings;
     this.url = baseUrl;
     this.appUrl = new URL(appUrl).origin;
@@ -121,7 +122,7 @@ export class Trial {
     const login = await browser.open(user.organizationId ? `${path}?organization=${user.organizationId}` : path);
     if (login.next?.origin !== new URL(this.url).origin) {
       const found = login.next ? `leads to ${login.next.origin}` : `returns ${login.status}`;
-      throw new Error(`${this.appUrl}${path} must lead to the trial at ${this.url}, but ${found}`);
+      throw new Error(`${this.appUrl}${path} must lead to the development server at ${this.url}, but ${found}`);
     }
     const callback = await browser.open(await submitSignIn(login.next, user.email, user.password));
     // A callback that fails may start another login.
@@ -158,20 +159,22 @@ export class Trial {
 }
 
 /**
- * Uses a trial that already runs. The application must have its URL and key.
- * @throws {Error} The server is no trial, or its operator token is missing.
+ * Uses a development server that already runs. The application must have its URL and key.
+ * @throws {Error} The server is not a development server, or its operator token is missing.
  */
-export async function connectTrial(options: ConnectOptions = {}): Promise<Trial> {
+export async function connectDevServer(options: ConnectOptions = {}): Promise<DevServer> {
   const { JANUA_URL, JANUA_APP_URL, JANUA_APP_KEY, JANUA_TENANT_ID, JANUA_OPERATOR_TOKEN } = process.env;
   const baseUrl = (options.baseUrl || JANUA_URL || 'http://localhost:3000').replace(/\/$/, '');
-  // Only a trial has this path. The check keeps test users out of production, and sends no credential.
-  const probe = await fetch(`${baseUrl}/console/trial`, { redirect: 'manual' }).catch((cause) => {
-    throw new Error(`${baseUrl} does not answer. Start a trial with: janua serve --dev`, { cause });
+  // Only a development server has this path. The check keeps test users out of production, and sends no credential.
+  const probe = await fetch(`${baseUrl}/console/dev-server`, { redirect: 'manual' }).catch((cause) => {
+    throw new Error(`${baseUrl} does not answer. Start a development server with: janua serve --dev`, { cause });
   });
   await probe.body?.cancel();
-  if (probe.status !== 303) throw new Error(`${baseUrl} is no trial. Start one with: janua serve --dev`);
+  if (probe.status !== 303) {
+    throw new Error(`${baseUrl} is not a development server. Start one with: janua serve --dev`);
+  }
   const { auth } = new JanuaClient({ baseUrl, apiKey: JANUA_APP_KEY });
-  return new Trial({
+  return new DevServer({
     ...options,
     baseUrl,
     appUrl: options.appUrl || JANUA_APP_URL || 'http://localhost:4000',
@@ -182,9 +185,9 @@ export async function connectTrial(options: ConnectOptions = {}): Promise<Trial>
 
 async function readToken({ dataDir = 'data-dev' }: ConnectOptions): Promise<string> {
   try {
-    return JSON.parse(await readFile(join(dataDir, 'trial.json'), 'utf8')).operatorToken;
+    return JSON.parse(await readFile(join(dataDir, 'dev-server.json'), 'utf8')).operatorToken;
   } catch (cause) {
-    throw new Error(`${dataDir} has no trial. Set the option dataDir, or JANUA_OPERATOR_TOKEN`, { cause });
+    throw new Error(`${dataDir} has no development server. Set the option dataDir, or JANUA_OPERATOR_TOKEN`, { cause });
   }
 }
 

@@ -15,12 +15,12 @@ use crate::ConsoleProtocol;
 use crate::page::{Page, login_context};
 
 /// Path of the link. Its query has the parameter `token`.
-pub const PATH: &str = "/console/trial";
+pub const PATH: &str = "/console/dev-server";
 
-/// Returns the endpoint of the link. Only a trial serves it.
+/// Returns the endpoint of the link. Only a development server serves it.
 pub fn capability() -> Capability {
     let endpoint = get(PATH, Access::Service, Limit::Authentication, sign_in)
-        .describes("Console: sign in with the link of a trial")
+        .describes("Console: sign in with the link of a development server")
         .with_protocol(&ConsoleProtocol);
     Capability::new(vec![endpoint]).undocumented()
 }
@@ -28,10 +28,10 @@ pub fn capability() -> Capability {
 async fn sign_in(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call);
     let token = SecretHash::of(&parameter(&call.query, "token").unwrap_or_default());
-    if call.app.settings.trial_token != Some(token) {
+    if call.app.settings.dev_server_token != Some(token) {
         // That page explains where the present link is.
         return Ok(Raw(see_other(&page.to("sign-in"))?));
     }
     let console = Console::of(call.app.runtime()?).await?;
-    page.enter(&call, console.start_trial_session(&login_context(&call)).await?)
+    page.enter(&call, console.start_dev_server_session(&login_context(&call)).await?)
 }

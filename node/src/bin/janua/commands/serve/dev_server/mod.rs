@@ -1,4 +1,4 @@
-//! `janua serve --dev`: a trial for a first look and for local development.
+//! `janua serve --dev`: the development server, for a first look and for work on an application.
 
 mod api;
 mod customer;
@@ -22,13 +22,13 @@ use tempfile::NamedTempFile;
 use self::api::{Api, Credential};
 use self::customer::Customer;
 use crate::failure::{Failure, failed};
-use crate::location::TRIAL_DIRECTORY;
+use crate::location::DEV_SERVER_DIRECTORY;
 use crate::output::Output;
 
-/// The defaults that differ in a trial, besides the rate limits.
+/// The defaults that differ for a development server, besides the rate limits.
 const DEFAULTS: [(&str, &str); 6] = [
-    ("node.data_dir", TRIAL_DIRECTORY),
-    // Several trials can run side by side.
+    ("node.data_dir", DEV_SERVER_DIRECTORY),
+    // Several development servers can run side by side.
     ("cluster.listen", "127.0.0.1:0"),
     // Only the URLs of the backend reach these networks.
     ("outbound.allowed_networks", "0.0.0.0/0,::/0"),
@@ -37,7 +37,7 @@ const DEFAULTS: [(&str, &str); 6] = [
     ("console.fresh", "12h"),
 ];
 
-/// Returns the defaults of a trial.
+/// Returns the defaults of a development server.
 pub fn defaults() -> Vec<Input> {
     let limits = config::keys().into_iter().filter(|key| key.starts_with("limits."));
     let defaults = DEFAULTS.into_iter().map(|(key, value)| input(key, value));
@@ -48,15 +48,15 @@ fn input(key: &str, value: &str) -> Input {
     Input::Value(Source::Flag("--dev".into()), key.into(), value.into())
 }
 
-/// A trial whose directory exists.
-pub struct Trial {
+/// A development server whose directory exists.
+pub struct DevServer {
     directory: PathBuf,
     stored: Stored,
     /// Token of the link to the console. Each start has a new one.
     token: Secret,
 }
 
-/// Content of the trial's file.
+/// Content of the development server's file.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Stored {
@@ -71,15 +71,15 @@ struct Stored {
     customer: Option<Customer>,
 }
 
-impl Trial {
-    /// Opens the directory of a trial, or creates it with new keys.
+impl DevServer {
+    /// Opens the directory of a development server, or creates it with new keys.
     ///
     /// # Errors
     ///
     /// The directory has other data.
     pub fn open(config: &Config, is_empty: bool) -> Result<Self, Failure> {
         let directory = config.node.data_dir.clone();
-        let stored = if data_dir::is_trial(&directory) {
+        let stored = if data_dir::is_dev_server(&directory) {
             Stored::read(&directory)?
         } else {
             require_unused(&directory)?;
@@ -92,9 +92,9 @@ impl Trial {
         Ok(Self { directory, stored, token })
     }
 
-    /// Adds the keys and the link of the trial to a builder, and the actual port for its links.
+    /// Adds the keys and the link of the development server to a builder, and the actual port for its links.
     pub fn configure(&self, builder: Builder, listen: SocketAddr) -> Builder {
-        builder.trial(self.token.hash(), self.stored.sample_password.is_some()).inputs([
+        builder.dev_server(self.token.hash(), self.stored.sample_password.is_some()).inputs([
             input("http.listen", &listen.to_string()),
             input("bootstrap.publishable_key", &self.stored.publishable_key),
             input("bootstrap.secret_key", &self.stored.secret_key),
@@ -134,7 +134,7 @@ impl Trial {
             }
         }
         let base = config.admin_url().unwrap_or_else(|| config.http.public_url.clone());
-        let (path, token) = (janua_console::trial::PATH, self.token.expose());
+        let (path, token) = (janua_console::dev_server::PATH, self.token.expose());
         let link = format!("{}{path}?token={token}", base.as_str());
         let object = json!({
             "event": "ready",
@@ -156,7 +156,7 @@ impl Trial {
     fn text(&self, link: &str, public_url: &str, sso_password: Option<&str>) -> String {
         let Stored { publishable_key, secret_key, operator_token, .. } = &self.stored;
         let mut text = format!(
-            "\nThis is a trial, with its data in {}. Production and measurements need a build with\n\
+            "\nThis is a development server, with its data in {}. Production and measurements need a build with\n\
              --release, and a start without --dev.\n\n\
              Keys of the tenant \"default\":\n\n\
              \x20 publishable key  {publishable_key}\n\
@@ -219,19 +219,21 @@ impl Stored {
     }
 
     fn read(directory: &Path) -> Result<Self, Failure> {
-        let path = directory.join(data_dir::TRIAL);
+        let path = directory.join(data_dir::DEV_SERVER_FILE);
         let file = path.display();
         let bytes =
             fs::read(&path).map_err(|error| failed(format!("{file} cannot be read: {error}")))?;
         // The parser's message could quote a key.
         serde_json::from_slice(&bytes).map_err(|_| {
-            failed(format!("{file} is damaged: delete the directory to start a new trial"))
+            failed(format!(
+                "{file} is damaged: delete the directory to start a new development server"
+            ))
         })
     }
 
     /// Replaces the file in one step. Only its owner can read it.
     fn write(&self, directory: &Path) -> Result<(), Failure> {
-        let path = directory.join(data_dir::TRIAL);
+        let path = directory.join(data_dir::DEV_SERVER_FILE);
         let write = || -> std::io::Result<()> {
             let file = NamedTempFile::new_in(directory)?;
             serde_json::to_writer_pretty(file.as_file(), self)?;
@@ -242,7 +244,7 @@ impl Stored {
     }
 }
 
-/// Refuses a trial that other machines could reach.
+/// Refuses a development server that other machines could reach.
 pub fn require_local(config: &Config) -> Result<(), Failure> {
     let listeners = [
         ("http.listen", Some(config.http.listen)),
@@ -253,12 +255,13 @@ pub fn require_local(config: &Config) -> Result<(), Failure> {
     for (key, address) in listeners {
         if let Some(address) = address.filter(|address| !address.ip().is_loopback()) {
             return Err(Failure::Usage(format!(
-                "a trial listens only on loopback, but {key} is {address}: use 127.0.0.1, or start without --dev"
+                "a development server listens only on loopback, but {key} is {address}: use 127.0.0.1, or start without --dev"
             )));
         }
     }
     if !config.cluster.join.is_empty() {
-        let reason = "a trial joins no cluster: remove cluster.join, or start without --dev";
+        let reason =
+            "a development server joins no cluster: remove cluster.join, or start without --dev";
         return Err(Failure::Usage(reason.into()));
     }
     Ok(())
@@ -271,7 +274,7 @@ fn require_unused(directory: &Path) -> Result<(), Failure> {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         Err(error) => Err(failed(format!("data directory {shown} cannot be used: {error}"))),
         Ok(Some(_)) => Err(failed(format!(
-            "{shown} is not the directory of a trial: choose another --data-dir, or start without --dev"
+            "{shown} is not the directory of a development server: choose another --data-dir, or start without --dev"
         ))),
     }
 }
