@@ -24,6 +24,39 @@ pub const POLICY: LockoutPolicy = LockoutPolicy {
     duration: Duration::from_secs(900),
 };
 
+// People. A person's number determines their user id, their email address and their first session.
+// In `World::with_organization`, Alice owns Acme, and Bob, Carol and Dave receive the listed roles in this order.
+pub const ALICE: u8 = 1;
+pub const BOB: u8 = 2;
+pub const CAROL: u8 = 3;
+pub const DAVE: u8 = 4;
+pub const ERIN: u8 = 5;
+/// A person who is invited, and has no account.
+pub const IVAN: u8 = 9;
+
+// Organizations. `World::act` proposes its command in Acme.
+pub const ACME: u8 = 1;
+pub const GLOBEX: u8 = 2;
+
+/// The session of Alice's next login. Bob's first session has the same number, so use it only in tests without Bob.
+pub const SECOND_SESSION: u8 = 2;
+/// A maximum number of sessions per user that is high enough to end none.
+pub const SESSION_LIMIT: u32 = 100;
+/// Generation of the password with which a user has registered.
+pub const FIRST_PASSWORD: u32 = 1;
+/// The token in the link of an invitation.
+pub const INVITATION_TOKEN: u8 = 50;
+
+// Refresh tokens of Alice's first session. `World::refresh` takes the presented token and its successor.
+pub const FIRST_TOKEN: u8 = ALICE;
+pub const SECOND_TOKEN: u8 = 2;
+pub const THIRD_TOKEN: u8 = 3;
+pub const FOURTH_TOKEN: u8 = 4;
+/// A refresh token that no session has issued.
+pub const UNKNOWN_TOKEN: u8 = 7;
+/// The successor in a refresh that the test expects to fail.
+pub const UNUSED_TOKEN: u8 = 9;
+
 pub fn user(number: u8) -> UserId {
     UserId::new(1, number.into())
 }

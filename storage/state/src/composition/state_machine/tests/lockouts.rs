@@ -11,64 +11,67 @@ const FAILED: Result<(), Rejection> = Err(Rejection::InvalidCredentials);
 #[test]
 fn five_wrong_passwords_lock_an_address_and_the_sixth_is_not_verified() {
     let mut world = World::new();
-    world.register(1).expect("a session");
+    world.register(ALICE).expect("a session");
     for _ in 0..5 {
-        assert_eq!(world.guess_wrong(1), FAILED);
+        assert_eq!(world.guess_wrong(ALICE), FAILED);
     }
     let retry_after = POLICY.duration;
-    assert_eq!(world.guess_wrong(1), Err(Rejection::AccountLocked { retry_after }));
-    assert_eq!(world.log_in(1, 2, 100), Err(Rejection::AccountLocked { retry_after }));
+    assert_eq!(world.guess_wrong(ALICE), Err(Rejection::AccountLocked { retry_after }));
+    assert_eq!(
+        world.log_in(ALICE, SECOND_SESSION, SESSION_LIMIT),
+        Err(Rejection::AccountLocked { retry_after })
+    );
     assert_eq!(world.count_events("user.account_locked"), 1);
     world.pass(POLICY.duration);
-    started(world.log_in(1, 2, 100));
+    started(world.log_in(ALICE, SECOND_SESSION, SESSION_LIMIT));
 }
 
 #[test]
 fn failed_attempts_are_forgotten_after_the_window_or_a_login() {
     let mut world = World::new();
-    world.register(1).expect("a session");
+    world.register(ALICE).expect("a session");
     for _ in 0..2 {
         for _ in 0..4 {
-            assert_eq!(world.guess_wrong(1), FAILED);
+            assert_eq!(world.guess_wrong(ALICE), FAILED);
         }
         world.pass(POLICY.window);
     }
     for session in 10..12 {
         for _ in 0..4 {
-            assert_eq!(world.guess_wrong(1), FAILED);
+            assert_eq!(world.guess_wrong(ALICE), FAILED);
         }
-        started(world.log_in(1, session, 100));
+        started(world.log_in(ALICE, session, SESSION_LIMIT));
     }
 }
 
 #[test]
 fn failed_attempts_are_counted_in_every_window() {
     let mut world = World::new();
-    world.register(1).expect("a session");
+    world.register(ALICE).expect("a session");
     let minute = Duration::from_secs(60);
-    assert_eq!(world.guess_wrong(1), FAILED);
+    assert_eq!(world.guess_wrong(ALICE), FAILED);
     world.pass(POLICY.window - minute);
     for _ in 0..3 {
-        assert_eq!(world.guess_wrong(1), FAILED);
+        assert_eq!(world.guess_wrong(ALICE), FAILED);
     }
     world.pass(2 * minute);
     for _ in 0..2 {
-        assert_eq!(world.guess_wrong(1), FAILED);
+        assert_eq!(world.guess_wrong(ALICE), FAILED);
     }
-    assert!(matches!(world.guess_wrong(1), Err(Rejection::AccountLocked { .. })));
+    assert!(matches!(world.guess_wrong(ALICE), Err(Rejection::AccountLocked { .. })));
 }
 
 #[test]
 fn a_failed_attempt_that_a_node_repeats_is_counted_once() {
     let mut world = World::new();
-    world.register(1).expect("a session");
+    world.register(ALICE).expect("a session");
     let guess = |world: &mut World, number: u8| {
         let (digest, request) = ([number; 32], [0; 32]);
         world.idempotency_keys =
             vec![IdempotencyKey { digest, request, retention: Retention::Node }];
         world.propose(RecordFailedLogin {
-            name: email(1),
-            user: Some(user(1)),
+            name: email(ALICE),
+            user: Some(user(ALICE)),
             device_token: None,
             policy: POLICY,
         })
@@ -86,37 +89,42 @@ fn a_failed_attempt_that_a_node_repeats_is_counted_once() {
 #[test]
 fn failed_attempts_in_sessions_and_at_logins_are_counted_separately() {
     let mut world = World::new();
-    world.register(1).expect("a session");
+    world.register(ALICE).expect("a session");
     for _ in 0..5 {
-        assert_eq!(world.guess_wrong(1), FAILED);
+        assert_eq!(world.guess_wrong(ALICE), FAILED);
     }
     let failed = RecordFailedReauthentication { policy: POLICY };
     for _ in 0..5 {
-        assert_eq!(world.propose_as(acting(1), failed.clone()), FAILED);
+        assert_eq!(world.propose_as(acting(ALICE), failed.clone()), FAILED);
     }
-    let locked = world.propose_as(acting(1), failed);
+    let locked = world.propose_as(acting(ALICE), failed);
     assert!(matches!(locked, Err(Rejection::AccountLocked { .. })));
-    let delete = world.propose_as(acting(1), DeleteOwnAccount { verified: Some(1) });
+    let delete =
+        world.propose_as(acting(ALICE), DeleteOwnAccount { verified: Some(FIRST_PASSWORD) });
     assert!(matches!(delete, Err(Rejection::AccountLocked { .. })));
 }
 
 #[test]
 fn a_stranger_who_locks_an_address_does_not_lock_the_sessions_of_its_user() {
     let mut world = World::new();
-    world.register(1).expect("a session");
+    world.register(ALICE).expect("a session");
     for _ in 0..5 {
-        assert_eq!(world.guess_wrong(1), FAILED);
+        assert_eq!(world.guess_wrong(ALICE), FAILED);
     }
-    assert_eq!(world.propose_as(acting(1), DeleteOwnAccount { verified: Some(1) }), Ok(()));
+    assert_eq!(
+        world.propose_as(acting(ALICE), DeleteOwnAccount { verified: Some(FIRST_PASSWORD) }),
+        Ok(())
+    );
 }
 
 #[test]
 fn a_login_with_disabled_passwords_is_recorded_and_locks_nothing() {
     let mut world = World::new();
-    let login = RecordRefusedLogin { name: email(1), rejection: Rejection::LoginMethodDisabled };
+    let login =
+        RecordRefusedLogin { name: email(ALICE), rejection: Rejection::LoginMethodDisabled };
     assert_eq!(world.propose(login), Err(Rejection::LoginMethodDisabled));
     assert!(world.has_event("user.login_failed"));
-    assert!(world.view().lockout(&email(1)).expect("no fault").is_none());
+    assert!(world.view().lockout(&email(ALICE)).expect("no fault").is_none());
 }
 
 #[test]

@@ -18,21 +18,21 @@ impl World {
         self.all_events().iter().filter(|event| audit::to_line(event).contains(text)).count()
     }
 
-    /// A server changes the address of user 2.
+    /// A server changes Bob's address.
     fn set_address(&mut self, address: String, is_verified: bool) {
         self.must(update_account(|update| {
-            (update.user, update.email) = (user(2), Some(Some(address)));
+            (update.user, update.email) = (user(BOB), Some(Some(address)));
             update.email_verified = Some(is_verified);
         }));
     }
 }
 
-/// User 2 has an account, and organization 1 has invited the address.
+/// Bob has an account, and Acme has invited the address.
 fn with_invitee(is_verified: bool) -> World {
     let mut world = World::with_organization(&[]);
-    world.register(2).expect("a session");
-    world.set_address(email(2), is_verified);
-    world.act(acting(1), invite(2, MEMBER, 50)).expect("an invitation");
+    world.register(BOB).expect("a session");
+    world.set_address(email(BOB), is_verified);
+    world.act(acting(ALICE), invite(BOB, MEMBER, INVITATION_TOKEN)).expect("an invitation");
     world
 }
 
@@ -40,10 +40,10 @@ fn with_invitee(is_verified: bool) -> World {
 fn a_deletion_erases_the_origin_of_events_that_the_user_caused_about_others() {
     let mut world = World::with_organization(&[ADMIN, MEMBER]);
     world.move_to("192.0.2.7");
-    world.act(acting(2), invite(9, MEMBER, 50)).expect("an invitation");
-    world.set_role(2, 3, VIEWER).expect("a member");
+    world.act(acting(BOB), invite(IVAN, MEMBER, INVITATION_TOKEN)).expect("an invitation");
+    world.set_role(BOB, CAROL, VIEWER).expect("a member");
     assert_eq!(world.mentions("192.0.2.7"), 2);
-    world.delete_account(2);
+    world.delete_account(BOB);
     assert_eq!(world.mentions("192.0.2.7"), 0);
     let mut invited =
         world.all_events().into_iter().filter(|one| one.name.ends_with("invite_created"));
@@ -53,11 +53,11 @@ fn a_deletion_erases_the_origin_of_events_that_the_user_caused_about_others() {
 #[test]
 fn a_deletion_erases_former_addresses() {
     let mut world = with_invitee(true);
-    world.set_address(email(3), true);
-    world.guess_wrong(2).expect_err("no account");
-    world.set_address(email(4), true);
-    world.delete_account(2);
-    for number in 2..=4 {
+    world.set_address(email(CAROL), true);
+    world.guess_wrong(BOB).expect_err("no account");
+    world.set_address(email(DAVE), true);
+    world.delete_account(BOB);
+    for number in [BOB, CAROL, DAVE] {
         let address = email(number);
         let has_address =
             |bytes: &Vec<u8>| bytes.windows(address.len()).any(|part| part == address.as_bytes());
@@ -69,13 +69,13 @@ fn a_deletion_erases_former_addresses() {
 #[test]
 fn a_deletion_leaves_the_events_of_the_next_owner_of_a_former_address() {
     let mut world = with_invitee(true);
-    world.set_address(email(3), true);
-    let mut next = registration(4, None);
-    next.user.email = Some(email(2));
+    world.set_address(email(CAROL), true);
+    let mut next = registration(DAVE, None);
+    next.user.email = Some(email(BOB));
     world.propose(Register(next)).expect("an account");
-    world.act(acting(1), invite(2, MEMBER, 51)).expect("an invitation");
-    world.delete_account(2);
-    assert_eq!(world.mentions(&email(2)), 2);
+    world.act(acting(ALICE), invite(BOB, MEMBER, INVITATION_TOKEN + 1)).expect("an invitation");
+    world.delete_account(BOB);
+    assert_eq!(world.mentions(&email(BOB)), 2);
 }
 
 #[test]
@@ -83,31 +83,33 @@ fn an_account_that_never_verified_its_address_leaves_the_invitations_to_it() {
     for changes_address in [false, true] {
         let mut world = with_invitee(false);
         if changes_address {
-            world.set_address(email(3), true);
+            world.set_address(email(CAROL), true);
         }
-        world.delete_account(2);
-        assert_eq!(world.mentions(&email(2)), 1, "only the invitation");
+        world.delete_account(BOB);
+        assert_eq!(world.mentions(&email(BOB)), 1, "only the invitation");
         assert_eq!(world.count::<Message>(), 1, "its mail still waits");
-        world.propose_as(Principal::Anonymous, register_by(2, 50, 5)).expect("a member");
+        world
+            .propose_as(Principal::Anonymous, register_by(BOB, INVITATION_TOKEN, ERIN))
+            .expect("a member");
     }
 }
 
 #[test]
 fn an_account_with_a_verified_address_ends_the_invitations_to_it() {
     let mut world = with_invitee(true);
-    world.delete_account(2);
-    assert_eq!((world.mentions(&email(2)), world.count::<Invitation>()), (0, 0));
+    world.delete_account(BOB);
+    assert_eq!((world.mentions(&email(BOB)), world.count::<Invitation>()), (0, 0));
 }
 
 #[test]
 fn only_a_verified_account_erases_the_failed_mail_of_an_invitation() {
     for (is_verified, remaining) in [(false, 2), (true, 0)] {
         let mut world = with_invitee(is_verified);
-        let id = invite(2, MEMBER, 50).mail.mail.id;
+        let id = invite(BOB, MEMBER, INVITATION_TOKEN).mail.mail.id;
         let attempt =
-            FailedAttempt { kind: "invitation".into(), email: email(2), status_code: None };
+            FailedAttempt { kind: "invitation".into(), email: email(BOB), status_code: None };
         world.propose(RecordFailedMail { id, attempt, is_permanent: true }).expect("a record");
-        world.delete_account(2);
-        assert_eq!(world.mentions(&email(2)), remaining);
+        world.delete_account(BOB);
+        assert_eq!(world.mentions(&email(BOB)), remaining);
     }
 }
