@@ -1,4 +1,8 @@
-//! Login with a password, and password changes.
+//! Use cases for passwords: login, reauthentication and password change.
+//!
+//! A use case does the work that `apply` must not do, because it is slow or not deterministic: it hashes passwords,
+//! calls other servers, and creates ids and secrets. It then proposes a command with the results, such as
+//! [`LogIn`].
 
 mod attempt;
 mod policy;
@@ -44,7 +48,6 @@ pub struct Passwords<'a> {
 }
 
 impl<'a> Passwords<'a> {
-    /// Returns the handle for a tenant.
     pub fn of(tenant: &'a TenantRef) -> Self {
         Self { tenant }
     }
@@ -63,6 +66,7 @@ impl<'a> Passwords<'a> {
     ) -> Result<LoginResult, RequestError> {
         let Credentials { name, password, device } = credentials;
         let context = &context.on_device(&device);
+        // A retried request skips this block, and receives the recorded outcome of its first attempt.
         let logged_in = self.tenant.propose_with(context, async {
             let verify = async {
                 let attempt = self.login_attempt(context, &name, password).await?;
@@ -73,6 +77,8 @@ impl<'a> Passwords<'a> {
                     rejection @ (Rejection::LoginMethodDisabled | Rejection::AccountLocked { .. }),
                     _,
                 )) => {
+                    // The password was not verified, so no failure is counted. The audit log still shows the
+                    // attempt.
                     let refusal = RecordRefusedLogin { name: name.as_str().into(), rejection };
                     self.tenant.require_room_for_login(context).await?;
                     return Err(self.tenant.record_failure(context, &refusal).await);
@@ -80,8 +86,12 @@ impl<'a> Passwords<'a> {
                 result => result?,
             };
             let VerifiedPassword { user, generation, rehashed, permit } = verified;
+            // A first login through LDAP or a hook creates the account, so `known` can be `None` for a correct
+            // password.
             let user = user.or(known).ok_or(Rejection::InvalidCredentials)?;
             let (new, secrets) = self.tenant.new_session(context, &device).await?;
+            // The command contains the generation of the password, so `apply` can detect a change since the
+            // verification.
             let log_in = LogIn { user, verified: generation, rehashed, new };
             Ok(PreparedCommand::new(&log_in)?.with_secrets(secrets).with_permit(permit))
         });
@@ -89,6 +99,8 @@ impl<'a> Passwords<'a> {
         Mfa::of(self.tenant).login_result(context, outcome, &secrets).await
     }
 
+    /// Reads the account, and selects the lockout counter and the servers that may verify the password. An unknown
+    /// name gets an attempt too, because an early rejection would reveal that it has no account.
     async fn login_attempt(
         self,
         context: &Context,
@@ -99,20 +111,27 @@ impl<'a> Passwords<'a> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let account = view.user_by_login_name(sent.as_str())?;
-        // Invariant: both names of an account share one counter.
+        // Invariant: the email address and the username share one lockout counter. Otherwise an attacker would get
+        // twice as many guesses.
         let name = account.as_ref().map_or(sent.as_str(), |user| user.profile.login_name());
         let user = account.as_ref().map(|account| account.profile.id);
         let device_token = context.device_token;
-        // Before the hash, so that the response tells nothing about the password.
+        // Check this before the password. Otherwise a tenant with disabled passwords would still reveal whether a
+        // guess is correct.
         view.require_method(LoginMethod::Password)?;
         let key = account.as_ref().map_or_else(|| name.into(), User::lockout_key);
         let counter = view.login_counter(&key, user, device_token)?;
-        // Invariant: the name of a local account reaches no directory.
+        // Invariant: a local account is never looked up in LDAP, because the bind would send its password to that
+        // server.
         let needs_search = account.as_ref().is_none_or(|user| user.ldap.is_some())
             && self.tenant.node().has_directory(&view)?;
+        // Reject a locked account before the expensive hash. The counter of an LDAP entry is known only after the
+        // search.
         if !needs_search && let Some(lockout) = view.lockout(&counter)? {
             lockout.require_open(self.tenant.node().clock.now())?;
         }
+        // During a migration, a hook may verify the password at the former server. An unknown name is not sent
+        // there while a disabled LDAP connection has accounts, because the password may belong to one of them.
         let may_move_in = match (&account, self.tenant.node().directory()) {
             (Some(user), _) => user.password.is_none() || user.password_migration,
             (None, Ok(directory)) => !directory.has_disabled_accounts(&view)?,
@@ -149,8 +168,8 @@ impl<'a> Passwords<'a> {
             .await
     }
 
-    /// Verifies the caller's password. Failed attempts lead to a lockout, as at a login. So a
-    /// stolen session does not help to guess the password.
+    /// Verifies the caller's password. Failed attempts lead to a lockout, as at a login. Otherwise an attacker with
+    /// a stolen session could test any number of passwords.
     pub(crate) async fn reauthenticate(
         self,
         context: &Context,
@@ -205,7 +224,8 @@ impl<'a> Passwords<'a> {
 
     /// Checks and hashes a password that a user chooses for their account. It must differ from a temporary one.
     ///
-    /// Decision: the policy comes first. Otherwise one reset link could test any number of weak passwords.
+    /// Decision: check the policy before comparing with the temporary password. Otherwise one reset link could test
+    /// any number of weak passwords, because a rejected password does not use up the link.
     pub(crate) async fn hash_replacement(
         self,
         user: &User,
@@ -229,7 +249,7 @@ impl<'a> Passwords<'a> {
     /// Checks a new password against the policy, and hashes it.
     ///
     /// # Errors
-    /// A password that breaks a rule of the policy, or that the service for breached passwords knows.
+    /// The password breaks a rule of the policy, or appears in the list of breached passwords.
     pub async fn hash_new(
         self,
         payer: Payer,

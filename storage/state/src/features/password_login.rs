@@ -1,4 +1,8 @@
-//! Login with a password, which a second factor may follow.
+//! Commands for a login with a password. A second factor may follow.
+//!
+//! Every replica runs `apply`, and must reach the same result. The leader therefore verifies the password
+//! beforehand, and puts all ids and token hashes into the command. Other commands can be applied in between, so
+//! `apply` checks the lockout and the password's generation again.
 
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
@@ -17,11 +21,11 @@ pub const CAPABILITY: Capability = Capability {
     ..Capability::EMPTY
 };
 
-/// Logs in with a password that was verified.
+/// Logs in a user whose password the leader has verified.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogIn {
     pub user: UserId,
-    /// Generation of the password.
+    /// Generation of the verified password. Each new password of a user has a new generation.
     pub verified: u32,
     /// New hash of the same password with the current hashing parameters, as a PHC string.
     pub rehashed: Option<String>,
@@ -42,23 +46,32 @@ impl Command for LogIn {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidCredentials)?;
+        // From here on, a rejection is recorded in the audit log as a failed login.
         context.attempt_login(Method::Password, Some(self.user));
         let token = self.new.device_token.presented;
         let counter = context.view().login_counter(&user.lockout_key(), Some(self.user), token)?;
+        // Parallel guesses may have locked the account while the leader was hashing this password.
         let lockout = require_unlocked(context, &counter)?;
+        // Invariant: the verified password must still be the current one. Otherwise an attacker's login that
+        // overlaps with a password reset would get a session after the reset has ended all others.
         user.require_password(Some(self.verified))?;
+        // A correct password resets the count of failed attempts.
         if lockout.is_some() {
             context.delete::<Lockout>(&counter);
         }
+        // The password itself is unchanged, so it keeps its generation, and parallel logins remain valid.
         if let (Some(password), Some(phc)) = (&mut user.password, self.rehashed) {
             password.phc = phc;
         }
+        // `sessions::start` applies the rules that all login methods share, such as suspension and second factors.
+        // It also saves the user.
         let login = Login::new(&user, Method::Password, &self.new);
         sessions::start(context, &mut user, login, self.new)
     }
 }
 
-/// Records a login while passwords are disabled or locked. Its password was not verified, and counts for no lockout.
+/// Records a login that was refused because passwords are disabled or the account is locked. The password was not
+/// verified, so the attempt does not count towards a lockout.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordRefusedLogin {
     /// Normalized email address or username.
@@ -76,6 +89,7 @@ impl Command for RecordRefusedLogin {
         if let Some(event) = sessions::refusal(user, Method::Password.name(), &self.rejection) {
             context.record(event.with_login_name(&self.name));
         }
+        // `FailedAttempt` keeps the event. An ordinary rejection would discard all changes of the command.
         Err(ApplyError::FailedAttempt(self.rejection))
     }
 }
