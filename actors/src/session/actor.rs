@@ -1,7 +1,10 @@
-//! The actor of one session in use. It runs on the leader, and the tenant's actor supervises it.
+//! The actor of one session in use. It rotates the refresh token, collects activity, and notifies watchers
+//! (requests that wait for the end of the session). It runs on the leader, and the tenant's actor supervises it.
 //!
-//! Invariant: a failed actor loses nothing. Its activity passes to the tenant's actor, its watchers register again, and its
-//! refreshes are repeated. The next request starts a new actor, so no supervisor restarts it.
+//! Invariant: a failed actor loses nothing. Its activity passes to the tenant's actor, its watchers register again,
+//! and each waiting request repeats its refresh without the actor. Otherwise a panic could log a user out: the
+//! token would be rotated, but the client would never receive the new one. The next request starts a new actor, so
+//! no supervisor restarts it.
 
 use std::time::Duration;
 
@@ -20,7 +23,8 @@ use crate::error::RequestError;
 use crate::session::Tokens;
 use crate::tenant::TenantRef;
 
-/// Time without work after which an actor stops. An actor with watchers reads the timeouts again at this interval.
+/// Idle time after which an actor stops. An actor with watchers keeps running, and reads the session's remaining
+/// lifetime again at this interval.
 pub(super) const IDLE: Duration = Duration::from_secs(15);
 
 /// Time for which an actor collects activity.
@@ -28,16 +32,17 @@ const ACTIVITY_DELAY: Duration = Duration::from_millis(500);
 
 /// Messages to the actor of a session.
 pub(super) enum SessionMessage {
-    /// Rotates the refresh token. Requests run one at a time, so that parallel ones with one token cause one proposal.
+    /// Rotates the refresh token. Requests run one at a time, so parallel requests with the same token, for example
+    /// from several browser tabs, cause only one log entry.
     Refresh {
         request: Box<RefreshRequest>,
         reply: oneshot::Sender<Result<Tokens, RequestError>>,
-        /// Place in the bounded queue.
+        /// Permit that limits the number of refreshes in the mailbox.
         _place: OwnedSemaphorePermit,
     },
     /// The session was used at this time.
     Activity(Timestamp),
-    /// Adds a watcher. The permit replaces that of the actor.
+    /// Adds a watcher. If the message has a permit, the actor holds it instead of the permit with which it started.
     Watch(oneshot::Sender<WatchEnd>, Option<OwnedSemaphorePermit>),
     /// The timer has elapsed, the session has ended, or its tenant is suspended.
     Check,
@@ -46,7 +51,6 @@ pub(super) enum SessionMessage {
 /// Local message: it is never sent to other nodes.
 impl ractor::Message for SessionMessage {}
 
-/// The actor of one session.
 pub(super) struct SessionActor;
 
 pub(super) struct Arguments {
@@ -63,12 +67,12 @@ pub(super) struct State {
     session: SessionId,
     permit: OwnedSemaphorePermit,
     last_used: Instant,
-    /// The next check.
+    /// Deadline and timer of the next `Check` message.
     timer: Option<(Instant, AbortHandle)>,
-    /// The activity that is not written yet.
+    /// Time of the latest use that has not been passed to the tenant's actor yet.
     activity: Option<Timestamp>,
     watchers: Vec<oneshot::Sender<WatchEnd>>,
-    /// The token of the last refresh.
+    /// Hash of the token that the last refresh presented.
     last_token: Option<SecretHash>,
     last_response: Option<LastResponse>,
 }
@@ -108,15 +112,19 @@ impl Actor for SessionActor {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         match message {
+            // The request was cancelled. A rotation would replace the client's token with one that it never
+            // receives.
             SessionMessage::Refresh { reply, .. } if reply.is_closed() => {}
             SessionMessage::Refresh { mut request, reply, .. } => {
                 let token = request.presented.hashes.secret;
+                // Two parallel requests both see their token as unused. The second one must reuse the result of the
+                // first.
                 request.may_be_repeated |= state.last_token.replace(token) == Some(token);
                 state.last_used = Instant::now();
                 // Boxed, because the future of this function is part of every idle actor.
                 let tokens =
                     Box::pin(state.tenant.serve_refresh(*request, &mut state.last_response));
-                // The client may have given up.
+                // The request may have been cancelled meanwhile.
                 let _ = reply.send(tokens.await);
             }
             SessionMessage::Activity(seen) => {
@@ -147,7 +155,8 @@ impl Actor for SessionActor {
 }
 
 impl State {
-    /// Passes the activity on, reports the end of the session, and stops an actor without work.
+    /// Passes the activity to the tenant's actor, and sets the next timer. Stops the actor instead if it is idle,
+    /// if the session has ended, or if the session cannot be read.
     async fn check(&mut self, myself: &ActorRef<SessionMessage>) {
         self.cancel_timer();
         self.pass_activity();
@@ -160,7 +169,7 @@ impl State {
                     return self.check_within(time.min(IDLE - unused), myself);
                 }
                 Ok(Lifetime::Ended(reason)) => {
-                    // A watcher may have left.
+                    // A send fails only if the watcher has disconnected.
                     self.watchers.drain(..).for_each(|watcher| _ = watcher.send(reason));
                 }
                 Err(error) => tracing::debug!(%error, "the actor of a session stops"),
@@ -171,7 +180,7 @@ impl State {
         let _ = myself.drain();
     }
 
-    /// Sets the timer, unless it elapses earlier.
+    /// Schedules a check after `delay`, unless an earlier one is already scheduled.
     fn check_within(&mut self, delay: Duration, myself: &ActorRef<SessionMessage>) {
         let deadline = Instant::now() + delay;
         if self.timer.as_ref().is_none_or(|(current, _)| deadline < *current) {
@@ -187,14 +196,14 @@ impl State {
         }
     }
 
-    /// Passes the activity to the tenant's actor, which writes that of many sessions in one entry.
+    /// Passes the activity to the tenant's actor, which combines many sessions in one log entry.
     fn pass_activity(&mut self) {
         if let Some(seen) = self.activity.take() {
             self.tenant.queue_activity(Activity { user: self.user, session: self.session, seen });
         }
     }
 
-    /// Gives up the session, so that its next request or watcher starts a new actor.
+    /// Unregisters this actor, so that the session's next request or watcher starts a new one.
     fn release(&mut self) {
         self.tenant.0.node.session_actors.remove(self.session, self.id);
         self.cancel_timer();
@@ -203,7 +212,8 @@ impl State {
     }
 }
 
-/// `post_stop` does not run after a panic or a kill.
+/// Releases the session after a panic or a kill, when `post_stop` does not run. Otherwise the registry would keep
+/// returning the stopped actor.
 impl Drop for State {
     fn drop(&mut self) {
         self.release();

@@ -1,7 +1,8 @@
-//! One tenant's actor. It admits the tenant's commands to the log, limits the concurrency of requests that would conflict,
-//! supervises the actors of sessions, and writes their activity.
+//! The actor of one tenant. It admits the tenant's commands to the log, and limits concurrent requests that would
+//! conflict. It also supervises the session actors, and writes the last activity of their sessions.
 //!
-//! Invariant: no handler waits. The actor therefore does not serialize its tenant, and its mailbox stays short.
+//! Invariant: no message handler awaits anything; slow work runs in a task. The actor handles one message at a
+//! time, so a handler that waited for Raft would delay every other write of the tenant.
 
 use std::sync::Arc;
 
@@ -22,9 +23,9 @@ use janua_base::payer::Party;
 pub(crate) enum TenantMessage {
     /// Adds a command to the queue.
     Write(Submission),
-    /// Commands in flight have ended, or the tenant has its turn in the shard.
+    /// Proposes more queued commands, because earlier ones have finished or the shard has capacity for this tenant.
     AdvanceWrites,
-    /// Requests a permit for a key.
+    /// Requests a permit of a concurrency limit, for example for a login attempt on one account.
     RequestPermit {
         key: LimitKey,
         /// Maximum number of concurrent requests with the key.
@@ -37,14 +38,14 @@ pub(crate) enum TenantMessage {
     ReturnPermit(LimitKey),
     /// A session was used.
     RecordActivity(Activity),
-    /// Writes the recorded activity, and then notifies the sender.
+    /// Writes the buffered activity. The timer sends `None`; a node that is stopping sends a channel, and waits on
+    /// it.
     WriteActivity(Option<oneshot::Sender<()>>),
 }
 
 /// Local message: it is never sent to other nodes.
 impl ractor::Message for TenantMessage {}
 
-/// The actor of one tenant.
 pub(crate) struct TenantActor;
 
 pub(crate) struct State {
@@ -53,9 +54,10 @@ pub(crate) struct State {
     writes: WriteQueue,
     limits: ConcurrencyLimits,
     activity: ActivityBuffer,
-    /// The last write of activity.
+    /// Task of the latest write of activity.
     ///
-    /// Invariant: at most one runs. Requests can be faster than writes, and only the buffer has a limit.
+    /// Invariant: at most one write runs at a time. Activity can arrive faster than Raft stores it. The buffer has
+    /// a size limit, but a growing number of tasks would use memory without any limit.
     writing: Option<Task>,
 }
 
@@ -95,6 +97,7 @@ impl Actor for TenantActor {
             }
             TenantMessage::ReturnPermit(key) => state.limits.leave(&key, &myself),
             TenantMessage::RecordActivity(activity) => {
+                // Only the first activity in the buffer starts the timer. The later ones are written with it.
                 if state.activity.add(activity) {
                     myself.send_after(activity::DELAY, || TenantMessage::WriteActivity(None));
                 }
@@ -106,6 +109,7 @@ impl Actor for TenantActor {
                 let written = state.activity.write(state.node.clone(), state.tenant);
                 let previous = state.writing.take();
                 let writing = task::named("session activity").spawn(async move {
+                    // The previous write can still be running only when the node is stopping.
                     if let Some(previous) = previous {
                         let _ = previous.await;
                     }
@@ -120,7 +124,8 @@ impl Actor for TenantActor {
         Ok(())
     }
 
-    /// A session actor starts again on demand.
+    /// Records the failure of a session actor. The default handler would stop the tenant's actor too. No restart is
+    /// needed, because the session's next request starts a new actor.
     async fn handle_supervisor_evt(
         &self,
         _: ActorRef<TenantMessage>,

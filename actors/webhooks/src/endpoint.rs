@@ -1,7 +1,9 @@
-//! Actor of one webhook. It sends the events after the cursor, one after the other.
+//! Actor of one webhook. It sends the tenant's events one at a time, in the order of the audit log. A stored cursor
+//! marks its position in that log, so a new leader can continue from there.
 //!
-//! Invariant: before each request it reads the records as the leader of the shard. A webhook that was deleted or switched
-//! off receives nothing more, and a node that has lost the leadership stops sending.
+//! Invariant: before each request, the actor reads the webhook again as the leader of the shard. Otherwise a
+//! deleted or disabled webhook would still receive events, and a former leader would keep sending beside the new
+//! one.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -33,46 +35,49 @@ const IDLE: Duration = Duration::from_secs(60);
 /// Delay after an error, such as a missing quorum.
 const ERROR_DELAY: Duration = Duration::from_secs(1);
 
-/// Duration of a request from which the endpoint counts as slow.
+/// Request duration above which an endpoint counts as slow. Slow endpoints use a separate pool, so that they cannot
+/// delay the others.
 const SLOW: Duration = Duration::from_secs(1);
 
-/// The number of skipped events that are recorded without a delivery.
+/// Number of skipped events after which the cursor is stored without a delivery. Otherwise a webhook for a rare
+/// event type would scan the same events again after each restart.
 const MANY_SKIPPED: u64 = 1000;
 
 /// Message to the actor of a webhook.
 pub(crate) enum EndpointMessage {
-    /// There may be new events. The number identifies the message.
+    /// There may be new events. The dispatcher numbers its messages; see `State::last_message`.
     EventsWritten(u64),
-    /// The webhook or one of its deliveries was changed. The number identifies the message.
+    /// The webhook or one of its deliveries was changed, so the progress must be read again.
     WebhookChanged(u64),
-    /// Continues with the next action, if no later message has replaced this one.
+    /// Performs the next action. The actor sends this to itself, and ignores it if the number is not the current
+    /// `turn`.
     Continue(u64),
 }
 
 /// The message never leaves the node.
 impl ractor::Message for EndpointMessage {}
 
-/// Actor of one webhook.
 pub(crate) struct Endpoint;
 
-/// Arguments of the actor.
 pub(crate) struct Arguments {
     pub webhooks: Webhooks,
     pub owner: Owner,
     pub webhook: WebhookId,
     pub dispatcher: ActorRef<DispatcherMessage>,
-    /// True while a message about new events waits in the mailbox.
+    /// True while `EventsWritten` waits in the mailbox. The dispatcher then sends no second one, so a slow endpoint
+    /// cannot make the mailbox grow.
     pub is_notified: Arc<AtomicBool>,
 }
 
 pub(crate) struct State {
     arguments: Arguments,
     progress: Option<Progress>,
-    /// Position of the last report.
+    /// Position of the cursor that was last reported for storage.
     reported: u64,
     /// True if the last request has failed or was slow.
     is_slow: bool,
-    /// Number of the last message of the dispatcher.
+    /// Number of the dispatcher's last message. An idle actor sends it back, so that the dispatcher does not stop
+    /// an actor to which it has just sent new work.
     last_message: u64,
     /// Number of the last `Continue`.
     turn: u64,
@@ -125,6 +130,7 @@ impl Actor for Endpoint {
     ) -> Result<(), ActorProcessingErr> {
         match message {
             EndpointMessage::EventsWritten(number) => {
+                // Clear the flag before reading. Otherwise an event written during the read would cause no message.
                 state.arguments.is_notified.store(false, SeqCst);
                 state.last_message = number;
             }
@@ -171,9 +177,11 @@ impl State {
         };
     }
 
-    /// Performs the next action: at most one request.
+    /// Performs the next action. It sends at most one request, so the actor sees a change of the webhook before the
+    /// next one.
     async fn act(&mut self) -> Result<Next, RequestError> {
         let tenant = self.arguments.webhooks.tenant.clone();
+        // Deliveries pause, for example, while the tenant is suspended and after a restore.
         tenant.node().wait_until_deliveries_resume(tenant.number()).await;
         let mut progress = match self.progress.take() {
             Some(progress) => progress,
@@ -189,7 +197,8 @@ impl State {
         next
     }
 
-    /// Reads the progress, after the last reports were written.
+    /// Reads the stored progress. It writes the pending reports first, because an outdated cursor would send events
+    /// twice.
     async fn load(&mut self) -> Result<Progress, RequestError> {
         let Arguments { webhooks, webhook, .. } = &self.arguments;
         let tenant = &webhooks.tenant;
@@ -221,7 +230,7 @@ impl State {
         if let Some(delivery) = retried {
             let event = tenant.view(records).get::<Event>(delivery.sequence)?;
             let Some(event) = event.and_then(|event| event.shown_to(webhook.organization)) else {
-                // The audit log no longer contains it.
+                // The event has left the audit log, or is no longer visible to the webhook's organization.
                 let ended = progress.give_up(delivery);
                 self.report(progress, vec![ended]);
                 return Ok(Next::Now);
@@ -233,6 +242,7 @@ impl State {
             self.record(progress, Delivery { last_attempt, ..delivery });
             return Ok(Next::Now);
         }
+        // No retry is due, so continue with an event that has not been sent yet.
         let (event, is_replayed) = match self.next_event(webhook, progress, records)? {
             (Upcoming::Event(event), is_replayed) => (event, is_replayed),
             (Upcoming::Skipped, _) => return Ok(Next::Now),
@@ -250,7 +260,8 @@ impl State {
         Ok(Next::Now)
     }
 
-    /// Finds the next event. New events come before those of a replay.
+    /// Finds the next event, and returns true with it if it belongs to a replay. New events come first, so that a
+    /// long replay does not delay them.
     fn next_event(
         &mut self,
         webhook: &Webhook,
@@ -282,7 +293,8 @@ impl State {
         }
     }
 
-    /// Counts a request. Returns the time of the next one if the limit is reached.
+    /// Counts a request against the webhook's rate limit. At the limit, returns the time of the next allowed
+    /// request.
     fn count(&self) -> Option<Next> {
         let exhausted = self.arguments.webhooks.count(self.arguments.webhook).err()?;
         Some(Next::At(self.now().after(exhausted.retry_after)))
@@ -313,7 +325,10 @@ impl State {
 }
 
 impl Webhooks {
-    /// Reports the progress of a webhook. The budget of its organization pays for the deliveries; beyond it, they are dropped.
+    /// Queues the cursor and the delivery records of a webhook for storage.
+    ///
+    /// The records of an organization's webhook count against that organization's write budget. Beyond the budget
+    /// they are dropped, so that one organization cannot fill the disk. The cursor is stored in any case.
     pub(crate) fn report(
         &self,
         (organization, webhook): (Option<OrganizationId>, WebhookId),
@@ -337,7 +352,8 @@ impl Webhooks {
         });
     }
 
-    /// Sends a body to a webhook. Returns an error only if nothing was sent.
+    /// Signs a body and sends it to a webhook. A failed request is an `Attempt` too; an error means that nothing
+    /// was sent.
     pub(crate) async fn send(
         &self,
         webhook: &Webhook,

@@ -1,4 +1,8 @@
-//! Registration and login with a password.
+//! Endpoints for registration and login with a password.
+//!
+//! A handler only translates: it converts the request into the arguments of a use case, and the result into a
+//! response. The pipeline has already checked the rate limit and the access. The rules of a login are in
+//! [`Passwords::log_in`].
 
 use garde::Validate;
 use janua_actors::mail::PostLoginRedirect;
@@ -28,14 +32,15 @@ use super::mfa::LogIn;
 use super::sessions::SessionTokens;
 use crate::mfa::LoginProgress;
 
-/// Message after a registration without a session. It is the same if the address already has an
-/// account.
+/// Message after a registration without a session. If the tenant hides its accounts, an email address that already
+/// has an account gets the same message. Otherwise anyone could find out who is registered.
 const CONFIRM_FIRST: &str = "Open the link that was sent to the address, then log in";
 
 /// Message if the tenant's setting `registration` is not `open`.
 const REGISTRATION_CLOSED: &str = "Registration is not open; ask an administrator for an account";
 
-/// Message after a failed login. It does not reveal which of the two is wrong.
+/// Message after a failed login. It is the same for an unknown email address and a wrong password, so that an
+/// attacker cannot find out who is registered.
 const LOGIN_FAILED: &str = "Invalid email address or password";
 
 /// OpenAPI tag of all sign-in methods.
@@ -45,7 +50,7 @@ const TAG: Tag = Tag {
     segments: &["auth", "passkeys"],
 };
 
-/// The endpoints for passwords.
+/// Declares the endpoints. The router, the rate limits and the OpenAPI document derive from these declarations.
 pub fn capability() -> Capability {
     Capability::new(vec![
         post("/auth/register", Access::Public, Limit::Authentication, register)
@@ -202,6 +207,8 @@ async fn log_in(call: Call, Json(body): Json<LogInRequest>) -> Result<Data<LogIn
         password: body.password.value()?,
         device: body.device_info.unwrap_or_default().into(),
     };
+    // A valid device token gives this device its own lockout counter, so an attacker's guesses elsewhere do not
+    // lock it out.
     let context = call.login_context(body.device_token.as_deref());
     let signed_in = Passwords::of(call.tenant()?).log_in(&context, credentials).await;
     let signed_in = signed_in

@@ -1,5 +1,12 @@
-//! Request pipeline: `router::find → checks::answer → caller::resolve → limits::take → access::check →
-//! body::read → handler`. Every response then receives the common headers.
+//! Request pipeline: takes a request through its checks to the handler.
+//!
+//! 1. [`answer`] finds the tenant's host, removes the base path, and determines the client's IP address.
+//! 2. `attempt` calls `handle` with a timeout, and converts an error into a response.
+//! 3. `handle` checks the request head, finds the endpoint, and answers a repeated token check from the cache.
+//! 4. `steps::run` identifies the caller, applies the rate limit, checks access, reads the body and calls the handler.
+//!
+//! If an attempt needs a shard that another node leads, `answer` forwards the request to that node. Finally it adds
+//! the common headers, and records the metrics.
 
 pub mod access;
 pub mod base_path;
@@ -61,6 +68,7 @@ where
     let started = Instant::now();
     let _in_flight = InFlightGuard::in_gauge(&app.in_flight);
     let (mut head, body) = request.into_parts();
+    // Rewrite the path to the form in which the endpoints are declared.
     let exists = |path: &str| app.router(listener).path(path).is_some();
     if listener == Listener::Admin {
         app.admin_base_path.strip(&mut head.uri, exists);
@@ -73,6 +81,7 @@ where
         app.base_path.strip(&mut head.uri, exists);
     }
     issuer_path::rewrite(app, host.as_deref(), &mut head);
+    // This early lookup provides the protocol and the timeout. `handle` reports an unknown path or method.
     let find = |method: &Method| Some(app.find(listener, method, head.uri.path()).ok()?.0);
     let endpoint =
         find(&head.method).or_else(|| find(&Method::GET).filter(|it| it.protocol.serves_proxies()));
@@ -84,7 +93,8 @@ where
         Some(host) => tenant_host::select(host, endpoint, &mut head).err(),
         None => app.is_hidden(listener, head.uri.path()).then_some(Code::ResourceNotFound),
     };
-    // A server with a secret key may name the address of its client.
+    // A backend with a secret key may send the IP address of its client, so it is not reported as an untrusted
+    // proxy.
     let is_of_server =
         head.headers.get("x-api-key").is_some_and(|key| key.as_bytes().starts_with(b"jsk_"));
     if !is_of_server
@@ -95,7 +105,8 @@ where
             head.headers.remove("x-forwarded-for");
         }
     }
-    // Health checks and commands come from the same IP address, but open no page.
+    // Only a request for a page shows that the proxy omits the header. Health checks and commands may come from the
+    // proxy's IP address too, without that header.
     if head.uri.path().starts_with("/ui/")
         && listener != Listener::Admin
         && client_address::is_missing(peer, &head.headers, &app.settings.trusted_proxies)
@@ -123,6 +134,7 @@ where
     context.credentials.operator =
         listener == Listener::Local && has_local_token(app, &request.headers);
     let deadline = started + request_timeout(app, endpoint);
+    // While the node is starting, a request waits for it instead of failing at once.
     app.wait_until_open((listener, &request.method, request.uri.path()), deadline).await;
     request.operation = app.operation();
     let mut response = match attempt(app, &request, &mut body, &mut context, deadline).await {
@@ -139,12 +151,14 @@ where
     event_stream::require_room(&head.extensions, &mut response);
     finish(app, &request, &context, &mut response);
     if is_of_proxy {
+        // The proxy passes this response to the visitor of another site. The header would force HTTPS on that site.
         response.headers_mut().remove(STRICT_TRANSPORT_SECURITY);
     }
     if head.version == Version::HTTP_2 {
         // HTTP/2 closes connections with GOAWAY and forbids this header (RFC 9113 §8.2.2).
         response.headers_mut().remove(CONNECTION);
     }
+    // The leader names the tenant of a forwarded request in an internal header, which the client must not receive.
     let remote_tenant = response.headers_mut().remove(response_headers::TENANT);
     let remote_tenant = remote_tenant.as_ref().and_then(|id| id.to_str().ok());
     observe::record(&Finished {
@@ -163,7 +177,8 @@ where
     if request.method == Method::HEAD { response_headers::without_body(response) } else { response }
 }
 
-/// Makes one attempt to process the request on this node.
+/// Makes one attempt to process the request on this node. An error means that the caller must retry or forward the
+/// request; every other failure becomes a response.
 pub(crate) async fn attempt<'a, B: Stream>(
     app: &'a Arc<App>,
     request: &RequestHead,
@@ -187,8 +202,8 @@ pub(crate) async fn attempt<'a, B: Stream>(
     add_response_headers(app, request, context, &mut response);
     if cors::origin(&request.headers).is_some() {
         match cors::apply(app, request, context, &mut response).await {
-            // The handler has already run. It must not run again only to determine the CORS
-            // headers.
+            // The handler has already run. Forwarding the request only for its CORS headers would run the handler
+            // twice.
             Err(_) if context.handled => cors::apply_from_replica(app, request, &mut response),
             result => result?,
         }
@@ -222,7 +237,8 @@ async fn handle<'a, B: Stream>(
 ) -> Result<Response, Error> {
     head_checks::check(app, request, context)?;
     if let Some(code) = context.misdirected {
-        // Another node would serve the request, so it is not forwarded for its CORS headers.
+        // Prevent forwarding for the CORS headers. The other node would not repeat this check, and would
+        // serve the request.
         context.handled = true;
         return Err(code.into());
     }
@@ -244,6 +260,7 @@ async fn handle<'a, B: Stream>(
         return Ok(redirect);
     }
 
+    // Only a token check has a key. A cached response skips all the remaining steps except the rate limit.
     if context.check_key.is_none() {
         context.check_key = checks::key_of(app, endpoint, request, body).await;
     }
@@ -261,13 +278,13 @@ async fn handle<'a, B: Stream>(
     };
     context.subject = response.extensions_mut().remove().or(context.subject);
     let response = visitors::count_response(app, context, response)?;
+    // The response stays cached until one of the records that it depends on changes, for example by a logout.
     if let (Some(key), Some(subject), Some(dependencies)) = (key, context.subject, dependencies) {
         checks::store(app, key, &response, subject, dependencies);
     }
     Ok(response)
 }
 
-/// Returns the timeout of a request.
 fn request_timeout(app: &App, endpoint: Option<&Endpoint>) -> Duration {
     let timeouts = &app.settings.timeouts;
     match endpoint {

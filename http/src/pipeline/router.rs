@@ -26,8 +26,8 @@ pub struct Path {
     methods: Vec<(Method, usize)>,
     /// Value of the `Allow` header.
     pub allow: HeaderValue,
-    /// Value of the `Allow` header for the methods that operators use on behalf of a tenant, if
-    /// there are any.
+    /// Value of the `Allow` header for an operator who acts on behalf of a tenant. `None` if the path has no
+    /// endpoint for that.
     pub allow_on_behalf: Option<HeaderValue>,
 }
 
@@ -35,10 +35,11 @@ pub struct Path {
 #[derive(Default)]
 pub struct Router {
     paths: matchit::Router<Path>,
-    /// The paths without parameters again. Most requests have one, and a lookup costs less than a match.
+    /// Copy of the paths that have no parameters. Most requests use such a path, and a hash lookup is faster than a
+    /// match in `paths`.
     literal_paths: HashMap<&'static str, Path>,
     endpoints: Vec<Endpoint>,
-    /// The segments that match in any case, each with the prefix of its protocol.
+    /// Path segments that are case-insensitive, each with the path prefix of its protocol.
     spellings: BTreeSet<(&'static str, &'static str)>,
 }
 
@@ -56,6 +57,7 @@ pub enum InvalidRoutes {
 impl Router {
     /// Creates a router for these endpoints.
     pub fn new(endpoints: Vec<Endpoint>) -> Result<Self, InvalidRoutes> {
+        // Group the endpoints by path, so that `find` can tell an unknown path (404) from a wrong method (405).
         let mut paths: Vec<(&'static str, Vec<(Method, usize)>)> = Vec::new();
         for (index, endpoint) in endpoints.iter().enumerate() {
             let known = paths.iter_mut().find(|(path, _)| *path == endpoint.path);
@@ -89,6 +91,7 @@ impl Router {
             }
             router.insert(path, has_methods).map_err(conflict)?;
         }
+        // `matchit` is case-sensitive, but some protocols are not. Collect their segments for `respell`.
         let mut spellings = BTreeSet::new();
         for Endpoint { protocol, path, .. } in &endpoints {
             if let Some(prefix) = protocol.prefix().filter(|_| protocol.ignores_path_case()) {
@@ -98,7 +101,8 @@ impl Router {
         Ok(Self { paths: router, literal_paths, endpoints, spellings })
     }
 
-    /// Returns a path with the declared spelling of the segments that match in any case.
+    /// Replaces each case-insensitive segment of a path with its declared spelling, for example `users` with
+    /// `Users`.
     fn respell<'a>(&self, path: &'a str) -> Cow<'a, str> {
         let known = || self.spellings.iter().filter(|(prefix, _)| path.starts_with(prefix));
         if known().next().is_none() {
@@ -111,8 +115,10 @@ impl Router {
         Cow::Owned(segments.collect::<Vec<_>>().join("/"))
     }
 
-    /// Finds the endpoint of a request and its path parameters. `HEAD` finds the `GET`, unless that
-    /// consumes a single-use token.
+    /// Finds the endpoint of a request and its path parameters.
+    ///
+    /// `HEAD` uses the `GET` endpoint, unless that endpoint consumes a single-use token. Otherwise a mail scanner
+    /// that probes a link with `HEAD` would use up the token before the user opens the link.
     pub fn find(&self, method: &Method, path: &str) -> Result<(&Endpoint, Parameters), Error> {
         let (found, parameters) = self.match_path(path).ok_or_else(Error::not_found)?;
         let is_head = *method == Method::HEAD;

@@ -31,7 +31,8 @@ use connection::Spawner;
 pub use mount::{BoxedBody, Mount};
 use tls::Certificate;
 
-/// Pause before the next accept if the system has no free file descriptors.
+/// Pause after a failed accept, for example when the process has no free file descriptors. An immediate retry would
+/// fail again, and keep a core busy.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// Interval between two cleanups of the rate limits.
@@ -64,11 +65,13 @@ struct Server {
     http: auto::Builder<Spawner>,
     tls: Option<Arc<ServerConfig>>,
     admission: Arc<Admission>,
-    /// Separate limits for operators. Clients must not block them, nor the health checks.
+    /// Separate connection limits for operators. Otherwise a flood of clients would also lock out the operators and
+    /// the health checks.
     admin_admission: Arc<Admission>,
     handle: Handle,
     tasks: TaskTracker,
-    /// Streamed responses that another server is sending.
+    /// Streamed responses that the server of an embedding application is still sending. A shutdown waits for them
+    /// too.
     mounted_bodies: TaskTracker,
     phase: watch::Receiver<Phase>,
 }
@@ -119,17 +122,19 @@ impl RunningServer {
         Ok(Self { server, phase })
     }
 
-    /// Serves a further listener.
+    /// Accepts connections on an additional listener.
     pub fn listen(&self, listener: TcpListener, kind: Listener) {
         self.server.listen(listener, kind);
     }
 
-    /// Returns the entry for requests that arrive without a listener of this server.
+    /// Returns a handle through which another HTTP server, such as that of an embedding application, passes
+    /// requests to this one.
     pub fn mount(&self) -> Mount {
         Mount(Arc::downgrade(&self.server))
     }
 
-    /// Accepts no further requests, and returns when those in progress have finished or were cancelled.
+    /// Stops accepting requests, and waits for those in progress. It cancels the requests that exceed the drain
+    /// timeout.
     pub async fn stop(self) {
         let Server { app, tasks, mounted_bodies, .. } = &*self.server;
         self.enter(Phase::Draining);
@@ -160,7 +165,7 @@ impl Drop for RunningServer {
 }
 
 impl Server {
-    /// Starts a task for whose end the server waits when it stops.
+    /// Starts a task that [`RunningServer::stop`] waits for.
     fn spawn(&self, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {
         task::named(name).on(&self.handle).spawn(self.tasks.track_future(work)).detach();
     }
@@ -168,6 +173,7 @@ impl Server {
     fn listen(self: &Arc<Self>, listener: TcpListener, kind: Listener) {
         let (server, name) = (self.clone(), "HTTP listener");
         self.spawn(name, async move {
+            // Accept again after a panic. Otherwise the process would keep running without serving this port.
             while task::catch_panic(name, server.accept(&listener, kind)).await.is_err() {
                 tokio::time::sleep(ACCEPT_PAUSE).await;
             }
@@ -210,6 +216,7 @@ impl Server {
         peer: std::net::IpAddr,
         kind: Listener,
     ) {
+        // Beyond a connection limit, the stream is dropped here, before it costs a task or a TLS handshake.
         let Some(permit) = self.admission(kind).admit(peer) else { return };
         let server = Arc::clone(self);
         self.spawn("HTTP connection", async move {
@@ -221,6 +228,7 @@ impl Server {
                 None => connection::run(&server, stream, peer, kind).await,
                 Some(tls) => {
                     let handshake = Box::pin(handshake::accept(&server.app, tls.clone(), stream));
+                    // Without a timeout, a client that never completes the handshake would keep its permit forever.
                     let limit = server.app.settings.timeouts.head;
                     match tokio::time::timeout(limit, handshake).await {
                         Ok(Ok(stream)) => connection::run(&server, stream, peer, kind).await,
@@ -232,7 +240,7 @@ impl Server {
         });
     }
 
-    /// Repeats work at an interval until the server stops, also after a panic.
+    /// Runs `work` at an interval until the server stops. A panic ends only the current run.
     fn repeat(
         &self,
         name: &'static str,

@@ -1,4 +1,7 @@
-//! Shard: one Raft group with its log and tree, and the interface for reads and writes.
+//! Shard: one Raft group with its log and its tree of records. Start with [`Shard::write`] and [`Shard::read`].
+//!
+//! The leader reads under a lease: for a short time after a quorum has acknowledged it, no other node can be
+//! elected. During that time a read needs no message to other nodes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -39,7 +42,7 @@ use crate::tree::RangeWalk;
 /// Interval at which a waiting proposal checks whether this node still leads.
 const LEADERSHIP_POLL: Duration = Duration::from_millis(250);
 
-/// Leadership of a shard, as known by this node.
+/// This node's view of the leadership of a shard.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Leadership {
     /// Current term.
@@ -73,8 +76,9 @@ impl Running {
 
     /// Rejects a proposal that is dated ahead of this node's clock.
     ///
-    /// Invariant: nothing is proposed under a time that the node has not reached, whichever clock
-    /// the proposal was dated by.
+    /// Invariant: no proposal has a time that this node has not reached, even if another node's clock has set that
+    /// time. The time of a shard never decreases, so one entry from the future would expire sessions and tokens
+    /// early.
     fn check_time(&self, proposed: Timestamp) -> Result<(), Unavailable> {
         match &self.clock {
             Some(clock) if clock.is_behind(proposed) => Err(Unavailable::ahead()),
@@ -82,7 +86,7 @@ impl Running {
         }
     }
 
-    /// Cancels all waits for answers of this instance.
+    /// Wakes all callers that wait for a reply from this instance, so that they fail instead of waiting forever.
     pub fn end(&self) {
         self.over.cancel();
     }
@@ -104,7 +108,7 @@ pub(super) enum Phase {
     Stopped(String),
 }
 
-/// Sender that notifies a read without a lease about the confirmed leadership.
+/// Channel on which a read without a lease waits until a quorum has confirmed the leadership.
 pub(super) type Confirmation = oneshot::Sender<Result<(), Unavailable>>;
 
 /// Shard of this node.
@@ -143,19 +147,18 @@ pub struct Shard {
 }
 
 impl Shard {
-    /// Returns the id of the shard.
     pub fn id(&self) -> ShardId {
         self.core.shard
     }
 
-    /// Proposes an entry, and returns its reply once it is durable on a quorum and applied here.
-    /// After `Unavailable` the outcome is unknown, and a retry must use the same operation id. Two
-    /// causes exclude that anything was proposed: this node does not lead, or some node does not
-    /// support its data version.
+    /// Proposes an entry, and returns its reply once it is durable on a quorum and applied on this node.
     ///
-    /// Decision: the answer arrives on a separate channel, and the end of the instance is
-    /// monitored. openraft neither answers nor drops a request that reaches its queue while its
-    /// core ends.
+    /// After `Unavailable` the entry may still be applied, so a retry must use the same operation id. Only two
+    /// causes guarantee that nothing was proposed: this node is not the leader, or some node does not support the
+    /// entry's data version.
+    ///
+    /// Decision: wait for the reply and for the end of the Raft instance at the same time. openraft neither answers
+    /// nor drops a request that reaches its queue while it shuts down, so the caller would otherwise wait forever.
     pub async fn write(&self, mut payload: Payload) -> Result<AppliedEntry, Unavailable> {
         self.data_versions.check_version(payload.data_version)?;
         payload.data_version = self.data_versions.agreed();
@@ -164,7 +167,7 @@ impl Shard {
         if let Some(failure) = self.apply_failure() {
             return Err(Unavailable::new(failure));
         }
-        // The instance may have replicated the proposal before its end.
+        // Do not report "not the leader" here: the instance may have replicated the proposal before it ended.
         let ended = || Unavailable::new(self.unavailable().reason);
         let answer = tokio::select! {
             biased;
@@ -180,12 +183,13 @@ impl Shard {
         answer.data.ok_or_else(|| Unavailable::new("an applied proposal has no reply"))
     }
 
-    /// Returns the records as of a time after this call. With a lease it returns at once, otherwise
-    /// after a quorum has confirmed the leadership. On a node that does not lead it fails at once.
+    /// Returns the records for a linearizable read: they include every write that was acknowledged before this
+    /// call. With a lease it returns at once, otherwise after a quorum has confirmed the leadership. It fails at
+    /// once if this node is not the leader.
     ///
-    /// Invariant: the tree is fetched before the leadership is checked, and checked for damage
-    /// afterwards. So it is the tree with which the leader had caught up, and not one that is still
-    /// being filled.
+    /// Invariant: fetch the tree before the leadership check, and check it for damage afterwards. A rebuild can
+    /// replace the tree with an empty one at any time. In the opposite order, a read could pass the check and then
+    /// get the half-filled tree, in which a revoked session may still be valid.
     pub async fn read(&self) -> Result<View, Unavailable> {
         let tree = self.core.tree().map_err(|_| self.unavailable())?;
         {
@@ -198,7 +202,8 @@ impl Shard {
                 return Err(Unavailable::not_leader(metrics.current_leader));
             }
         }
-        // Further reads find a lease again.
+        // Without a lease, another node may already be the leader, so wait for a quorum. The recorded use lets later
+        // reads find a lease again.
         self.liveness.record_use();
         let (sender, confirmed) = oneshot::channel();
         let queued = self.confirmations.try_send(sender);
@@ -228,8 +233,8 @@ impl Shard {
         }
     }
 
-    /// Returns once this node no longer leads, hangs, or has had no quorum for long. A pending proposal
-    /// may still be applied, but this node will not learn of it soon.
+    /// Returns once this node is no longer the leader, is stuck, or has had no quorum for a long time. A pending
+    /// proposal may still be applied, but its reply will not arrive soon.
     async fn leadership_lost(&self, running: &Running) {
         while !self.is_hanging() {
             sleep(LEADERSHIP_POLL).await;
@@ -306,7 +311,7 @@ impl Shard {
         self.core.tree().map_or(0, |tree| tree.bytes())
     }
 
-    /// Returns the size of the replica's records in bytes, less what compression saves.
+    /// Returns the size of the replica's records in bytes, after compression.
     pub(crate) fn stored_bytes(&self) -> u64 {
         self.core.tree().map_or(0, |tree| tree.stored_bytes())
     }
@@ -359,8 +364,9 @@ impl Shard {
 
 /// Converts an error of openraft.
 ///
-/// Decision: an entry that a later leader has overwritten here may still exist on a third node, and
-/// return with it. So only a rejection before the proposal proves that a command is not applied.
+/// Decision: only a rejection before the proposal is reported as "not the leader", which means that the command was
+/// not applied. An entry that a later leader has overwritten here may still exist on a third node, and be committed
+/// if that node is elected. A caller that treated it as not applied could run the command twice.
 fn refused(error: &ClientWriteError<Types>) -> Unavailable {
     match error {
         ClientWriteError::ForwardToLeader(to) => Unavailable::not_leader(to.leader_id),
@@ -375,7 +381,8 @@ fn view(tree: Arc<Tree>) -> Result<View, Unavailable> {
     }
 }
 
-/// Records of a shard: as of a time when this node led it, or as far as its replica has applied.
+/// Read access to the records of a shard. A view from [`Shard::read`] includes all acknowledged writes; one from
+/// [`Shard::follow`] may lag behind.
 #[derive(Clone)]
 pub struct View(pub(crate) Arc<Tree>);
 
@@ -398,6 +405,7 @@ impl View {
 
 impl Records for View {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        // If the caller caches its result, a later change of this key invalidates that result.
         self.0.watches.watch_key(key);
         self.0.get(key)
     }

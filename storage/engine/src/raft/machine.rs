@@ -1,8 +1,11 @@
-//! State machine for openraft. `Logic` applies runs of entries, and each run is written to the tree
-//! in one batch. Snapshots are files.
+//! State machine for openraft: applies committed entries to the tree, and builds and installs snapshot files.
 //!
-//! Invariant: observers receive the effects after the batch is in the tree, and before any caller
-//! gets a reply.
+//! A *run* is a sequence of entries that share one transaction. `Logic` applies each entry, and readers see all
+//! changes of the run at once. Start with `Core::apply_run`.
+//!
+//! Invariant: observers receive the effects after the run is in the tree, and before any caller gets a reply.
+//! Observers invalidate caches. If they ran earlier, a reader could fill a cache with the old value again. If they
+//! ran later, a client could still see the old value after its write has returned.
 
 use std::collections::VecDeque;
 use std::io;
@@ -36,17 +39,19 @@ use crate::tree::comparison::is_checkpoint;
 use crate::tree::store::Store;
 use crate::{AppliedEntry, Logic, Observer, blocking, space};
 
-/// Length of the runs that queue up behind missed entries. They get no thread, and keep the priority of Raft.
+/// Maximum length of a run that stays on Raft's thread even if its entries are old. Such short runs queue up while
+/// a node applies the entries that it has missed.
 const SHORT_RUN: usize = 8;
 /// Number of changed keys at which a run is committed.
 ///
-/// Decision: a scan passes each key that its run has deleted. In a long run of deletions, the time would grow with the
-/// square of its length, so a follower that lags a little would never catch up.
+/// Decision: limit the size of a run, because each scan steps over all keys that the run has deleted so far. The
+/// time for a run of deletions grows with the square of its length. Without a limit, a follower that lags a little
+/// would get ever longer runs, and never catch up.
 pub const MAX_RUN_CHANGES: usize = 400;
-/// Size from which an entry is bulk work, such as a part of an import. It is a run of its own, so that no earlier reply
-/// waits for it.
+/// Minimum size of a bulk entry, such as a chunk of an import. A bulk entry forms its own run, so that the replies
+/// to earlier entries do not wait for it.
 pub const BULK_BYTES: usize = 4 * 1024;
-/// Age of entries that a node has missed while it was offline.
+/// Age above which an entry counts as missed while the node was offline.
 const MISSED: Duration = Duration::from_secs(10);
 
 /// State of a shard that outlives its Raft instance.
@@ -73,7 +78,7 @@ pub struct Core {
     pub observers: RwLock<Vec<Observer>>,
     /// Reason why the shard has stopped, if an entry could not be applied.
     pub stopped: Mutex<Option<String>>,
-    /// Start of the entry that the logic is applying.
+    /// Time at which the logic began to apply the current entry; `None` between runs.
     pub applying_since: Mutex<Option<Instant>>,
     /// Lock that allows one snapshot at a time.
     pub snapshotting: Mutex<()>,
@@ -102,7 +107,8 @@ impl Core {
         self.tree.read().as_ref().is_some_and(|present| std::ptr::eq(&**present, tree))
     }
 
-    /// Replaces the tree if it is still `own`, which the caller drops.
+    /// Replaces the tree if it is still `own`; the caller then drops `own`. Otherwise it drops the new tree, and
+    /// fails.
     fn exchange_from(&self, own: &Arc<Tree>, tree: &Arc<Tree>) -> Result<(), StorageError> {
         let mut present = self.tree.write();
         if present.as_ref().is_some_and(|present| Arc::ptr_eq(present, own)) {
@@ -114,7 +120,7 @@ impl Core {
         Err(StorageError::Damaged("the tree was already replaced".into()))
     }
 
-    /// Creates an empty tree; if the database fails, in a new database.
+    /// Creates an empty tree. If that fails, it replaces the whole database, which snapshots and log can rebuild.
     pub fn fresh_tree(&self) -> Result<Arc<Tree>, StorageError> {
         self.store.fresh(self.shard).or_else(|error| {
             tracing::error!(%error, "the whole state is discarded and will be rebuilt");
@@ -130,11 +136,13 @@ impl Core {
 
     /// True if the log has grown enough for a snapshot, and none is being written.
     ///
-    /// Invariant: a request leaves no state. OpenRaft drops one that arrives just after a snapshot, and the next growth
-    /// repeats it.
+    /// Invariant: no flag records that a snapshot was requested. OpenRaft drops a request that arrives just after a
+    /// snapshot, so such a flag would stay set, and the log would grow forever. Instead, each growth of the log
+    /// repeats the request.
     ///
-    /// Decision: a snapshot reads all events, however well they compress. The log must also grow by a part of the
-    /// saved bytes, so that this work stays in proportion to it.
+    /// Decision: the log must also grow by a quarter of the bytes that compression saves. A snapshot reads all
+    /// events, however well they compress. Otherwise a shard with many events and a small snapshot file would read
+    /// them all far too often.
     pub fn wants_snapshot(&self, grown: u64, min_bytes: u64) -> bool {
         let saved =
             || self.tree().map_or(0, |tree| tree.bytes().saturating_sub(tree.stored_bytes()));
@@ -158,8 +166,7 @@ impl Core {
             Err(error) if self.store.space().is_cause_of(error) => {
                 self.snapshots.remove_unfinished(self.shard)
             }
-            // A disk that fails here also fails for the log; the data of a failed sync is
-            // undefined.
+            // This is fatal: the log is on the same failing disk, and the data of a failed sync is undefined.
             Err(StorageError::Io(reason)) if !self.closing.load(Ordering::SeqCst) => {
                 self.fatal_state.set(&format!("a snapshot cannot be written: {reason}"));
             }
@@ -180,20 +187,23 @@ impl Core {
         }
     }
 
-    /// Applies the first entries as one batch, and removes them from the queue.
+    /// Applies one run from the front of the queue, and removes its entries.
     ///
-    /// Decision: a large run replies after its write to sled. That time is part of its cost, and its proposer must not
-    /// add more work meanwhile. Any other run replies first.
+    /// Decision: a large run replies after its write to sled, so that this write counts towards its cost. Otherwise
+    /// an import would propose its next chunk while the previous one still occupies the shard. Any other run
+    /// replies first, so that a login does not wait for sled.
     fn apply_run(&self, tree: &Tree, queue: &mut Entries) -> Result<(), StorageError> {
         let mut replies = Vec::with_capacity(queue.len());
         let mut transaction = Transaction::new(tree);
         let (mut last, mut membership) = (None, None);
         let (started, mut in_logic) = (Instant::now(), Duration::ZERO);
         let is_bulk = starts_with_bulk(queue);
+        // The run ends at the limit of changes, and before and after a bulk entry.
         while transaction.accepted_changes() < MAX_RUN_CHANGES
             && (replies.is_empty() || !(is_bulk || starts_with_bulk(queue)))
             && let Some((entry, responder)) = queue.pop_front()
         {
+            // A skipped or repeated entry would make this replica differ from the others without any error.
             if entry.log_id.index() != tree.next_index() + replies.len() as u64 {
                 return Err(StorageError::Damaged("a log entry has an unexpected index".into()));
             }
@@ -209,6 +219,8 @@ impl Core {
         *self.applying_since.lock() = None;
         let is_large = is_bulk || transaction.accepted_changes() >= MAX_RUN_CHANGES;
         let changes = transaction.finish();
+        // Announce the position before the changes become visible, so that a read at this replica can tell how new
+        // its data may be.
         self.progress.start(tree.next_index() + replies.len() as u64);
         tree.commit(&changes.writes, last, membership)?;
         if !changes.effects.is_empty() {
@@ -245,8 +257,8 @@ impl Core {
         self.observers.read().iter().for_each(|observer| observer(change));
     }
 
-    /// Records why no further entry can be applied. A damaged tree is no reason, since it is
-    /// reloaded.
+    /// Records why no further entry can be applied. A damaged tree does not stop the shard, because it is rebuilt
+    /// from snapshot and log.
     fn stop(&self, tree: &Tree, error: &StorageError) {
         *self.applying_since.lock() = None;
         if let StorageError::Io(_) = error {
@@ -272,12 +284,14 @@ fn starts_with_bulk(queue: &Entries) -> bool {
     payload.is_some_and(|payload| payload.content.len() >= BULK_BYTES)
 }
 
-/// Replaces a tree. The values that were computed from the old one are invalid before the new one is visible.
+/// Replaces a tree, and invalidates the cached values of the old one. The caller holds the lock, so no reader sees
+/// the new tree together with an old cached value.
 fn replace(present: &mut Option<Arc<Tree>>, tree: Arc<Tree>) -> Option<Arc<Tree>> {
     present.replace(tree).inspect(|old| old.watches.close())
 }
 
-/// Sends the replies. `factor` is the time of the whole run, divided by that of its logic.
+/// Sends the replies. `factor` is the time of the whole run divided by the time in `Logic`. It spreads the shared
+/// work over the entries, because the tenant's actor estimates the cost of commands from `apply_time`.
 fn answer(replies: Vec<PendingReply>, factor: f64) {
     for (responder, mut reply) in replies {
         if let Some(entry) = &mut reply {
@@ -291,10 +305,10 @@ fn answer(replies: Vec<PendingReply>, factor: f64) {
 
 /// State machine of a shard for one Raft instance. Clones share it.
 ///
-/// Invariant: it uses only the tree with which its instance was started, or which it has since
-/// filled from a snapshot. openraft's shutdown waits neither for queued entries nor for running
-/// snapshots. They have no effect once another tree is in place, and no such snapshot replaces a
-/// newer one.
+/// Invariant: a machine uses only the tree with which its instance started, or one that it has filled from a
+/// snapshot. openraft's shutdown waits neither for queued entries nor for running snapshots, so an old instance can
+/// still be working after a rebuild. If it used the shard's current tree, it could apply entries to the new tree,
+/// or replace a newer snapshot with its own.
 #[derive(Clone)]
 pub struct Machine {
     core: Arc<Core>,
@@ -314,9 +328,9 @@ impl Machine {
         self.tree.read().clone()
     }
 
-    /// Applies entries in runs. A node that was offline, or is new, may have missed so many
-    /// entries that they would delay its answers. Such runs are applied on a separate thread.
-    /// So is a bulk entry: on a thread of Raft, it could delay the replication of later entries.
+    /// Applies entries in runs. Two kinds of slow work move to a separate thread, because they would delay
+    /// heartbeats and replication on Raft's threads: a bulk entry, and the backlog of a node that is new or was
+    /// offline.
     ///
     /// Decision: that thread has the priority of requests. With a lower one, a node on a busy machine
     /// would never catch up and become ready.
@@ -344,8 +358,8 @@ impl Machine {
         Ok(())
     }
 
-    /// Checks whether all entries of a run are old and no caller waits for them. Runs of a lone
-    /// node are excluded, since its callers wait until the shard is reloaded.
+    /// Checks whether all entries of a run are old and no caller waits for them. The only voter of a shard is
+    /// excluded, because its callers wait until the shard is reloaded.
     pub fn was_missed(&self, run: &[EntryResponder<Types>]) -> bool {
         let Some(now) = self.link.as_ref().map(|link| link.clock().now()) else { return false };
         let last = run.iter().rev().find_map(|(entry, _)| payload_of(entry));
@@ -354,7 +368,7 @@ impl Machine {
             && !self.tree().is_of_one_voter(self.core.node)
     }
 
-    /// Applies one run. Continues if entries remain.
+    /// Applies one run, and converts a panic into an error. Returns `Continue` if entries remain.
     fn apply_guarded(&self, queue: &mut Entries) -> io::Result<ControlFlow<()>> {
         let tree = self.tree();
         let applied = catch_unwind(AssertUnwindSafe(|| self.core.apply_run(&tree, queue)));
@@ -387,7 +401,7 @@ impl RaftStateMachine<Types> for Machine {
             let (entry, responder) = entry?;
             let position = entry.log_id.index() + 1;
             run.push((entry, responder));
-            // Checkpoints also limit the length of a run.
+            // Every replica ends a run at a checkpoint, so that all can compare their digests at the same position.
             if is_checkpoint(position) {
                 self.apply_in_turn(std::mem::take(&mut run)).await?;
             }
@@ -404,8 +418,10 @@ impl RaftStateMachine<Types> for Machine {
         self.clone()
     }
 
-    /// Installs a snapshot. Only this shard waits until the tree is filled. The snapshot gets its
-    /// final name first, since the log may not contain the content of the new tree.
+    /// Installs a snapshot from the leader. Only this shard waits until the new tree is filled.
+    ///
+    /// The snapshot file gets its final name before the tree is replaced. The log may lack the entries that the
+    /// snapshot covers, so after a crash nothing else could rebuild the new tree.
     async fn install_snapshot(
         &mut self,
         _meta: &SnapshotMeta,
@@ -442,8 +458,8 @@ impl RaftStateMachine<Types> for Machine {
 impl RaftSnapshotBuilder<Types> for Machine {
     type SnapshotData = SnapshotFile;
 
-    /// Builds a snapshot. If a snapshot was installed meanwhile, it replaces the one being written.
-    /// It is equivalent, and a failure would end the instance.
+    /// Builds a snapshot. If that fails because the leader's snapshot was installed meanwhile, it returns the
+    /// installed one. An error would end the Raft instance.
     async fn build_snapshot(&mut self) -> Result<SnapshotOf<Types, SnapshotFile>, io::Error> {
         let tree = self.tree();
         let error = match space::take_snapshot(&self.core, &tree).await {
@@ -452,8 +468,8 @@ impl RaftSnapshotBuilder<Types> for Machine {
             }
             Err(error) => error,
         };
-        // The installed snapshot has its name before the tree is replaced; one of this tree is
-        // never newer.
+        // An installed snapshot is already the current file when the tree is replaced. It is newer than this tree,
+        // which a snapshot of this tree never is.
         let current = self.get_current_snapshot().await?;
         let installed = current.filter(|found| found.meta.last_log_id > tree.meta().last_applied);
         installed.ok_or_else(|| io::Error::other(error))

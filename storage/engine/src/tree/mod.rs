@@ -1,14 +1,17 @@
-//! Records of one shard in a sled tree: the materialized state, never the only copy of any data. A
-//! record with a wrong checksum is never served: the damage is reported, and the tree is reloaded
-//! from snapshot and log.
+//! The records of one shard in a sled tree. The tree is never the only copy of any data. If a checksum is wrong,
+//! the read fails, and the tree is rebuilt from snapshot and log.
 //!
-//! Invariant: records, `last_applied`, membership and digest are written to sled in one batch.
-//! Readers have seen its runs of entries in `pending` before. A snapshot starts only after that
-//! write.
+//! A write takes two steps. [`Tree::commit`] adds it to `pending` in memory, where readers see it at once.
+//! `write_batch` later writes many commits to sled together.
 //!
-//! Invariant: a tree is marked as damaged or retired before any of its data is removed. A read is
-//! valid only if the mark is absent afterwards. The exception is a tree that a newer snapshot has
-//! replaced: it keeps its data until its last reader drops it.
+//! Invariant: records, `last_applied`, membership and digest are written to sled in one batch. Otherwise a crash
+//! could leave records that do not match `last_applied`, and the restart would skip entries or apply them twice. A
+//! snapshot starts only after that batch is written.
+//!
+//! Invariant: a tree is marked as damaged or retired before any of its data is removed, and a read is valid only if
+//! the mark is absent afterwards. Otherwise a reader could take a removed record, such as a lockout, for one that
+//! never existed. The exception is a tree that a newer snapshot has replaced: it keeps its data until its last
+//! reader drops it.
 
 mod batch;
 mod block;
@@ -64,7 +67,8 @@ use super::raft::{LogId, Membership, SnapshotMeta};
 use super::space::Space;
 use super::threads::give_way;
 
-/// Maximum wait of a batch for background work. A thread of low priority can lose its core while it reads a chunk.
+/// Maximum time that a batch waits for background work to release its lock. That work has a low priority, and can
+/// be descheduled while it holds the lock. A longer wait would delay all writes of the shard.
 const MAX_BATCH_WAIT: Duration = Duration::from_millis(2);
 
 /// Key and value.
@@ -76,7 +80,7 @@ pub type Writes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 #[derive(Default)]
 struct Progress {
     meta: Meta,
-    /// The metadata in sled is older.
+    /// True if commits have happened since the last batch was written to sled.
     ahead: bool,
     blocks: ChangedBlocks,
     journal: Journal,
@@ -86,7 +90,7 @@ struct Progress {
     verification: Option<OnlineVerification>,
 }
 
-/// One generation of a shard's tree.
+/// The records of a shard. A rebuild or an installed snapshot replaces the whole `Tree` with a new one.
 pub struct Tree {
     shard: ShardId,
     records: RwLock<sled::Tree>,
@@ -94,7 +98,7 @@ pub struct Tree {
     /// True once the node may write compressed forms. All its trees share it.
     compression: Arc<AtomicBool>,
     cache: TreeCache,
-    /// Kinds of records that exist or are absent.
+    /// Cache of which kinds of records exist and which are absent.
     kinds: TreeCache,
     cleaner: Arc<Cleaner>,
     pending: Pending,
@@ -102,10 +106,10 @@ pub struct Tree {
     deferred: RwLock<Deferred>,
     unverified: UnverifiedSections,
     progress: Mutex<Progress>,
-    /// Lock that excludes batches, but no commits; it is taken after `progress`. It contains the copy in the next
-    /// database, which receives each batch too.
+    /// Lock that blocks batches, but not commits. Take it after `progress`; the opposite order can deadlock. During
+    /// a move to another database it contains the copy there, which receives each batch too.
     batches: Mutex<Option<Mirror>>,
-    /// Copy from `progress`, for readers that must not wait for a commit.
+    /// This field and the next three copy values from `progress`, so that readers need not wait for a commit.
     next_index: AtomicU64,
     term: AtomicU64,
     bytes: AtomicU64,
@@ -183,7 +187,6 @@ impl Tree {
         self.records.read().name()
     }
 
-    /// Returns the metadata of the tree.
     pub fn meta(&self) -> Meta {
         self.progress.lock().meta.clone()
     }
@@ -254,7 +257,7 @@ impl Tree {
         self.bytes.load(Ordering::Relaxed)
     }
 
-    /// Returns the size of all records, less what compression saves in the database.
+    /// Returns the size of all records in the database, after compression.
     pub fn stored_bytes(&self) -> u64 {
         self.bytes().saturating_sub(self.saved_bytes.load(Ordering::Relaxed))
     }
@@ -269,7 +272,8 @@ impl Tree {
         self.space.has_room(self.pending.disk_bytes())
     }
 
-    /// Adds the writes of a run of entries and its position. They stay in memory, unless they are very large.
+    /// Makes the writes of a run of entries visible, together with its log position. They stay in memory until the
+    /// next batch, unless too much is pending. A crash loses nothing, because the log has the entries.
     pub fn commit(
         &self,
         writes: &Writes,
@@ -288,6 +292,7 @@ impl Tree {
             if key.as_slice() <= META || key.as_slice() >= JOURNAL {
                 return Err(StorageError::Damaged("a record under the tree's own key".into()));
             }
+            // Find the old value: the size and the digest must subtract it.
             let (shared_key, pending) = (IVec::from(key.as_slice()), self.pending.get(key));
             // A new value for a cached record goes to the journal, and needs no block.
             let cached = value.as_ref().and_then(|_| self.cache.peek(key));
@@ -304,6 +309,7 @@ impl Tree {
                 .saturating_sub(record_bytes(key, before));
             let before_hash = before.map(|value| digest::hash(key, value));
             before_hash.into_iter().for_each(|hash| digest.remove(hash));
+            // A running iteration, such as a snapshot, must still return the old value.
             progress.ranges.retain(|range| {
                 range.upgrade().map(|walk| walk.lock().save(key, before)).is_some()
             });
@@ -319,6 +325,8 @@ impl Tree {
             }
             run.push((shared_key, value.as_deref().map(IVec::from)));
         }
+        // Invalidate cached results before the new values become visible. Otherwise a token check could still
+        // succeed from the cache after another request has seen the revocation.
         self.watches.change(writes.keys(), || self.pending.add(run));
         let meta = &mut progress.meta;
         (meta.digest, meta.bytes) = (digest, bytes);
@@ -354,6 +362,7 @@ impl Tree {
         }
         let mut progress = self.progress.lock();
         self.check_usable()?;
+        // If the lock is busy, the data stays pending, and the next run tries again.
         let Some(mut mirror) = self.batches.try_lock_for(MAX_BATCH_WAIT) else { return Ok(()) };
         self.write_batch(&mut progress, &mut mirror)
     }
@@ -370,6 +379,8 @@ impl Tree {
         if !progress.ahead {
             return Ok(());
         }
+        // Work on copies of the journal and the metadata. They replace the originals only after sled has accepted
+        // the batch.
         let mut journal = progress.journal.clone();
         let Destinations { direct, changes } = self.divide_pending(&mut journal);
         let (mut meta, changed) = (progress.meta.clone(), std::mem::take(&mut progress.blocks));
@@ -377,12 +388,14 @@ impl Tree {
         journal.append(&changes, &mut batch);
         self.write_sums(&progress.section_changes, &mut batch)?;
         batch.insert(META, write_meta(&meta, journal.blocks.clone())?);
+        // A failure of the copy ends only the move to the other database.
         mirror.take_if(|mirror| mirror.apply(&batch).is_err());
         self.guard(|| batch.apply_to(&self.records.read()))?;
         self.saved_bytes.store(meta.saved_bytes, Ordering::Relaxed);
         (progress.journal, progress.meta) = (journal, meta);
         progress.section_changes = SectionSums::default();
-        // Readers look in `pending` first, then in the cache, and then in sled and `deferred`.
+        // Readers look in `pending` first, then in the cache, and then in sled and `deferred`. So `pending` is
+        // cleared last; otherwise a reader could find an old value in the cache.
         self.deferred.write().extend(&changes);
         for record in changes.into_iter().filter(|change| change.value().is_some()) {
             self.cache.replace(record);
@@ -396,7 +409,8 @@ impl Tree {
         self.cleaner.record_writes(blocks, &self.space)
     }
 
-    /// Fills an empty tree with the runs of records that `next` returns, up to an empty one.
+    /// Fills an empty tree from a snapshot. `next` returns the records in key order, in chunks; an empty chunk
+    /// marks the end.
     pub fn load(
         &self,
         meta: &SnapshotMeta,
@@ -421,12 +435,13 @@ impl Tree {
             }
             let packed = self.pack(&records);
             self.saved_bytes.fetch_add(packed.saved_bytes, Ordering::Relaxed);
-            // A batch would block the readers of all shards.
+            // Insert the blocks one by one, because a sled batch would block the readers of all shards.
             for (key, stored) in packed.blocks {
                 self.guard(|| self.records.read().insert(key, stored))?;
                 give_way();
             }
         }
+        // Write the metadata after the records, because `open` rejects a tree that has records but no metadata.
         let (last_applied, membership) = (meta.last_log_id, meta.last_membership.clone());
         let saved_bytes = self.saved_bytes.load(Ordering::Relaxed);
         let meta = Meta { last_applied, membership, digest, bytes: self.bytes(), saved_bytes };
@@ -443,7 +458,7 @@ impl Tree {
         Ok(())
     }
 
-    /// Opens the tree as sled has it.
+    /// Opens the tree again from sled, without the pending writes, as after a crash.
     #[cfg(test)]
     pub fn reopen(&self) -> Self {
         let (records, cleaner) = (self.records.read().clone(), self.cleaner.clone());
