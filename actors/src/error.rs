@@ -15,6 +15,7 @@ use janua_services::upstream::UpstreamError;
 use janua_state::frame::command::{ApplyError, Rejection};
 use serde::Serialize;
 
+use crate::request::organization_selection::SELECTOR;
 use crate::tokens::VerifiedToken;
 
 /// The rule that an absent or empty field breaks.
@@ -183,6 +184,14 @@ impl RequestError {
         Self::Rejected(Rejection::InvalidInput, vec![Detail::missing(field)])
     }
 
+    /// Returns the first field that has failed validation, for a protocol with its own error format.
+    pub fn invalid_field(&self) -> Option<&Detail> {
+        match self {
+            Self::Rejected(Rejection::InvalidInput, details) => details.first(),
+            _ => None,
+        }
+    }
+
     /// Creates the error for an unexpected failure; `reason` is for the operator.
     pub fn unavailable(reason: impl Into<String>) -> Self {
         Self::Unavailable { reason: reason.into() }
@@ -220,6 +229,36 @@ impl From<Rejection> for RequestError {
             Rejection::UnknownPermission(ref permission) => {
                 let message = format!("{permission} is an unknown permission; define it first");
                 vec![Detail::new("permissions", message)]
+            }
+            Rejection::OrganizationRequired => vec![Detail::missing(SELECTOR)],
+            Rejection::ExpiryOutOfRange => {
+                let rule = "must be in the future, and within the tenant setting accessKeys.maxTtl";
+                vec![Detail::new("expiresAt", rule)]
+            }
+            Rejection::TermsNotCurrent => {
+                vec![Detail::new("version", "is not the current version of the terms")]
+            }
+            Rejection::LdapConnectionDisabled => {
+                vec![Detail::new("dryRun", "must be true while the connection is disabled")]
+            }
+            Rejection::LdapRunNotHeld => {
+                vec![Detail::new("confirm", "must be the id of a held run that is no dry run")]
+            }
+            // Only a restore reports it to a client. A move runs in the background, and starts again.
+            Rejection::CopyEnded => {
+                let reason = "is of a restore that has ended: it was idle for a minute, or the tenant was moved or \
+                              changed meanwhile; start it again";
+                vec![Detail::new("ticket", reason)]
+            }
+            Rejection::LastNode => vec![Detail::new("id", "must not be the last node")],
+            Rejection::TooFewWorkingNodes => {
+                let rule = "is required, because fewer than two working copies of the data would remain: first start or \
+                            add another node, or run `janua cluster remove NODE --force`";
+                vec![Detail::new("force", rule)]
+            }
+            Rejection::UnknownZone => {
+                let rule = "must contain only zones that a node has as its node.zone";
+                vec![Detail::new("leaderZones", rule)]
             }
             _ => Vec::new(),
         };

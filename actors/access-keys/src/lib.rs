@@ -50,13 +50,7 @@ impl<'a> AccessKeys<'a> {
             let create = Create { id, name, authority, expires, secret };
             Ok(PreparedCommand::new(&create)?.with_secrets(plain))
         });
-        match created.await {
-            Err(RequestError::Rejected(Rejection::InvalidInput, _)) => Err(RequestError::field(
-                "expiresAt",
-                "must be in the future, and within the tenant setting accessKeys.maxTtl",
-            )),
-            created => created?.with_secrets(),
-        }
+        created.await?.with_secrets()
     }
 
     /// Replaces the secret of a key. The former one ends at once.

@@ -119,9 +119,11 @@ impl PasswordVerifier for Handlers {
             match tenant.propose(&step, migrate).await {
                 Ok(generation) => Ok(ExternalPassword::Correct { user: id, generation }),
                 // Another request has stored a password meanwhile, which now decides.
-                Err(RequestError::Rejected(Rejection::Stale, _)) => Ok(ExternalPassword::Unknown),
+                Err(RequestError::Rejected(Rejection::PasswordAlreadyMigrated, _)) => {
+                    Ok(ExternalPassword::Unknown)
+                }
                 Err(RequestError::Rejected(
-                    Rejection::InvalidInput | Rejection::IdentifierTaken,
+                    Rejection::ExternalIdReserved | Rejection::IdentifierTaken,
                     _,
                 )) => {
                     let reason = "user.externalId is reserved or taken";

@@ -5,7 +5,6 @@ use janua_actors::request::context::Context;
 use janua_base::secret::Secret;
 use janua_base::url_source::UrlSource;
 use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
-use janua_state::frame::command::Rejection;
 use janua_state::identity::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -157,11 +156,9 @@ fn grant_types(names: Option<Vec<String>>) -> Result<Vec<GrantType>, OAuthError>
 }
 
 fn of_request_error(error: RequestError) -> OAuthError {
-    match &error {
-        RequestError::Rejected(Rejection::InvalidInput, details) if !details.is_empty() => {
-            of_detail(&details[0])
-        }
-        _ => error.into(),
+    match error.invalid_field() {
+        Some(detail) => of_detail(detail),
+        None => error.into(),
     }
 }
 

@@ -72,7 +72,7 @@ impl Provider {
                 Ok(PreparedCommand::new(&start)?.with_secrets(both))
             });
             let ((), both) = match started.await {
-                Err(RequestError::Rejected(Rejection::Stale, _)) => continue,
+                Err(RequestError::Rejected(Rejection::UserCodeTaken, _)) => continue,
                 started => started?.with_secrets()?,
             };
             let (user_code, code) = both.expose().split_once(' ').unwrap_or_default();

@@ -34,7 +34,7 @@ impl SessionCaller {
                     None if view.rules_of(self.user())?.is_empty() => {
                         return Err(Rejection::OrganizationNotFound.into());
                     }
-                    None => return Err(RequestError::missing(SELECTOR)),
+                    None => return Err(Rejection::OrganizationRequired.into()),
                 }
             }
         };
@@ -55,7 +55,7 @@ impl TenantRef {
         &self,
         named: Option<OrganizationId>,
     ) -> Result<OrganizationId, RequestError> {
-        let id = named.ok_or_else(|| RequestError::missing(SELECTOR))?;
+        let id = named.ok_or(Rejection::OrganizationRequired)?;
         let records = self.read().await?;
         let found = self.0.view(&records).get::<Organization>(id)?;
         found.map(|organization| organization.id).ok_or(Rejection::OrganizationNotFound.into())

@@ -123,8 +123,8 @@ impl TenantRef {
         session: SessionId,
     ) -> Result<ActiveSession, RequestError> {
         match self.propose(&Context::system(), Expire { user, session }).await {
-            // The marker of the session has the reason. With `Stale`, a concurrent change has saved the session.
-            Ok(()) | Err(RequestError::Rejected(Rejection::Stale, _)) => {
+            // If the session has ended, its marker has the reason.
+            Ok(()) | Err(RequestError::Rejected(Rejection::SessionStillValid, _)) => {
                 self.load_session(&self.read().await?, user, session)
             }
             Err(error) => Err(error),

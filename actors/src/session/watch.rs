@@ -104,7 +104,7 @@ impl TenantRef {
         if end <= now {
             match self.propose(&Context::system(), Expire { user, session: id }).await {
                 // The next check reads the result: a concurrent request may have extended or revoked the session.
-                Ok(()) | Err(RequestError::Rejected(Rejection::Stale, _)) => {}
+                Ok(()) | Err(RequestError::Rejected(Rejection::SessionStillValid, _)) => {}
                 Err(error) => return Err(error),
             }
         }

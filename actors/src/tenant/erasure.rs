@@ -89,6 +89,7 @@ pub async fn remove_part(
     }
     match erase_part(node, number, generation).await {
         Ok(true) => {}
+        // The caller repeats this function, which then reads the generation again.
         Ok(false) | Err(RequestError::Rejected(Rejection::Stale, _)) => return Ok(false),
         Err(error) => return Err(error),
     }

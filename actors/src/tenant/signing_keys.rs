@@ -29,8 +29,7 @@ impl TenantRef {
         }
         let rotate = self.next_signing_key(&cached).await?;
         match self.propose(&context.for_step(), rotate).await {
-            // Another request has already rotated the key.
-            Err(RequestError::Rejected(Rejection::Stale, _)) => Ok(()),
+            Err(RequestError::Rejected(Rejection::SigningKeyAlreadyRotated, _)) => Ok(()),
             renewed => renewed,
         }
     }

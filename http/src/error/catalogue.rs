@@ -15,7 +15,12 @@ use super::code::{Row, Sample, catalogue, row};
 
 catalogue! {
     /// The request cannot be parsed, or a field is missing, malformed or out of range.
-    ValidationError(InvalidInput, CredentialExists, KeyTaken, TooMany, TooManyGroups, InvalidMemberOf, GroupNameReserved, UnknownPermission, UnknownRole) = row(S::BAD_REQUEST, "validation_error",
+    ValidationError(
+        InvalidInput, CredentialExists, KeyTaken, TooMany, TooManyGroups, InvalidMemberOf,
+        GroupNameReserved, UnknownPermission, UnknownRole, ExpiryOutOfRange, ExternalIdReserved,
+        OrganizationRequired, OrganizationIdTaken, TermsNotCurrent, LdapConnectionDisabled,
+        LdapRunNotHeld, CopyEnded, LastNode, TooFewWorkingNodes, UnknownZone
+    ) = row(S::BAD_REQUEST, "validation_error",
         "Invalid input data")
         .sample(Sample::Detail("email", "is required"));
     /// The request line and headers exceed the limit.
@@ -160,7 +165,7 @@ catalogue! {
     ManagedResource(ManagedResource, ManagedBySource, MfaGroupInUse) = row(S::CONFLICT, "managed_resource",
         "A directory manages this resource; change it there");
     /// The plan of a configuration document deletes resources, or the SAML certificate is active.
-    DeletionNotAllowed() = row(S::CONFLICT, "deletion_not_allowed",
+    DeletionNotAllowed(SamlCertificateActive) = row(S::CONFLICT, "deletion_not_allowed",
         "The document omits resources of its source; add them, or set allowDelete");
     /// The source has applied a higher revision.
     StaleRevision(StaleRevision) = row(S::CONFLICT, "stale_revision",
@@ -189,7 +194,7 @@ catalogue! {
         "The organization has its maximum number of members; remove one, or raise maxMembers")
         .form(None);
     /// The records of the organization or tenant would exceed its storage quota.
-    QuotaExceeded(QuotaExceeded, TenantQuotaExceeded) = row(S::CONFLICT, "quota_exceeded",
+    QuotaExceeded(QuotaExceeded, TenantQuotaExceeded, TooManySamlCertificates) = row(S::CONFLICT, "quota_exceeded",
         "The organization has used its storage quota; delete some of its data, or raise storageQuota")
         .form(None);
     /// Another organization has the external id.
@@ -280,8 +285,11 @@ catalogue! {
     InternalError() = row(S::INTERNAL_SERVER_ERROR, "internal_error",
         "Internal error; the request id helps the operator to find the cause");
     /// The node is overloaded, has no quorum, or is stopping.
-    ServiceUnavailable(Stale, WidensAccess, AlreadyExists, OutboxFull, TenantMoving) = row(
-        S::SERVICE_UNAVAILABLE, "service_unavailable",
+    ServiceUnavailable(
+        Stale, WidensAccess, AlreadyExists, OutboxFull, TenantMoving, Recovering, VersionNotAgreed,
+        NodeTooOld, NodeNameTaken, SessionStillValid, SigningKeyAlreadyRotated,
+        PasswordAlreadyMigrated, LdapRunEnded, UserCodeTaken
+    ) = row(S::SERVICE_UNAVAILABLE, "service_unavailable",
         "Temporarily unavailable; try again")
         .sample(Sample::RetryAfter(1));
     /// A hook has given no valid response.
@@ -333,6 +341,8 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         Rejection::TooManyGroups => {
             "A user has at most 200 groups, and a tenant 10,000; remove another one first"
         }
+        Rejection::TooManySamlCertificates => "The tenant has 10 certificates; delete one",
+        Rejection::SamlCertificateActive => "Activate another certificate first",
         Rejection::GroupNameReserved => "The name of a group must not begin with org_",
         Rejection::KeyTaken => "A given key or secret is not available; generate another one",
         Rejection::TooMany => "The maximum number is reached; remove another one first",

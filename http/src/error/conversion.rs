@@ -34,7 +34,7 @@ impl From<Rejection> for Error {
                 error
             }
             Rejection::OutboxFull => error.after(ONE_MINUTE),
-            Rejection::Stale | Rejection::AlreadyExists | Rejection::TenantMoving => {
+            _ if code == Code::ServiceUnavailable => {
                 tracing::warn!(?rejection, "a request could not be served");
                 error.after(ONE_SECOND)
             }

@@ -31,7 +31,7 @@ pub struct NewSecret {
     pub max_login_age: Duration,
 }
 
-/// Creates a key. An expiry outside `accessKeys.maxTtl` is [`Rejection::InvalidInput`].
+/// Creates a key. An expiry outside `accessKeys.maxTtl` is [`Rejection::ExpiryOutOfRange`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Create {
     pub id: AccessKeyId,
@@ -69,7 +69,7 @@ impl Command for Create {
         let author = author(context, &authority, &secret)?;
         let expires = expires.unwrap_or(latest);
         if expires <= created || expires > latest {
-            return Err(Rejection::InvalidInput.into());
+            return Err(Rejection::ExpiryOutOfRange.into());
         }
         if owner.hashes(&context.view())?.len() >= owner.max_keys() {
             return Err(Rejection::TooMany.into());

@@ -112,7 +112,7 @@ impl Command for MigratePassword {
                 // Like an imported account, it is not unclaimed. Its groups still need a verified address.
                 User { was_verified: true, ..user }
             }
-            _ => return Err(Rejection::Stale.into()),
+            _ => return Err(Rejection::PasswordAlreadyMigrated.into()),
         };
         MigratedAddress::add(context, &name)?;
         user.save(context)?;

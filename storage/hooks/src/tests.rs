@@ -87,11 +87,11 @@ fn a_password_moves_once_and_only_by_the_current_hook() {
         MigratePassword { decider, user, is_new }
     };
     assert_eq!(world.propose(migrate(former, true)), Err(Rejection::HookFailed));
-    assert_eq!(world.propose(migrate(decider, false)), Err(Rejection::Stale));
+    assert_eq!(world.propose(migrate(decider, false)), Err(Rejection::PasswordAlreadyMigrated));
     assert_eq!(world.propose(migrate(decider, true)), Ok(1));
-    assert_eq!(world.propose(migrate(decider, false)), Err(Rejection::Stale));
+    assert_eq!(world.propose(migrate(decider, false)), Err(Rejection::PasswordAlreadyMigrated));
     world.propose(accounts::Delete { user: user(1) }).expect("a deletion");
-    assert_eq!(world.propose(migrate(decider, true)), Err(Rejection::Stale));
+    assert_eq!(world.propose(migrate(decider, true)), Err(Rejection::PasswordAlreadyMigrated));
     let marked = NewUser { password_migration: true, ..new_user(1) };
     world.propose(accounts::Create::from(marked)).expect("an account");
     world.propose(migrate(decider, false)).expect("a password");
@@ -112,7 +112,7 @@ fn an_embedded_handler_restores_no_deleted_account() {
     let owner = NewUser { email_verified: true, ..new_user(2) };
     world.propose(accounts::Create::from(owner)).expect("an account");
     world.propose(accounts::Delete { user: user(2) }).expect("a deletion");
-    assert_eq!(world.propose(migrate(2)), Err(Rejection::Stale));
+    assert_eq!(world.propose(migrate(2)), Err(Rejection::PasswordAlreadyMigrated));
 }
 
 #[test]

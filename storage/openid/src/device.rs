@@ -109,7 +109,7 @@ impl DeviceAuthorization {
     }
 }
 
-/// Stores the request of a device. A user code that is in use is `Stale`.
+/// Stores the request of a device. A user code that is in use is `UserCodeTaken`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StartDevice {
     pub device_code: SecretHash,
@@ -124,7 +124,7 @@ impl Command for StartDevice {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let Self { device_code, request } = self;
         if context.contains::<UserCode>(&request.user_code)? {
-            return Err(Rejection::Stale.into());
+            return Err(Rejection::UserCodeTaken.into());
         }
         let expires = context.now.after(DEVICE_TTL);
         context.put::<UserCode>(&request.user_code, &UserCode { device_code, expires })?;

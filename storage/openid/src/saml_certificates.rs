@@ -88,7 +88,7 @@ pub struct AddSamlCertificate {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ActivateSamlCertificate(pub SamlCertificateId);
 
-/// Deletes a certificate. Rejects the active one with `InvalidInput`.
+/// Deletes a certificate. Rejects the active one with `SamlCertificateActive`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteSamlCertificate(pub SamlCertificateId);
 
@@ -103,7 +103,7 @@ impl Command for AddSamlCertificate {
             return Ok(known.clone());
         }
         if keys.0.len() >= SamlKeys::MAX {
-            return Err(Rejection::QuotaExceeded.into());
+            return Err(Rejection::TooManySamlCertificates.into());
         }
         key.certificate.is_active = keys.0.is_empty();
         keys.0.push(key.clone());
@@ -139,7 +139,7 @@ impl Command for DeleteSamlCertificate {
         let index = keys.position(self.0)?;
         let SamlKey { certificate, .. } = keys.0.remove(index);
         if certificate.is_active {
-            return Err(Rejection::InvalidInput.into());
+            return Err(Rejection::SamlCertificateActive.into());
         }
         context.record(certificate.event(CERTIFICATE_DELETED));
         Ok(context.put::<SamlKeys>((), &keys)?)

@@ -93,7 +93,7 @@ impl Inner {
         }
         let node = match self.propose(&join).await {
             Ok(node) => node,
-            Err(ProposalError::Rejected(Rejection::AlreadyExists)) => {
+            Err(ProposalError::Rejected(Rejection::NodeNameTaken)) => {
                 return ControlResponse::Rejected(format!(
                     "the cluster has a node {name}, which does not respond: if its data is lost, start \
                      this one with --replace, or run `janua cluster remove {name}` first; otherwise \

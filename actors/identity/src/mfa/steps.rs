@@ -124,12 +124,7 @@ impl Mfa<'_> {
             let (new, seed) = self.session_of(context, &login, &DeviceInfo::default()).await?;
             Ok(PreparedCommand::new(&AcceptTerms { temp_token, version, new })?.with_secrets(seed))
         });
-        match accepted.await {
-            Err(RequestError::Rejected(Rejection::InvalidInput, _)) => {
-                Err(RequestError::field("version", "is not the current version of the terms"))
-            }
-            accepted => accepted,
-        }
+        accepted.await
     }
 
     /// Creates the session that a step may start. Without another device, it has that of the first factor.

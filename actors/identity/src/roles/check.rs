@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use janua_actors::error::RequestError;
-use janua_actors::request::organization_selection::SELECTOR;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::named_enum;
@@ -202,6 +201,6 @@ fn only_membership(
     match view.default_organization(user, selected)? {
         Some(id) => Ok(view.get::<Member>((id, user))?),
         None if view.rules_of(user)?.is_empty() => Ok(None),
-        None => Err(RequestError::missing(SELECTOR)),
+        None => Err(Rejection::OrganizationRequired.into()),
     }
 }

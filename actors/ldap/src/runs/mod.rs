@@ -18,15 +18,7 @@ use crate::Ldap;
 impl Ldap<'_> {
     /// Starts a run.
     pub async fn start_run(self, context: &Context, start: StartRun) -> Result<Run, RequestError> {
-        self.tenant.propose(context, start).await.map_err(|error| match error {
-            RequestError::Rejected(Rejection::Stale, _) => {
-                RequestError::field("dryRun", "must be true while the connection is disabled")
-            }
-            RequestError::Rejected(Rejection::InvalidInput, _) => {
-                RequestError::field("confirm", "must be the id of a held run that is no dry run")
-            }
-            error => error,
-        })
+        self.tenant.propose(context, start).await
     }
 
     /// Lists the runs of a connection, newest first.

@@ -51,7 +51,7 @@ impl Work {
         let attempt = task::catch_panic("LDAP run", self.synchronize().boxed()).await;
         let result = match attempt.map_err(RequestError::from).flatten() {
             Ok(result) => result,
-            Err(RequestError::Rejected(Rejection::Stale, _)) => return,
+            Err(RequestError::Rejected(Rejection::LdapRunEnded, _)) => return,
             Err(error) => {
                 tracing::warn!(?error, connection = %self.run.connection, "an LDAP run was interrupted");
                 // If this node has lost the shard, its actor stops now, and the next leader continues the run.

@@ -76,12 +76,7 @@ impl<'a> ClusterBackups<'a> {
         let fingerprint = recipient.public.fingerprint();
         let recipient = BackupRecipient { public: recipient.public.0, authentication };
         let set = SetRecoveryKey { recipient, fingerprint, replace };
-        match node.propose_anywhere(TenantNumber::CLUSTER, &context.for_step(), &set).await {
-            Err(RequestError::Rejected(Rejection::AlreadyExists, _)) => {
-                Err(Rejection::RecoveryKeyConflict.into())
-            }
-            outcome => outcome,
-        }
+        node.propose_anywhere(TenantNumber::CLUSTER, &context.for_step(), &set).await
     }
 
     /// Starts a backup for a download.

@@ -167,12 +167,7 @@ impl ClusterBackups<'_> {
         }
         let writing = tokio::time::timeout(MAX_WAIT, schedule.writing.clone().lock_owned()).await;
         let writing = writing.map_err(|_| Rejection::RunInProgress)?;
-        let upload = match Upload::start(self.node, schedule, context, Duration::ZERO).await {
-            Err(RequestError::Rejected(Rejection::Stale, _)) => {
-                return Err(Rejection::RunInProgress.into());
-            }
-            started => started?,
-        };
+        let upload = Upload::start(self.node, schedule, context, Duration::ZERO).await?;
         let id = upload.id();
         let run = task::named("backup").spawn(async move {
             upload.run_verified().await;

@@ -41,7 +41,10 @@ struct Destination {
 }
 
 impl Upload {
-    /// Records the start. It is `Stale` while the previous backup runs, or is younger than `interval`.
+    /// Records the start.
+    ///
+    /// # Errors
+    /// `RunInProgress` while the previous backup runs, and `Stale` if it is younger than `interval`.
     pub async fn start(
         node: &Arc<LocalNode>,
         schedule: &Schedule,

@@ -139,7 +139,7 @@ impl Restore {
         }
         let in_target = residence(&self.node, self.plan.shard, self.plan.copy.tenant).await?;
         if in_target.state != (ResidenceState::Incoming { steps: self.plan.steps }) {
-            return Err(ended(Rejection::Stale.into()));
+            return Err(Rejection::CopyEnded.into());
         }
         let ends_credentials = !self.plan.keeps_credentials;
         let (copy, drops_queues) = (self.plan.copy, self.plan.original.is_some());
@@ -175,7 +175,7 @@ impl Restore {
             if in_target.generation != generation
                 || !matches!(in_target.state, ResidenceState::Incoming { .. })
             {
-                return Err(ended(Rejection::Stale.into()));
+                return Err(Rejection::CopyEnded.into());
             }
         }
         let context = context.for_step();
@@ -197,13 +197,13 @@ impl Restore {
         let records = self.kept_records().await?;
         let kept = restores::digest(&records);
         if self.plan.kept != Some(kept) {
-            return Err(ended(Rejection::Stale.into()));
+            return Err(Rejection::CopyEnded.into());
         }
         self.send(records).await?;
         if copy.present == Present::Absent {
             // The end of an earlier erasure must not release the name again.
             let location = Location { tenant: copy.tenant, generation: copy.generation, shard };
-            self.propose(ShardId(0), &Locate(location)).await?;
+            self.node.propose_to_any_shard(ShardId(0), &Locate(location)).await?;
             let claim =
                 ClaimName { name: reservation(&node, &id, &slug), number: copy.tenant, shard };
             node.propose_anywhere(TenantNumber::CLUSTER, context, &claim).await?;
@@ -221,10 +221,12 @@ impl Restore {
             is_paused: self.plan.is_copy,
             audit_keys: self.plan.audit_keys.clone(),
         };
-        self.propose(shard, &finish).await?;
+        self.node.propose_to_any_shard(shard, &finish).await?;
         let Present::Elsewhere(source) = copy.present else { return Ok(true) };
         require_undisputed(&node, source)?;
-        self.propose(source, &HandOver { copy, to: shard, steps: finish.step, kept }).await?;
+        self.node
+            .propose_to_any_shard(source, &HandOver { copy, to: shard, steps: finish.step, kept })
+            .await?;
         Moves::of(&node).resume();
         Ok(false)
     }
@@ -269,7 +271,7 @@ impl Restore {
                 records.push(next);
             }
             let step = CopyRecords { tenant, generation, step: self.plan.steps + 1, records };
-            self.propose(self.plan.shard, &step).await?;
+            self.node.propose_to_any_shard(self.plan.shard, &step).await?;
             self.plan.steps += 1;
         }
         Ok(())
@@ -278,29 +280,11 @@ impl Restore {
     /// Proposes a command until it returns true, or this request has done its share.
     async fn repeat(&self, command: &impl Command<Reply = bool>) -> Result<bool, RequestError> {
         for _ in 0..COMMANDS_IN_REQUEST {
-            if self.propose(self.plan.shard, command).await? {
+            if self.node.propose_to_any_shard(self.plan.shard, command).await? {
                 return Ok(true);
             }
         }
         Ok(false)
-    }
-
-    async fn propose<C: Command>(
-        &self,
-        shard: ShardId,
-        command: &C,
-    ) -> Result<C::Reply, RequestError> {
-        self.node.propose_to_any_shard(shard, command).await.map_err(ended)
-    }
-}
-
-/// Tells the client that a restore cannot continue, because a repeated request would fail again.
-fn ended(error: RequestError) -> RequestError {
-    let reason = "is of a restore that has ended: it was idle for a minute, or the tenant was moved or \
-        changed meanwhile; start it again";
-    match error {
-        RequestError::Rejected(Rejection::Stale, _) => RequestError::field("ticket", reason),
-        error => error,
     }
 }
 

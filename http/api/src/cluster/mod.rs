@@ -10,11 +10,10 @@ use std::time::Duration;
 
 use garde::Validate;
 use janua_actors::cluster::backup::ClusterBackups;
-use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Limit, delete, get, patch, post};
-use janua_http::error::{Detail, Error};
+use janua_http::error::Error;
 use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json};
 use janua_http::request::query::Query;
@@ -22,7 +21,6 @@ use janua_http::response::output::{Data, Done};
 use janua_state::cluster::{
     CancelDrain, Drain, Maintenance, RecordMaintenance, ResumeDeliveries, SetPlacement,
 };
-use janua_state::frame::command::Rejection;
 use janua_storage::membership::status::Status;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -92,13 +90,7 @@ async fn change(
     Json(body): Json<ChangeClusterRequest>,
 ) -> Result<Data<Cluster>, Error> {
     let change = SetPlacement::from(body);
-    match call.app.runtime()?.cluster(&call.context(), &change).await {
-        Err(RequestError::Rejected(Rejection::NotFound, _)) => {
-            let problem = "must contain only zones that a node has as its node.zone";
-            return Err(Error::invalid(vec![Detail::new("leaderZones", problem)]));
-        }
-        result => result?,
-    }
+    call.app.runtime()?.cluster(&call.context(), &change).await?;
     let mut status = call.app.membership()?.status().await.map_err(unavailable)?;
     // While the leader changes, this node's replica may not have the change yet.
     status.placement = change.merge(status.placement);
@@ -119,18 +111,8 @@ async fn remove(call: Call, Query(query): Query<RemovalQuery>) -> Result<Done, E
     if !query.force {
         drain.working = call.app.membership()?.status().await.map_err(unavailable)?.working;
     }
-    match call.app.runtime()?.cluster(&call.context(), &drain).await {
-        Err(RequestError::Rejected(Rejection::PreconditionFailed, _)) => {
-            let problem = "is required, because fewer than two working copies of the data would remain: first start or \
-                add another node, or run `janua cluster remove NODE --force`";
-            Err(Error::invalid(vec![Detail::new("force", problem)]))
-        }
-        Ok(()) => Ok(Done("The node is being drained")),
-        Err(RequestError::Rejected(Rejection::Stale, _)) => {
-            Err(Error::invalid(vec![Detail::new("id", "must not be the last node")]))
-        }
-        Err(error) => Err(error.into()),
-    }
+    call.app.runtime()?.cluster(&call.context(), &drain).await?;
+    Ok(Done("The node is being drained"))
 }
 
 async fn cancel_removal(call: Call, _: Empty) -> Result<Done, Error> {

@@ -1,7 +1,6 @@
 //! Endpoints for the certificates of the SAML identity provider.
 
 use garde::Validate;
-use janua_actors::error::RequestError;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
@@ -9,7 +8,6 @@ use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, OptionalJson};
 use janua_http::response::output::{Created, Data, Done};
 use janua_openid_state as records;
-use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -91,12 +89,8 @@ async fn add(
         (None, None) => None,
         (key, pem) => Some((Secret::given(key.unwrap_or_default()), pem.unwrap_or_default())),
     };
-    match provider(&call)?.add_saml_certificate(&call.context(), given).await {
-        Err(RequestError::Rejected(Rejection::QuotaExceeded, _)) => {
-            Err(Error::new(Code::QuotaExceeded, "The tenant has 10 certificates; delete one"))
-        }
-        added => Ok(Created(added?.into())),
-    }
+    let added = provider(&call)?.add_saml_certificate(&call.context(), given).await?;
+    Ok(Created(added.into()))
 }
 
 async fn activate(call: Call, _: Empty) -> Result<Data<TenantSamlCertificate>, Error> {
@@ -106,10 +100,6 @@ async fn activate(call: Call, _: Empty) -> Result<Data<TenantSamlCertificate>, E
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameter("certificateId")?;
-    match call.tenant()?.propose(&call.context(), records::DeleteSamlCertificate(id)).await {
-        Err(RequestError::Rejected(Rejection::InvalidInput, _)) => {
-            Err(Error::new(Code::DeletionNotAllowed, "Activate another certificate first"))
-        }
-        deleted => Ok(deleted.map(|()| Done("Certificate deleted successfully"))?),
-    }
+    call.tenant()?.propose(&call.context(), records::DeleteSamlCertificate(id)).await?;
+    Ok(Done("Certificate deleted successfully"))
 }

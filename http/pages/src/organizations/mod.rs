@@ -287,7 +287,7 @@ async fn find(call: &Call, named: Option<&str>) -> Result<Option<OrganizationInf
     let id = match call.session()?.organization(named, Some(call.client), None).await {
         Ok(id) => id,
         Err(RequestError::Rejected(
-            Rejection::InvalidInput | Rejection::OrganizationNotFound,
+            Rejection::OrganizationRequired | Rejection::OrganizationNotFound,
             _,
         )) if named.is_none() => return Ok(None),
         Err(error) => return Err(error.into()),

@@ -142,7 +142,7 @@ pub struct RunRef {
 }
 
 impl RunRef {
-    /// Reads connection and run. A changed connection or an ended run is [`Rejection::Stale`].
+    /// Reads connection and run. A changed connection or an ended run is [`Rejection::LdapRunEnded`].
     pub fn read(self, view: &View<'_>) -> Result<(LdapConnection, Run), ApplyError> {
         let connection = view
             .get::<LdapConnection>(self.connection)?
@@ -150,11 +150,11 @@ impl RunRef {
         let run = view
             .get::<Run>((self.connection, self.number))?
             .filter(|run| run.status == RunStatus::Running);
-        Ok(connection.zip(run).ok_or(Rejection::Stale)?)
+        Ok(connection.zip(run).ok_or(Rejection::LdapRunEnded)?)
     }
 }
 
-/// Starts a run before its time. A disabled connection permits only dry runs; others are [`Rejection::Stale`].
+/// Starts a run before its time. A disabled connection permits only dry runs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StartRun {
     pub connection: LdapConnectionId,
@@ -171,7 +171,7 @@ impl Command for StartRun {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Run, ApplyError> {
         let connection = LdapConnection::find(&context.view(), self.connection)?;
         if !connection.settings.enabled && !self.is_dry {
-            return Err(Rejection::Stale.into());
+            return Err(Rejection::LdapConnectionDisabled.into());
         }
         let schedule = Schedule::of(&context.view(), connection.id)?;
         if schedule.running().is_some() {
@@ -185,7 +185,7 @@ impl Command for StartRun {
                 .list::<Run>(connection.id)?
                 .into_iter()
                 .find(is_confirmed)
-                .ok_or(Rejection::InvalidInput)?;
+                .ok_or(Rejection::LdapRunNotHeld)?;
             confirms = Some(held.number);
             is_removal = !self.is_dry && held.number == schedule.newest && held.confirms.is_none();
             if !self.is_dry {

@@ -40,7 +40,7 @@ fn complete(world: &mut World, (run, plan): (RunRef, Plan)) -> Run {
     }
     let result = RunResult { is_held: plan.is_held, ..RunResult::default() };
     world.propose_as(Principal::System, FinishRun { run, result }).expect("an end");
-    assert_eq!(world.propose(ApplyChanges { run, changes }), Err(Rejection::Stale));
+    assert_eq!(world.propose(ApplyChanges { run, changes }), Err(Rejection::LdapRunEnded));
     world.list::<Run>(()).pop().expect("a run")
 }
 

@@ -225,7 +225,7 @@ fn a_device_receives_tokens_once_after_the_approval() {
     let poll = |code| RedeemDevice { device_code: token(code), client: APP, family: new_family(5) };
     let decide = |code: u8, approval| DecideDevice { user_code: code.to_string(), approval };
     (1..=3).for_each(|number| scene.propose(start(number)).unwrap());
-    assert_eq!(scene.propose(start(1)), Err(Rejection::Stale));
+    assert_eq!(scene.propose(start(1)), Err(Rejection::UserCodeTaken));
     assert_eq!(scene.issue(poll(1)), Err(Denial::Pending));
     let wider = decide(1, Some(approval(1, "openid email")));
     assert_eq!(scene.propose_as(acting(1), wider), Err(Rejection::InvalidToken));

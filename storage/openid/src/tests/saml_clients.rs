@@ -39,9 +39,9 @@ fn exactly_one_of_at_most_ten_certificates_is_active() {
     for number in 1..=10 {
         assert_eq!(scene.propose(add(number, false)).unwrap().is_active, number == 1);
     }
-    assert_eq!(scene.propose(add(11, false)), Err(Rejection::QuotaExceeded));
+    assert_eq!(scene.propose(add(11, false)), Err(Rejection::TooManySamlCertificates));
     assert_eq!(scene.propose(add(11, true)).unwrap().id, id(1));
-    assert_eq!(scene.propose(DeleteSamlCertificate(id(1))), Err(Rejection::InvalidInput));
+    assert_eq!(scene.propose(DeleteSamlCertificate(id(1))), Err(Rejection::SamlCertificateActive));
     assert!(scene.propose(ActivateSamlCertificate(id(2))).unwrap().is_active);
     scene.propose(DeleteSamlCertificate(id(1))).unwrap();
     assert_eq!(scene.propose(ActivateSamlCertificate(id(1))), Err(Rejection::NotFound));

@@ -198,9 +198,8 @@ impl Command for StartBackup {
             return Ok(());
         }
         if let Some(Scheduled { interval_ms, time, .. }) = scheduled {
-            if history.due_in(Duration::from_millis(interval_ms), context.now)
-                != Some(Duration::ZERO)
-            {
+            let due_in = history.due_in(Duration::from_millis(interval_ms), context.now);
+            if !due_in.ok_or(Rejection::RunInProgress)?.is_zero() {
                 return Err(Rejection::Stale.into());
             }
             history.scheduled.insert(0, time);

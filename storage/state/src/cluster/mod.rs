@@ -198,7 +198,7 @@ pub struct Drain {
     /// Number of the node.
     pub node: u64,
     /// The nodes that work and can hold replicas. A removal that leaves too few of them is rejected with
-    /// [`Rejection::PreconditionFailed`]; an empty list forces it.
+    /// [`Rejection::TooFewWorkingNodes`]; an empty list forces it.
     pub working: Vec<u64>,
 }
 
@@ -258,7 +258,7 @@ impl Command for Drain {
         let mut others = nodes(context.records())?;
         others.retain(|other| other.id != self.node && other.state == NodeState::Member);
         if others.is_empty() {
-            return Err(Rejection::Stale.into());
+            return Err(Rejection::LastNode.into());
         }
         if !node.holds_replicas() {
             return Ok(());
@@ -266,7 +266,7 @@ impl Command for Drain {
         let copies = placement_settings(context.records())?.replicas.map_or(1, usize::from).min(2);
         others.retain(|other| self.working.contains(&other.id));
         if self.working.contains(&node.id) && others.len() < copies {
-            return Err(Rejection::PreconditionFailed.into());
+            return Err(Rejection::TooFewWorkingNodes.into());
         }
         node.state = NodeState::Draining;
         save(context, &node)?;
@@ -328,7 +328,7 @@ impl Command for Join {
         }
         if let Some(namesake) = living().find(|node| node.name == self.name) {
             if !self.replace {
-                return Err(Rejection::AlreadyExists.into());
+                return Err(Rejection::NodeNameTaken.into());
             }
             remove_node(context, namesake.clone())?;
         }
@@ -360,7 +360,7 @@ impl Command for Announce {
             node.id != self.id && node.state != NodeState::Removed && node.name == self.name
         };
         if nodes(context.records())?.iter().any(is_namesake) {
-            return Err(Rejection::AlreadyExists.into());
+            return Err(Rejection::NodeNameTaken.into());
         }
         let known = context.get::<Node>(self.id)?;
         // The first node joins before there are records of nodes.
@@ -393,7 +393,11 @@ impl Command for Announce {
 
 /// A node must not be older than what the cluster has agreed on.
 fn is_new_enough(context: &ApplyContext<'_, '_>, version: Version) -> Result<(), ApplyError> {
-    if version.data < agreed(context.records())? { Err(Rejection::Stale.into()) } else { Ok(()) }
+    if version.data < agreed(context.records())? {
+        Err(Rejection::NodeTooOld.into())
+    } else {
+        Ok(())
+    }
 }
 
 /// The last number that a node may have received.

@@ -189,10 +189,10 @@ impl Command for CopyRecords {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let present = context.residence(self.tenant)?;
         match present.state {
-            _ if present.generation != self.generation => return Err(Rejection::Stale.into()),
+            _ if present.generation != self.generation => return Err(Rejection::CopyEnded.into()),
             ResidenceState::Incoming { steps } if self.step <= steps => return Ok(()),
             ResidenceState::Incoming { steps } if self.step == steps + 1 => {}
-            _ => return Err(Rejection::Stale.into()),
+            _ => return Err(Rejection::CopyEnded.into()),
         }
         if !context.has_space() {
             return Err(Rejection::InsufficientStorage.into());

@@ -159,7 +159,7 @@ impl Command for SetPlacement {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         if self.replicas.is_some_and(|replicas| !REPLICAS.contains(&replicas)) {
-            return Err(Rejection::Stale.into());
+            return Err(Rejection::InvalidInput.into());
         }
         let (known, nodes) = (placement_settings(context.records())?, nodes(context.records())?);
         let is_known = |zone: &String| {
@@ -169,7 +169,7 @@ impl Command for SetPlacement {
                     .any(|node| node.holds_replicas() && node.zone.as_ref() == Some(zone))
         };
         if !self.leader_zones.iter().flatten().all(is_known) {
-            return Err(Rejection::NotFound.into());
+            return Err(Rejection::UnknownZone.into());
         }
         let is_initial = self.is_initial;
         let settings = self.merge(known.clone());

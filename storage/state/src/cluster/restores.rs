@@ -190,7 +190,7 @@ impl RestoredCopy {
             {
                 Ok(steps)
             }
-            _ => Err(Rejection::Stale.into()),
+            _ => Err(Rejection::CopyEnded.into()),
         }
     }
 
@@ -321,7 +321,7 @@ impl Command for FinishRestore {
             return Ok(());
         }
         if copy.steps(context)? + 1 != self.step {
-            return Err(Rejection::Stale.into());
+            return Err(Rejection::CopyEnded.into());
         }
         context.delete::<PartialErasure>(tenant);
         context.delete::<LostTenant>(tenant);
@@ -366,7 +366,7 @@ impl Command for HandOver {
             || suspension.is_some_and(Suspension::is_purging)
             || digest(&kept_records(context.records(), tenant)?) != kept
         {
-            return Err(Rejection::Stale.into());
+            return Err(Rejection::CopyEnded.into());
         }
         Ok(copy.set_state(context, handed_over)?)
     }

@@ -511,7 +511,7 @@ impl Command for SetRecoveryKey {
         require_tenant_registry(context)?;
         match context.get::<BackupRecipient>(())? {
             Some(present) if !self.replace && present.public == self.recipient.public => {}
-            Some(_) if !self.replace => return Err(Rejection::AlreadyExists.into()),
+            Some(_) if !self.replace => return Err(Rejection::RecoveryKeyConflict.into()),
             _ => {
                 context.put::<BackupRecipient>((), &self.recipient)?;
                 let event = PendingEvent::new(RECOVERY_KEY_SET, None);
@@ -529,7 +529,7 @@ fn require_tenant_registry(context: &ApplyContext<'_, '_>) -> Result<(), Rejecti
 /// Rejects a change while the registry is being reindexed. A name that it lacks may belong to a tenant.
 fn require_complete_registry(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
     require_tenant_registry(context)?;
-    if context.contains::<PendingReindex>(())? { Err(Rejection::Stale.into()) } else { Ok(()) }
+    if context.contains::<PendingReindex>(())? { Err(Rejection::Recovering.into()) } else { Ok(()) }
 }
 
 /// Queries in the records of the cluster.

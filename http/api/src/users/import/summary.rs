@@ -86,7 +86,7 @@ impl Imported {
     /// Adds the outcome of a valid line. `losses` are its fields that were left out.
     pub fn add_outcome(&mut self, line: u64, outcome: ImportOutcome, mut losses: Vec<Detail>) {
         match outcome.rejection {
-            Some(Rejection::AlreadyExists) => {
+            Some(Rejection::OrganizationIdTaken) => {
                 let detail = Detail::new("id", "belongs to another organization");
                 return self.add_failure(line, &Error::invalid(vec![detail]));
             }

@@ -40,7 +40,7 @@ pub fn apply(
     let outcome = outcome?;
     if version::is_below(transaction, required)? {
         transaction.discard();
-        return Ok(Outcome::new(Err(Rejection::Stale)));
+        return Ok(Outcome::new(Err(Rejection::VersionNotAgreed)));
     }
     transaction.accept();
     Ok(outcome)
@@ -78,7 +78,7 @@ fn stage(transaction: &mut Transaction<'_>, proposal: Proposal) -> Result<Outcom
     }
     if must_wait_for_epoch_change(&context, &command.name)? {
         context.discard();
-        return Ok(Outcome::new(Err(Rejection::Stale)));
+        return Ok(Outcome::new(Err(Rejection::Recovering)));
     }
     if !context.principal.ignores_suspension() && context.contains::<Suspension>(())? {
         return Ok(Outcome::new(Err(Rejection::TenantSuspended)));

@@ -42,9 +42,13 @@ pub enum Rejection {
     SessionRevoked,
     /// The session, or its access token, has expired.
     SessionExpired,
+    /// The session cannot expire, because a concurrent request has extended it or changed its rules.
+    SessionStillValid,
     /// The idempotency key was used with another request before.
     IdempotencyConflict,
-    /// The record has changed since it was read.
+    /// The state has changed since the proposer read it. The proposer reads it again and retries.
+    ///
+    /// Invariant: only a retry matches it. Many rules return it, so it does not identify a cause.
     Stale,
     /// The record exists already.
     AlreadyExists,
@@ -73,6 +77,8 @@ pub enum Rejection {
     DeniedByHook(String),
     /// A hook has given no valid response.
     HookFailed,
+    /// The account no longer waits for a password from the former server, or its address was migrated before.
+    PasswordAlreadyMigrated,
     /// The caller lacks a permission, or the tenant does not allow the action.
     InsufficientPermissions,
     /// The provider gave no address, and an account needs one.
@@ -97,7 +103,7 @@ pub enum Rejection {
     InsufficientStorage,
     /// Another tenant or organization has this id or slug.
     SlugTaken,
-    /// Fields are missing, malformed or out of range.
+    /// Fields are missing, malformed or out of range. Many rules return it, so it does not identify a cause.
     InvalidInput,
     /// The password is too easy to guess.
     WeakPassword,
@@ -115,14 +121,24 @@ pub enum Rejection {
     SecretReplaced,
     /// A given secret has ended, or is that of another key.
     KeyTaken,
+    /// The expiry of an access key is in the past, or beyond the setting `accessKeys.maxTtl`.
+    ExpiryOutOfRange,
+    /// A concurrent request has replaced the signing key.
+    SigningKeyAlreadyRotated,
     /// The organization does not exist, or the user is no member.
     OrganizationNotFound,
+    /// The request names no organization, and has no default one.
+    OrganizationRequired,
+    /// An imported organization would keep an id that another organization has, or has had.
+    OrganizationIdTaken,
     /// The user is a member already.
     MemberAlreadyExists,
     /// The organization has its maximum number of members.
     MemberLimitReached,
     /// Another organization has the external id.
     ExternalIdTaken,
+    /// The external id of a user has a form that Janua reserves for itself.
+    ExternalIdReserved,
     /// Another user, client or resource server has the identifier.
     IdentifierTaken,
     /// The organization would have no owner.
@@ -153,8 +169,14 @@ pub enum Rejection {
     ManagedBySource(String),
     /// The source has applied a document with a higher revision.
     StaleRevision { given: u64, applied: u64 },
-    /// The LDAP connection has a run in progress.
+    /// The LDAP connection has a run in progress, or a backup is being written to the store.
     RunInProgress,
+    /// The LDAP run has ended, or its connection has changed since its start.
+    LdapRunEnded,
+    /// The LDAP run to confirm is unknown, is not held, or is a dry run.
+    LdapRunNotHeld,
+    /// The LDAP connection is disabled, and therefore permits only dry runs.
+    LdapConnectionDisabled,
     /// The tenant or the user has the maximum number of groups.
     TooManyGroups,
     /// A group's `memberOf` breaks this rule.
@@ -211,6 +233,8 @@ pub enum Rejection {
     LastOperator,
     /// The tenant requires a verified address for a login.
     EmailNotVerified,
+    /// The accepted version of the terms is not the current one.
+    TermsNotCurrent,
     /// An LDAP group that is or gives one of `login.mfaGroupIds` would be deleted, or its connection would.
     MfaGroupInUse,
     /// A directory's request was proposed as a removal, and contains another change.
@@ -221,6 +245,22 @@ pub enum Rejection {
     TenantMoving,
     /// The tenant is already on its way to another shard.
     MoveInProgress,
+    /// The copy of a restore or move cannot continue: it was given up or replaced, or its tenant has changed.
+    CopyEnded,
+    /// The shard changes the epochs of its tenants after a recovery, or the tenant registry is being reindexed.
+    Recovering,
+    /// The command would write a field of a data version that the cluster has not agreed on.
+    VersionNotAgreed,
+    /// The node does not support the data version that the cluster has agreed on.
+    NodeTooOld,
+    /// Another node of the cluster has the name.
+    NodeNameTaken,
+    /// The removal of the node would leave the cluster without a member.
+    LastNode,
+    /// The removal of the node would leave fewer than two working copies of the data.
+    TooFewWorkingNodes,
+    /// No node that holds replicas is in the zone.
+    UnknownZone,
     /// The position of an event stream is of another epoch.
     EpochChanged,
     /// The application does not admit the login.
@@ -229,6 +269,12 @@ pub enum Rejection {
     DomainInUse,
     /// A linked account has no usable token of its provider.
     ReauthorizationRequired,
+    /// Another device authorization has the user code.
+    UserCodeTaken,
+    /// The SAML certificate cannot be deleted, because it is the one that signs.
+    SamlCertificateActive,
+    /// The tenant has the maximum number of SAML certificates.
+    TooManySamlCertificates,
 }
 
 impl Rejection {
@@ -281,6 +327,7 @@ impl Rejection {
                 | Self::InvitedAddressDiffers
                 | Self::DomainTaken
                 | Self::AddressNotManaged
+                | Self::UnknownZone
         )
     }
 }

@@ -150,7 +150,7 @@ impl Command for Expire {
         };
         if !Timeouts::of(&context.view(), self.user)?.has_ended(&session, context.now) {
             let has_ended = session.end_if_denied(context)?;
-            return if has_ended { Ok(()) } else { Err(Rejection::Stale.into()) };
+            return if has_ended { Ok(()) } else { Err(Rejection::SessionStillValid.into()) };
         }
         let key = record::key::<Session>(context.tenant, (self.user, self.session));
         session.remove(context, &key)

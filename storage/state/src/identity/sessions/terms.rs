@@ -36,7 +36,7 @@ impl Command for AcceptTerms {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
         let (login, mut user) = Login::resume(context, self.temp_token, Step::AcceptTerms)?;
         if !user.accept_terms(context, self.version)? {
-            return Err(Rejection::InvalidInput.into());
+            return Err(Rejection::TermsNotCurrent.into());
         }
         super::start(context, &mut user, login, self.new)
     }

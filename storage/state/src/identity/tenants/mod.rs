@@ -241,7 +241,7 @@ impl Command for RotateSigningKey {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let mut tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
         if self.key.number != tenant.signing_key + 1 {
-            return Err(Rejection::Stale.into());
+            return Err(Rejection::SigningKeyAlreadyRotated.into());
         }
         if let Some(mut old) = context.get::<SigningKey>(tenant.signing_key)? {
             old.retires = Some(context.now.after_ms(self.max_ttl_ms));

@@ -61,7 +61,7 @@ impl User {
         id: Option<String>,
     ) -> Result<(), ApplyError> {
         if id.as_deref().is_some_and(Self::reserves_external_id) {
-            return Err(Rejection::InvalidInput.into());
+            return Err(Rejection::ExternalIdReserved.into());
         }
         self.release_external_id(context)?;
         self.external_id = id;

@@ -121,8 +121,8 @@ fn nodes_older_than_the_agreed_version_are_rejected() {
     let mut world = World::new();
     assert_eq!(world.announce(1, 2), Ok(()));
     assert_eq!(world.agree(2), Ok(()));
-    assert_eq!(world.join(2, 1), Err(Rejection::Stale));
-    assert_eq!(world.announce(1, 1), Err(Rejection::Stale));
+    assert_eq!(world.join(2, 1), Err(Rejection::NodeTooOld));
+    assert_eq!(world.announce(1, 1), Err(Rejection::NodeTooOld));
     let nodes = cluster::nodes(&world.records).expect("no fault");
     assert_eq!(nodes.iter().map(|node| node.version.data).collect::<Vec<_>>(), [2]);
     assert!(world.join(2, 2).is_ok());
@@ -138,7 +138,7 @@ fn the_configured_number_of_replicas_applies_until_another_is_set() {
     assert_eq!(world.replicate(1, false), Ok(()));
     assert_eq!(replicas(&world), Some(3));
     assert_eq!(world.replicate(5, true), Ok(()));
-    assert_eq!(world.replicate(2, true), Err(Rejection::Stale));
+    assert_eq!(world.replicate(2, true), Err(Rejection::InvalidInput));
     assert_eq!(replicas(&world), Some(5));
 }
 
@@ -154,7 +154,7 @@ fn a_leader_zone_needs_a_node_and_outdates_a_shard_map() {
         read_replicas: Some(ReadReplicas::All),
         ..Default::default()
     };
-    assert_eq!(world.decide(lead_in("zone-2")), Err(Rejection::NotFound));
+    assert_eq!(world.decide(lead_in("zone-2")), Err(Rejection::UnknownZone));
     for _repetition in 0..2 {
         assert_eq!(world.decide(lead_in("zone-1")), Ok(()));
     }
@@ -213,9 +213,9 @@ fn a_removal_needs_two_other_working_nodes_and_can_be_cancelled() {
         assert!(world.join(node, 1).is_ok() && world.announce(node.into(), 1).is_ok());
     }
     let drain = |node, working: &[u64]| Drain { node, working: working.into() };
-    assert_eq!(world.decide(drain(3, &[1, 3])), Err(Rejection::PreconditionFailed));
+    assert_eq!(world.decide(drain(3, &[1, 3])), Err(Rejection::TooFewWorkingNodes));
     assert_eq!(world.decide(drain(3, &[1, 2, 3])), Ok(()));
-    assert_eq!(world.decide(drain(2, &[1, 2, 3])), Err(Rejection::PreconditionFailed));
+    assert_eq!(world.decide(drain(2, &[1, 2, 3])), Err(Rejection::TooFewWorkingNodes));
     assert_eq!(world.decide(CancelDrain { node: 3 }), Ok(()));
     assert_eq!(world.decide(Remove { node: 3 }), Ok(()));
     assert!(!recovery::is_removed(&world.records, 3).expect("no fault"));
@@ -294,7 +294,7 @@ fn a_scheduled_backup_starts_once_in_each_interval() {
     world.now = world.now.after_ms(2 * HOUR);
     assert_eq!(
         world.start_backup(2, Some(HOUR)),
-        Err(Rejection::Stale),
+        Err(Rejection::RunInProgress),
         "the first one still runs"
     );
     world.finish_backup(1, false);

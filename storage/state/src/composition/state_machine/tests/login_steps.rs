@@ -106,7 +106,7 @@ fn each_step_reads_the_current_factors_and_rules() {
     {
         assert_eq!(rejection, Some(Rejection::MfaRequired));
     }
-    assert_eq!(accept(world, 2, "1"), Err(Rejection::InvalidInput));
+    assert_eq!(accept(world, 2, "1"), Err(Rejection::TermsNotCurrent));
     assert_eq!(world.count::<Session>(), 1);
     assert_eq!(accept(world, 2, "2"), Ok(vec![]));
     assert_eq!(accept(world, 2, "2"), Err(Rejection::TokenUsed));

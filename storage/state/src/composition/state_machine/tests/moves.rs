@@ -106,7 +106,7 @@ fn a_copy_serves_only_when_it_is_complete_and_ignores_late_steps() {
     assert!(target.tenant_records().is_empty());
     assert_eq!(
         [target.copy(1, 2, first), target.copy(3, 2, rest)],
-        [Err(Rejection::Stale), Err(Rejection::Stale)]
+        [Err(Rejection::CopyEnded), Err(Rejection::CopyEnded)]
     );
     assert_eq!([target.copy(3, 1, first), target.copy(3, 2, rest)], [Ok(()), Ok(())]);
     assert_eq!(
@@ -139,7 +139,10 @@ fn an_incomplete_copy_is_never_activated() {
         Ok(true)
     );
     assert_eq!(target.activate(3, 1), Ok(false));
-    assert_eq!((target.copy(3, 1, &[]), target.activate(3, 1)), (Err(Rejection::Stale), Ok(false)));
+    assert_eq!(
+        (target.copy(3, 1, &[]), target.activate(3, 1)),
+        (Err(Rejection::CopyEnded), Ok(false))
+    );
 }
 
 #[test]

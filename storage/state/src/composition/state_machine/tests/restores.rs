@@ -80,7 +80,7 @@ fn a_restore_that_is_given_up_leaves_no_tenant_or_a_lost_one() {
     {
         world.receive(copy(1, present), &records);
         world.change_residence(1, ResidenceState::Gone);
-        assert_eq!(world.propose_for(CLUSTER, finish(copy(1, present))), Err(Rejection::Stale));
+        assert_eq!(world.propose_for(CLUSTER, finish(copy(1, present))), Err(Rejection::CopyEnded));
         assert_eq!(
             world.propose_for(CLUSTER, EraseCopy { tenant: TENANT, generation: 1 }),
             Ok(true)
@@ -117,14 +117,14 @@ fn a_tenant_is_handed_over_only_to_the_latest_restore_and_only_with_its_present_
     target.receive(latest.copy, &source.tenant_records());
     assert_eq!(target.propose_for(CLUSTER, finish(latest.copy)), Ok(()));
     assert_eq!(target.guess_wrong(1), Err(Rejection::TenantMoving));
-    assert_eq!(source.propose_for(CLUSTER, earlier), Err(Rejection::Stale));
+    assert_eq!(source.propose_for(CLUSTER, earlier), Err(Rejection::CopyEnded));
     source.must(request(Principal::Operator, &Suspend { purge_after: None }));
-    assert_eq!(source.propose_for(CLUSTER, latest), Err(Rejection::Stale));
+    assert_eq!(source.propose_for(CLUSTER, latest), Err(Rejection::CopyEnded));
 
     let begin =
         BeginEpochChange::new(Cause::Recovered, &source.records, &[], HOME).expect("no fault");
     assert_eq!(source.propose_for(CLUSTER, begin), Ok(()));
-    assert_eq!(source.propose_for(CLUSTER, hand_over(&source, 4)), Err(Rejection::Stale));
+    assert_eq!(source.propose_for(CLUSTER, hand_over(&source, 4)), Err(Rejection::Recovering));
     while source.propose(ChangeEpoch { key: remaining_commands::key(2), max: 10 }).expect("a step")
         > 0
     {}

@@ -24,7 +24,7 @@ fn a_command_needs_the_version_of_its_newest_field_also_inside_a_document_or_a_c
 #[test]
 fn an_entry_that_would_write_a_newer_field_changes_nothing() {
     let world = World::new();
-    for (of_entry, expected) in [(NEWEST, Err(Rejection::Stale)), (NEWEST + 1, Ok(()))] {
+    for (of_entry, expected) in [(NEWEST, Err(Rejection::VersionNotAgreed)), (NEWEST + 1, Ok(()))] {
         let command = EncodedCommand::new(&Annotate::default()).expect("a command");
         let proposal = world.proposal(TENANT, Principal::System.into(), command);
         let mut transaction = Transaction::new(&world.records);

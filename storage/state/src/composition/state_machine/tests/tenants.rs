@@ -292,7 +292,7 @@ fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
         BeginEpochChange::new(Cause::Restored, &world.records, &[], ShardId(0)).expect("no fault");
     assert_eq!(world.propose_for(CLUSTER, begin), Ok(()));
     for expected in [2, 2, 1, 0] {
-        assert_eq!(world.guess_wrong(1), Err(Rejection::Stale), "the shard serves nothing");
+        assert_eq!(world.guess_wrong(1), Err(Rejection::Recovering), "the shard serves nothing");
         assert_eq!(world.propose(step()), Ok(expected));
     }
     assert_eq!(world.guess_wrong(1), Err(Rejection::InvalidCredentials));
@@ -317,7 +317,7 @@ fn a_recovered_registry_marks_lost_tenants_and_indexes_those_of_the_shards() {
         world.propose_for(CLUSTER, RecordRecovery { lost: Vec::new(), shards: Vec::new() }),
         Ok(())
     );
-    assert_eq!(world.reserve("unknown"), Err(Rejection::Stale));
+    assert_eq!(world.reserve("unknown"), Err(Rejection::Recovering));
     for (slug, number) in [("unpublished", unpublished), ("unknown", TenantNumber(9))] {
         let (id, name) = (id(&format!("ten_{slug}")), slug.into());
         let entry = TenantRegistryEntry {
@@ -371,7 +371,7 @@ fn a_recovery_key_is_replaced_only_on_request() {
         world.propose_for(CLUSTER, SetRecoveryKey { recipient, fingerprint: "key".into(), replace })
     };
     assert_eq!([set(1, false), set(1, false)], [Ok(()), Ok(())]);
-    assert_eq!([set(2, false), set(2, true)], [Err(Rejection::AlreadyExists), Ok(())]);
+    assert_eq!([set(2, false), set(2, true)], [Err(Rejection::RecoveryKeyConflict), Ok(())]);
 }
 
 #[test]

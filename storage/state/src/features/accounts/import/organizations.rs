@@ -80,7 +80,7 @@ impl ImportedOrganization {
             && self.new.id != origin.id
             && context.view().has_organization(self.new.id)?
         {
-            return Err(Rejection::AlreadyExists.into());
+            return Err(Rejection::OrganizationIdTaken.into());
         }
         let Some(present) = context.get::<Organization>(origin.id)? else {
             outcome.kept.insert("organization".into());
@@ -114,16 +114,19 @@ impl ImportedOrganization {
         let (settings, domains) = Default::default();
         let mut origin = OrganizationOrigin { id, fields: None, settings, domains };
         if context.contains::<FormerOrganizationId>(id)? {
-            return Err(Rejection::AlreadyExists.into());
+            return Err(Rejection::OrganizationIdTaken.into());
         }
         context.put(id, &FormerOrganizationId(self.former_id.clone()))?;
         let holder = context.get::<Organization>(id)?;
-        if holder.is_some_and(|holder| holder.external_id.as_ref() == Some(&self.former_id)) {
+        if holder
+            .as_ref()
+            .is_some_and(|holder| holder.external_id.as_ref() == Some(&self.former_id))
+        {
             return Ok(origin);
         }
         // The members of a deleted organization remain until the end of its removal.
-        if context.view().job::<Removal>(id)?.is_some() {
-            return Err(Rejection::AlreadyExists.into());
+        if holder.is_some() || context.view().job::<Removal>(id)?.is_some() {
+            return Err(Rejection::OrganizationIdTaken.into());
         }
         let slug = free_slug(&context.view(), &self.new.slug, id)?;
         let organization = Organization { slug, ..self.new.clone() };

@@ -34,7 +34,7 @@ fn visit(world: &mut World) {
 fn active(world: &mut World) -> Vec<u8> {
     for number in 1..=3 {
         let expired = world.propose(Expire { user: user(1), session: session(number) });
-        assert!(matches!(expired, Ok(()) | Err(Rejection::Stale)), "{expired:?}");
+        assert!(matches!(expired, Ok(()) | Err(Rejection::SessionStillValid)), "{expired:?}");
     }
     world.live_sessions()
 }

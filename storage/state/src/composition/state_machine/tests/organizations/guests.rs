@@ -64,7 +64,7 @@ fn an_inactive_session_of_a_guest_loses_the_organization_until_the_next_login() 
     assert_eq!(world.enter_organization(acting(1)), Ok(()));
     assert_eq!(world.enter_organization(acting(2)), Err(Rejection::SessionTimedOut));
     let expire = Expire { user: user(2), session: session(2) };
-    assert_eq!(world.propose(expire), Err(Rejection::Stale), "the session continues");
+    assert_eq!(world.propose(expire), Err(Rejection::SessionStillValid), "the session continues");
     world.be_active(2);
     assert_eq!(world.refresh(3, 13).expect("a session").claims.organization, None);
     for number in [2, 3] {

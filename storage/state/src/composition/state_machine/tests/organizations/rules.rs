@@ -159,7 +159,7 @@ fn the_session_of_a_managed_member_ends_without_activity() {
     configure(&mut world, |settings| settings.session_timeout = Some(Some(600)));
     let expire = Expire { user: user(1), session: session(1) };
     world.pass(Duration::from_secs(600));
-    assert_eq!(world.propose(expire.clone()), Err(Rejection::Stale));
+    assert_eq!(world.propose(expire.clone()), Err(Rejection::SessionStillValid));
     assert!(world.refresh(1, 11).is_ok(), "a refresh is an activity");
     world.pass(Duration::from_secs(120));
     assert_eq!(world.refresh(2, 12).err(), Some(Rejection::SessionExpired));
