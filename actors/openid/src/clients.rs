@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use janua_actors::error::RequestError;
-use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
+use janua_actors::proposal::{AcceptedCommand, PreparedCommand, retry_if_stale};
 use janua_actors::request::context::Context;
 use janua_base::codec;
 use janua_base::error::StorageError;
@@ -23,9 +23,6 @@ use crate::redirect_patterns::is_at_pattern;
 use crate::saml_rules::NOT_WITH_SAML;
 use crate::sdk_rules::{NOT_WITH_SDK, require_same_kind};
 use crate::{ErrorCode, OAuthError, Provider, RequestedServers};
-
-/// Maximum number of attempts of a change that conflicts with concurrent ones.
-const MAX_ATTEMPTS: usize = 8;
 
 /// The `client_id` and the secret that an application already has.
 #[derive(Debug, Default)]
@@ -271,8 +268,8 @@ impl Provider {
         change: &(dyn Fn(&mut ClientSettings) + Sync),
         servers: &RequestedServers,
     ) -> Result<(Client, Option<Secret>), RequestError> {
-        for _ in 0..MAX_ATTEMPTS {
-            let updated = self.tenant.propose_with(context, async {
+        let attempt = || {
+            self.tenant.propose_with(context, async {
                 let records = self.tenant.read().await?;
                 let view = self.tenant.view(&records);
                 let stored = view.get::<Client>(id)?.ok_or(Rejection::NotFound)?;
@@ -300,16 +297,12 @@ impl Provider {
                 let secret = self.new_client_secret(&settings);
                 let update = UpdateClient { id, revision, settings, secret: secret.hash() };
                 Ok(PreparedCommand::new(&update)?.with_secrets(secret))
-            });
-            match updated.await {
-                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
-                updated => {
-                    let (client, secret) = with_secret(updated.map_err(explain_organization)?)?;
-                    return Ok((self.read(|view| shown(view, client)).await?, secret));
-                }
-            }
-        }
-        Err(RequestError::unavailable("the client changes faster than it can be read"))
+            })
+        };
+        let updated =
+            retry_if_stale("the client changes faster than it can be read", attempt).await;
+        let (client, secret) = with_secret(updated.map_err(explain_organization)?)?;
+        Ok((self.read(|view| shown(view, client)).await?, secret))
     }
 
     /// Replaces the secret of a client. The previous one remains valid for 24 hours.

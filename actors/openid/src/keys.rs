@@ -5,6 +5,7 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::error::RequestError;
+use janua_actors::proposal::retry_if_stale;
 use janua_actors::request::context::Context;
 use janua_actors::tokens::algorithm_name;
 use janua_base::ids::TenantNumber;
@@ -20,9 +21,6 @@ use crate::jwt::Header;
 
 /// Maximum number of key sets in memory.
 pub(crate) const MAX_CACHED: usize = 1024;
-
-/// Maximum number of attempts to generate keys while the tenant's signing key is being replaced.
-const MAX_ATTEMPTS: usize = 4;
 
 /// Length of an RS256 signature, the longer one.
 const SIGNATURE_BYTES: usize = 256;
@@ -106,15 +104,12 @@ impl Provider {
 
     /// Returns the keys that sign now. One of several concurrent requests generates them if there are none.
     pub(crate) async fn current_keys(&self) -> Result<Arc<KeySet>, RequestError> {
-        for _ in 0..MAX_ATTEMPTS {
+        let attempt = || async {
             let id = (self.tenant.number(), self.tenant.cached().await?.tenant.signing_key);
             let load = async { Box::pin(self.read_or_generate(id.1)).await };
-            match self.shared.keys.get_or_insert_async(&id, load).await {
-                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
-                keys => return keys,
-            }
-        }
-        Err(RequestError::unavailable("the signing key changes faster than keys are generated"))
+            self.shared.keys.get_or_insert_async(&id, load).await
+        };
+        retry_if_stale("the signing key changes faster than keys are generated", attempt).await
     }
 
     async fn read_or_generate(&self, number: u32) -> Result<Arc<KeySet>, RequestError> {

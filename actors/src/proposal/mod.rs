@@ -8,6 +8,7 @@ mod decisions;
 mod jobs;
 mod proof_of_work;
 pub mod recent_traces;
+mod retry;
 
 use std::sync::Arc;
 
@@ -28,6 +29,7 @@ use self::command::Request;
 pub use self::command::{AcceptedCommand, PreparedCommand};
 pub(crate) use self::proof_of_work::RecentRequests;
 pub use self::proof_of_work::{ProofOfWork, ProtectedAction};
+pub use self::retry::retry_if_stale;
 use crate::admission::{Billing, Ticket};
 use crate::error::RequestError;
 use crate::proposal::recent_traces::DeliveryCause;

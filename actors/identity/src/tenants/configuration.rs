@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use janua_actors::cluster::recovery::Recovery;
 use janua_actors::error::RequestError;
-use janua_actors::proposal::PreparedCommand;
+use janua_actors::proposal::{PreparedCommand, retry_if_stale};
 use janua_actors::request::context::Context;
 use janua_actors::routing::hosts::Hosts;
 use janua_actors::settings::{Settings, decrypt_setting, encrypt_settings, merge};
@@ -29,9 +29,6 @@ use serde_json::{Map, Value};
 
 use super::{domains, merge_settings, provider_secrets};
 use crate::upstream::UpstreamLogins;
-
-/// Maximum number of attempts of a change that conflicts with concurrent ones.
-const MAX_ATTEMPTS: usize = 8;
 
 /// A tenant, as its administrators see it.
 #[derive(Debug, Clone)]
@@ -152,28 +149,23 @@ impl<'a> TenantConfiguration<'a> {
         changes: &TenantChanges,
     ) -> Result<TenantInfo, RequestError> {
         // Another request may change the settings meanwhile. Then the patch is applied to the result.
-        for _ in 0..MAX_ATTEMPTS {
-            match self.tenant.propose_with(context, self.prepare_changes(context, changes)).await {
-                Err(RequestError::Rejected(Rejection::Stale, _)) => continue,
-                configured => configured?,
-            };
-            self.tenant.renew_signing_key(context).await?;
-            let info = self.info().await?;
-            if changes.name.is_some() {
-                self.copy_name_to_registry(info.tenant.clone()).await?;
-            }
-            if changes.url.is_some() || changes.released_host.is_some() {
-                let release = ReleaseHosts {
-                    tenant: info.tenant.number,
-                    revision: info.tenant.revision,
-                    kept: info.address.url.clone(),
-                    former: info.held_urls.clone(),
-                };
-                Hosts::of(self.tenant.node()).release(&release).await?;
-            }
-            return Ok(info);
+        let attempt = || self.tenant.propose_with(context, self.prepare_changes(context, changes));
+        retry_if_stale("the settings change faster than they can be read", attempt).await?;
+        self.tenant.renew_signing_key(context).await?;
+        let info = self.info().await?;
+        if changes.name.is_some() {
+            self.copy_name_to_registry(info.tenant.clone()).await?;
         }
-        Err(RequestError::unavailable("the settings change faster than they can be read"))
+        if changes.url.is_some() || changes.released_host.is_some() {
+            let release = ReleaseHosts {
+                tenant: info.tenant.number,
+                revision: info.tenant.revision,
+                kept: info.address.url.clone(),
+                former: info.held_urls.clone(),
+            };
+            Hosts::of(self.tenant.node()).release(&release).await?;
+        }
+        Ok(info)
     }
 
     /// Replaces the signing key, and returns the id of the new one. The old key remains published
@@ -191,41 +183,30 @@ impl<'a> TenantConfiguration<'a> {
 
     /// Ends all sessions, single-use tokens and signing keys. A repeated request continues an interrupted one.
     pub async fn sign_out(self, context: &Context) -> Result<(), RequestError> {
-        for _ in 0..MAX_ATTEMPTS {
-            let signed_out = self.tenant.propose_with(context, async {
+        let attempt = || {
+            self.tenant.propose_with(context, async {
                 let (cached, step) = (self.tenant.cached().await?, context.for_step());
                 let key = self.tenant.new_signing_key(&cached).await?;
                 while !self.tenant.propose(&step, EndSessions).await? {}
                 PreparedCommand::new(&SignOut { key })
-            });
-            match signed_out.await {
-                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
-                signed_out => return signed_out.map(drop),
-            }
-        }
-        Err(RequestError::unavailable(
-            "sessions start faster than they end; suspend the tenant first",
-        ))
+            })
+        };
+        let reason = "sessions start faster than they end; suspend the tenant first";
+        retry_if_stale(reason, attempt).await.map(drop)
     }
 
     /// Replaces all signing keys at once, and returns the id of the new one.
     pub async fn revoke_signing_keys(self, context: &Context) -> Result<String, RequestError> {
-        for _ in 0..MAX_ATTEMPTS {
-            let revoked = self.tenant.propose_with(context, async {
+        let attempt = || {
+            self.tenant.propose_with(context, async {
                 let cached = self.tenant.cached().await?;
                 let revoke = RevokeSigningKeys { key: self.tenant.new_signing_key(&cached).await? };
                 Ok(PreparedCommand::new(&revoke)?.with_secrets(Secret::given(&revoke.key.kid)))
-            });
-            match revoked.await {
-                // Another request has replaced the key meanwhile.
-                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
-                revoked => {
-                    let ((), kid) = revoked?.with_secrets()?;
-                    return Ok(kid.expose().to_owned());
-                }
-            }
-        }
-        Err(RequestError::unavailable("the signing key changes faster than it can be read"))
+            })
+        };
+        let reason = "the signing key changes faster than it can be read";
+        let ((), kid) = retry_if_stale(reason, attempt).await?.with_secrets()?;
+        Ok(kid.expose().to_owned())
     }
 
     async fn prepare_changes(
