@@ -9,8 +9,6 @@ use std::io::{self, Read, Write};
 use lz4::liblz4::BlockChecksum;
 use lz4::{BlockMode, ContentChecksum, Decoder, EncoderBuilder};
 
-/// Data version from which a node writes frames.
-pub const SINCE: u16 = 2;
 /// First bytes of a frame.
 pub const MAGIC: [u8; 4] = [0x04, 0x22, 0x4d, 0x18];
 /// Maximum length of the content of a frame.

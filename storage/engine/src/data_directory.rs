@@ -9,7 +9,6 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use janua_base::version::{NEWEST, OLDEST};
 
-use super::compression;
 use super::error::OpenError;
 use super::files::{Disk, read_all, write_durably};
 
@@ -108,11 +107,6 @@ impl DataDirectory {
             self.version.store(version.into(), Ordering::Relaxed);
         }
         Ok(())
-    }
-
-    /// Checks whether the directory has a version that allows compressed data.
-    pub fn allows_compression(&self) -> bool {
-        self.version.load(Ordering::Relaxed) >= u32::from(compression::SINCE)
     }
 
     /// Invalidates the marker for the state. Must be called before the state is opened, since that

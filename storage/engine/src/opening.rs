@@ -82,9 +82,6 @@ impl Opening {
         let store = Store::open(&state, options.cache_bytes, options.shards)
             .map_err(|error| OpenError::unusable(&state, error))?;
         let store = store.with_space(space).with_classifier(components.logic.classifier());
-        if directory.allows_compression() {
-            store.enable_compression();
-        }
         let (store, changed) = (Arc::new(store), Arc::new(Notify::new()));
         let data_versions = Arc::new(DataVersions::new(options.supported));
         data_versions.record_agreed(options.agreed);

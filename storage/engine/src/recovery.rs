@@ -33,7 +33,7 @@ use super::raft::{Entry, Membership, Vote, position};
 use super::snapshot::{SnapshotFile, Snapshots};
 use super::tree::Tree;
 use super::tree::store::Store;
-use super::{Logic, Options, Timeline, View, compression};
+use super::{Logic, Options, Timeline, View};
 use crate::backup::archive::Position;
 
 /// Maximum size of the cache of records. A node needs a large one only for its requests.
@@ -111,9 +111,6 @@ impl RecoveryTarget {
 
     /// Writes everything to disk and unlocks the directory.
     pub fn close(self) -> io::Result<()> {
-        if self.store.is_compression_enabled() {
-            self.directory.raise(compression::SINCE)?;
-        }
         self.store.close()?;
         let whole = self.log.close();
         drop(self.directory);

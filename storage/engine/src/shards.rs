@@ -137,11 +137,7 @@ impl Shards {
     pub fn raise_version(&self, version: u16) -> io::Result<()> {
         let directory = self.directory.lock();
         let Some(directory) = directory.as_ref() else { return Ok(()) };
-        directory.raise(version)?;
-        if directory.allows_compression() {
-            self.store.enable_compression();
-        }
-        Ok(())
+        directory.raise(version)
     }
 
     /// Returns the links to other nodes, if there are any.

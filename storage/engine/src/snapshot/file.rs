@@ -1,8 +1,7 @@
 //! Format of a snapshot file: magic and version, a head, the records in key order, an end mark, the
 //! number of records, and a checksum.
 //!
-//! In version 2, everything behind the head is divided into compressed frames. Each has its length and its own checksum
-//! before it.
+//! Everything behind the head is divided into compressed frames. Each has its length and its own checksum before it.
 
 use std::io;
 
@@ -19,9 +18,7 @@ use crate::threads::give_way;
 use crate::tree::{Meta, Record};
 
 const MAGIC: &[u8; 8] = b"JANUASNP";
-/// Versions without and with compression.
-const PLAIN: u32 = 1;
-const COMPRESSED: u32 = 2;
+const VERSION: u32 = 2;
 /// Maximum length of a frame. Content that does not compress grows a little.
 const MAX_FRAME: usize = 2 * compression::MAX_CONTENT;
 /// End mark in place of a key's length.
@@ -71,12 +68,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Writes the head.
-    pub fn head(
-        &mut self,
-        shard: ShardId,
-        meta: &Meta,
-        is_compressed: bool,
-    ) -> Result<(), StorageError> {
+    pub fn head(&mut self, shard: ShardId, meta: &Meta) -> Result<(), StorageError> {
         let head = codec::encode(&Head {
             shard,
             last_applied: meta.last_applied,
@@ -84,14 +76,11 @@ impl<'a> Writer<'a> {
             digest: meta.digest.0,
         })?;
         self.buffer.extend_from_slice(MAGIC);
-        let version = if is_compressed { COMPRESSED } else { PLAIN };
-        self.buffer.extend_from_slice(&version.to_be_bytes());
+        self.buffer.extend_from_slice(&VERSION.to_be_bytes());
         self.buffer.extend_from_slice(&(head.len() as u32).to_be_bytes());
         self.buffer.extend_from_slice(&head);
-        if is_compressed {
-            self.flush()?;
-            self.has_frames = true;
-        }
+        self.flush()?;
+        self.has_frames = true;
         Ok(())
     }
 
@@ -168,27 +157,16 @@ impl<'a> Reader<'a> {
             return Err(damaged("it is not a snapshot"));
         }
         let version = source.number()?;
-        if version > COMPRESSED {
-            return Err(StorageError::Newer {
-                what: "a snapshot",
-                found: version,
-                known: COMPRESSED,
-            });
+        if version > VERSION {
+            return Err(StorageError::Newer { what: "a snapshot", found: version, known: VERSION });
         }
         let length = source.length()?;
         let head: Head = codec::decode(source.take(length)?)?;
         if head.shard != shard {
             return Err(damaged("it belongs to another shard"));
         }
-        if version == COMPRESSED {
-            source.start_frames();
-        }
+        source.start_frames();
         Ok(Self { head, source, count: 0, ended: false })
-    }
-
-    /// Checks whether the records are compressed.
-    pub fn is_compressed(&self) -> bool {
-        self.source.has_frames
     }
 
     /// Returns the next records. An empty result means that the end was reached and the checksum
@@ -351,7 +329,7 @@ mod tests {
     fn written(dir: &tempfile::TempDir, records: &[Record]) -> std::sync::Arc<dyn DiskFile> {
         let file = RealDisk.create(&dir.path().join("snapshot")).expect("a file");
         let mut writer = Writer::new(&*file);
-        writer.head(ShardId(0), &Meta::default(), true).expect("a head");
+        writer.head(ShardId(0), &Meta::default()).expect("a head");
         writer.records(records).expect("records");
         writer.finish().expect("an end");
         file

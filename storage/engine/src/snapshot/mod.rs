@@ -130,10 +130,6 @@ impl SnapshotFile {
     /// matches.
     pub fn load(&self, shard: ShardId, tree: &Tree) -> Result<(), StorageError> {
         let mut reader = Reader::open(&*self.file, shard)?;
-        // Such a snapshot proves the agreement, which a new node may not have received yet.
-        if reader.is_compressed() {
-            tree.enable_compression();
-        }
         let (digest, meta) = (Digest(reader.head.digest), reader.head.clone().into());
         tree.load(&meta, digest, || reader.next_run())
     }
@@ -228,7 +224,7 @@ impl Snapshots {
                 if meta.last_applied.is_none() || meta.last_applied < purged {
                     Err(StorageError::Damaged("the state is older than the purged log".into()))
                 } else {
-                    writer.borrow_mut().head(shard, meta, tree.is_compression_enabled())
+                    writer.borrow_mut().head(shard, meta)
                 }
             },
             |records| {

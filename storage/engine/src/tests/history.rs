@@ -64,27 +64,23 @@ fn count_blocks(tree: &Tree) -> (usize, usize) {
 }
 
 #[test]
-fn single_events_fill_compressed_blocks_behind_the_earlier_plain_ones() {
+fn single_events_fill_compressed_blocks() {
     let dir = tempfile::tempdir().expect("a directory");
     let store = store(dir.path());
     let tree = store.fresh(ShardId(0)).expect("a tree");
-    append(&tree, 0..20);
-    let (plain, compressed) = count_blocks(&tree);
-    assert_eq!((compressed, tree.stored_bytes()), (0, tree.bytes()));
-    store.enable_compression();
-    append(&tree, 20..220);
+    append(&tree, 0..200);
     let counted = count_blocks(&tree);
-    assert!(counted.0 <= plain && (8..=10).contains(&counted.1), "{counted:?}");
+    assert!(counted.0 <= 1 && (8..=10).contains(&counted.1), "{counted:?}");
     assert!(tree.stored_bytes() < tree.bytes() / 3);
 
     store.rewrite(std::slice::from_ref(&tree), || Ok(())).expect("a rewrite");
     let reopened = tree.reopen();
     reopened.verify().expect("its records add up");
     assert_eq!((count_blocks(&reopened), reopened.stored_bytes()), (counted, tree.stored_bytes()));
-    for (key, value) in (0..220).map(event) {
+    for (key, value) in (0..200).map(event) {
         assert_eq!(reopened.get(&key).expect("a read"), value);
     }
-    commit(&tree, &(0..220).map(|number| (event(number).0, None)).collect());
+    commit(&tree, &(0..200).map(|number| (event(number).0, None)).collect());
     assert!(tree.meta().saved_bytes < 32, "no saved bytes remain");
 }
 
@@ -92,7 +88,6 @@ fn single_events_fill_compressed_blocks_behind_the_earlier_plain_ones() {
 fn compressed_events_follow_all_changes_also_during_a_rewrite() {
     let dir = tempfile::tempdir().expect("a directory");
     let store = store(dir.path());
-    store.enable_compression();
     let tree = store.fresh(ShardId(0)).expect("a tree");
     commit(&tree, &(0..2_000).map(event).collect());
     let (mut dice, mut expected) = (Dice(1), everything(&tree));
@@ -157,12 +152,10 @@ async fn has_frames_after(shards: &Shards, numbers: std::ops::Range<u64>) -> [bo
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn compression_starts_with_data_version_2_and_damaged_frames_are_rebuilt() {
+async fn events_and_snapshots_are_compressed_and_damaged_frames_are_rebuilt() {
     let dir = tempfile::tempdir().expect("a directory");
     let shards = start(dir.path()).await;
-    shards.raise_version(1).expect("a version");
-    assert_eq!(has_frames_after(&shards, 0..100).await, [false; 2]);
-    shards.raise_version(2).expect("a version");
+    assert_eq!(has_frames_after(&shards, 0..100).await, [true; 2]);
     assert_eq!(has_frames_after(&shards, 100..200).await, [true; 2]);
     assert!(shards.stored_bytes() < shards.kept_bytes());
     crash(shards, dir.path()).await;
@@ -175,7 +168,6 @@ async fn compression_starts_with_data_version_2_and_damaged_frames_are_rebuilt()
     blocks.insert(key, stored).expect("a write");
     drop((blocks, db));
     let shards = start(dir.path()).await;
-    assert!(shards.store.is_compression_enabled());
     let tree = shard(&shards).core.tree().expect("a tree");
     let found: Writes =
         everything(&tree).into_iter().map(|(key, value)| (key, Some(value))).collect();

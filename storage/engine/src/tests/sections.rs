@@ -30,7 +30,6 @@ fn history() -> Writes {
 fn with_history(check: impl FnOnce(&Store, Arc<Tree>)) {
     let dir = tempfile::tempdir().expect("a directory");
     let store = store(dir.path());
-    store.enable_compression();
     let tree = store.fresh(ShardId(0)).expect("a tree");
     commit(&tree, &history());
     check(&store, tree);
@@ -129,11 +128,11 @@ fn a_section_changes_while_others_verify_it() {
 }
 
 #[test]
-fn a_start_corrects_the_sums_that_an_older_program_has_not_updated() {
+fn a_start_corrects_the_sums_that_do_not_add_up() {
     let dir = tempfile::tempdir().expect("a directory");
-    let older = Store::open(&dir.path().join("state"), MIB, 1).expect("a database");
-    commit(&older.fresh(ShardId(0)).expect("a tree"), &history());
-    let mut store = older;
+    let without_sums = Store::open(&dir.path().join("state"), MIB, 1).expect("a database");
+    commit(&without_sums.fresh(ShardId(0)).expect("a tree"), &history());
+    let mut store = without_sums;
     for removed in [0..0, 0..300] {
         store = store.with_classifier(|_| RecordClass::Current);
         let writes = removed.map(|number| (event(number), None)).collect();

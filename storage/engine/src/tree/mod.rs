@@ -35,7 +35,7 @@ mod walk;
 mod watchdog;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -95,8 +95,6 @@ pub struct Tree {
     shard: ShardId,
     records: RwLock<sled::Tree>,
     classify: Classify,
-    /// True once the node may write compressed forms. All its trees share it.
-    compression: Arc<AtomicBool>,
     cache: TreeCache,
     /// Cache of which kinds of records exist and which are absent.
     kinds: TreeCache,
@@ -160,7 +158,6 @@ impl Tree {
             shard,
             records: RwLock::new(records),
             classify,
-            compression: Arc::default(),
             cache,
             kinds,
             cleaner,
@@ -260,11 +257,6 @@ impl Tree {
     /// Returns the size of all records in the database, after compression.
     pub fn stored_bytes(&self) -> u64 {
         self.bytes().saturating_sub(self.saved_bytes.load(Ordering::Relaxed))
-    }
-
-    /// Allows compressed blocks and snapshots in all trees of the node.
-    pub fn enable_compression(&self) {
-        self.compression.store(true, Ordering::Relaxed);
     }
 
     /// True if the disk has room for the pending writes. Until then they stay in memory.
@@ -462,7 +454,7 @@ impl Tree {
     #[cfg(test)]
     pub fn reopen(&self) -> Self {
         let (records, cleaner) = (self.records.read().clone(), self.cleaner.clone());
-        let mut tree = Self::open(
+        Self::open(
             self.shard,
             records,
             self.cache.shared(),
@@ -470,9 +462,7 @@ impl Tree {
             self.progress.lock().journal.max_bytes,
             self.classify,
         )
-        .expect("a whole tree");
-        tree.compression = self.compression.clone();
-        tree
+        .expect("a whole tree")
     }
 
     /// Returns the values of sled: the blocks of the records, and those of the journal.

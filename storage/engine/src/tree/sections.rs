@@ -7,8 +7,8 @@
 //! Decision: a reader verifies a section itself. With one sum for all events, the first login after a crash would wait
 //! until the node has read them all.
 //!
-//! Decision: the sums need no data version. Janua 0.2.0 ignores them, and a start uses them only if they add up to the
-//! digest. Otherwise it reads all events, and corrects the sums.
+//! Decision: a start uses the sums only if they add up to the digest, because a sum may be damaged too. Otherwise it
+//! reads all events, and corrects the sums.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, ControlFlow, Range};

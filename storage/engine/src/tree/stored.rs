@@ -6,7 +6,6 @@
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, RangeBounds};
-use std::sync::atomic::Ordering;
 
 use janua_base::error::StorageError;
 use sled::IVec;
@@ -111,15 +110,7 @@ impl Tree {
 
     /// Encodes sorted records as blocks.
     pub(super) fn pack(&self, records: &[(impl AsRef<[u8]>, impl AsRef<[u8]>)]) -> Packed {
-        let is_enabled = self.is_compression_enabled();
-        block::pack_with_events(records, |key| {
-            is_enabled && (self.classify)(key) == RecordClass::Event
-        })
-    }
-
-    /// Checks whether new blocks of events and new snapshots are compressed.
-    pub fn is_compression_enabled(&self) -> bool {
-        self.compression.load(Ordering::Relaxed)
+        block::pack_with_events(records, |key| (self.classify)(key) == RecordClass::Event)
     }
 
     /// Returns the batch that applies writes to the stored blocks, and the number of its blocks. Updates the number of

@@ -14,7 +14,6 @@ use janua_base::ids::ShardId;
 use janua_base::node_clock::NodeClock;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
-use janua_base::version::NEWEST;
 use openraft::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
 use tempfile::TempDir;
@@ -260,10 +259,6 @@ impl Machine {
             Components { claim: None, disk, logic: self.logic.clone(), cluster: Some(cluster) };
         runtime.spawn(async move {
             let shards = Shards::open(options, components).await;
-            if let Ok(shards) = &shards {
-                // This enables compression, unless the disk fails.
-                drop(shards.raise_version(NEWEST));
-            }
             *opening.lock() = Some(shards.map(Arc::new).map_err(|error| error.to_string()));
         });
         self.hung_until = 0;

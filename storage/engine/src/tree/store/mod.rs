@@ -40,7 +40,6 @@ pub struct Store {
     dir: PathBuf,
     space: Arc<Space>,
     classify: Classify,
-    compression: Arc<AtomicBool>,
     cache: Arc<RecordCache>,
     cleaner: Arc<Cleaner>,
     journal_bytes: usize,
@@ -79,7 +78,6 @@ impl Store {
             dir: dir.into(),
             space: Arc::default(),
             classify: |_| RecordClass::Current,
-            compression: Arc::default(),
             cache,
             cleaner,
             journal_bytes,
@@ -101,16 +99,6 @@ impl Store {
     pub fn with_classifier(mut self, classify: Classify) -> Self {
         self.classify = classify;
         self
-    }
-
-    /// Allows compressed blocks and snapshots in all trees. Programs of data version 1 cannot read them.
-    pub fn enable_compression(&self) {
-        self.compression.store(true, Ordering::Relaxed);
-    }
-
-    /// Checks whether new blocks of events and new snapshots are compressed.
-    pub fn is_compression_enabled(&self) -> bool {
-        self.compression.load(Ordering::Relaxed)
     }
 
     /// Returns the space of the disk.
@@ -208,7 +196,6 @@ impl Store {
         let mut tree =
             Tree::open(shard, records, &self.cache, cleaner, self.journal_bytes, self.classify)?;
         tree.space = self.space.clone();
-        tree.compression = self.compression.clone();
         let tree = Arc::new(tree);
         caches::register("journal", &tree, |tree| tree.deferred.read().size());
         trees.retain(|tree| tree.strong_count() > 0);
