@@ -54,7 +54,7 @@ async fn a_restore_continues_after_a_failed_handover() {
         key: Tenant::decrypt_key(&key, &source.key).unwrap(),
         previous_audit_key: None,
         cluster: [0; 16],
-        data_version: 1,
+        data_version: NEWEST.into(),
         target: source.id.clone(),
         id: source.id.clone(),
         slug: source.slug.clone(),

@@ -122,7 +122,7 @@ sections! {
         replicas: Number<1, 5>,
         quorum_timeout: SpanOrZero,
         read_leases: bool,
-        max_data_version: Option<Number<1, { version::NEWEST as u64 }>>,
+        max_data_version: Option<Number<{ version::OLDEST as u64 }, { version::NEWEST as u64 }>>,
     }
     /// Admission of commands to the log.
     admission: Admission {

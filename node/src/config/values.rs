@@ -134,7 +134,11 @@ pub struct Number<const MIN: u64, const MAX: u64>(pub u64);
 
 impl<const MIN: u64, const MAX: u64> Setting for Number<MIN, MAX> {
     fn allowed() -> String {
-        format!("a whole number from {MIN} to {MAX}")
+        if MIN == MAX {
+            format!("the number {MIN}")
+        } else {
+            format!("a whole number from {MIN} to {MAX}")
+        }
     }
 
     fn read(value: &Value) -> Option<Self> {

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::codec::Since;
 use crate::email::EmailAddress;
 use crate::ids::ConnectionId;
 use crate::secret::SecretHash;
@@ -35,10 +34,8 @@ pub struct Account {
     /// Time of the login at the provider, if it reports one.
     pub auth_time: Option<Timestamp>,
     /// The OAuth client that has received the subject.
-    #[serde(with = "Since::<2>")]
     pub client_id: Option<String>,
     /// True if the provider has sent no claim with groups. The user can cause that, by editing `scope`.
-    #[serde(with = "Since::<2>")]
     pub lacks_groups_claim: bool,
 }
 

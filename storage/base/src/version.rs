@@ -13,11 +13,15 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 /// Newest data version that this program supports: that of its newest command, field or rule.
-pub const NEWEST: u16 = 2;
+pub const NEWEST: u16 = 3;
 /// Newest data version of a release. The formats and rules of a later one may still change.
 pub const RELEASED: u16 = 2;
 /// The oldest supported data version, with which every cluster starts.
-pub const OLDEST: u16 = 1;
+pub const OLDEST: u16 = 3;
+
+/// The version to which an existing cluster rises without `cluster.max_data_version`. No cluster can
+/// stay below [`OLDEST`], so that version counts even before its release.
+pub const DEFAULT_TARGET: u16 = if RELEASED > OLDEST { RELEASED } else { OLDEST };
 
 thread_local! {
     /// The newest version that the work of [`required_by`] has required so far.
@@ -117,21 +121,26 @@ impl DataVersions {
 mod tests {
     use super::*;
 
+    const NEXT: u16 = OLDEST + 1;
+
     #[test]
     fn a_newer_command_waits_until_the_cluster_has_agreed() {
-        let data_versions = DataVersions::new(2);
-        assert_eq!(data_versions.check_version(1), Ok(()));
-        assert_eq!(data_versions.check_version(2), Err(TooNew { needed: 2, agreed: 1 }));
-        data_versions.record_agreed(2);
-        assert_eq!(data_versions.check_version(2), Ok(()));
-        data_versions.record_agreed(1);
-        assert_eq!(data_versions.agreed(), 2);
-        assert_eq!(data_versions.check_node(1), Err(TooOld { supported: 1, agreed: 2 }));
+        let data_versions = DataVersions::new(NEXT);
+        assert_eq!(data_versions.check_version(OLDEST), Ok(()));
+        assert_eq!(data_versions.check_version(NEXT), Err(TooNew { needed: NEXT, agreed: OLDEST }));
+        data_versions.record_agreed(NEXT);
+        assert_eq!(data_versions.check_version(NEXT), Ok(()));
+        data_versions.record_agreed(OLDEST);
+        assert_eq!(data_versions.agreed(), NEXT);
+        assert_eq!(
+            data_versions.check_node(OLDEST),
+            Err(TooOld { supported: OLDEST, agreed: NEXT })
+        );
     }
 
     #[test]
     fn the_error_of_a_newer_command_names_the_setting() {
-        let text = TooNew { needed: 2, agreed: 1 }.to_string();
-        assert!(text.contains("cluster.max_data_version = 2"), "{text}");
+        let text = TooNew { needed: NEXT, agreed: OLDEST }.to_string();
+        assert!(text.contains(&format!("cluster.max_data_version = {NEXT}")), "{text}");
     }
 }

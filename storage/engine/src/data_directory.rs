@@ -233,7 +233,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let says = || fs::read_to_string(dir.path().join("format")).expect("a file");
         let directory = DataDirectory::open(&disk, dir.path(), 4).expect("a new directory");
-        assert_eq!(says(), "janua data version 1\nshards 4\n");
+        assert_eq!(says(), format!("janua data version {OLDEST}\nshards 4\n"));
         drop(directory);
         let directory = DataDirectory::open(&disk, dir.path(), 4).expect("the same directory");
         assert_eq!(shards_of(dir.path()).expect("shards"), 4);

@@ -137,7 +137,7 @@ mod tests {
             cluster: [1; 16],
             shards: 1,
             incarnation: 1,
-            agreed: 1,
+            agreed: NEWEST,
             founded: true,
             address: None,
             supersedes: Vec::new(),

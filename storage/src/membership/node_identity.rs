@@ -7,7 +7,6 @@ use std::fmt::Write;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use janua_base::version::OLDEST;
 use janua_engine::files::{RealDisk, read_all, write_durably};
 
 const FILE: &str = "node";
@@ -101,8 +100,7 @@ impl NodeIdentity {
             cluster: unhex(line("cluster")?)?,
             shards: line("shards")?.parse().ok()?,
             incarnation: line("incarnation")?.parse().ok()?,
-            // Directories of the first version have no such line.
-            agreed: line("agreed").map_or(Some(OLDEST), |agreed| agreed.parse().ok())?,
+            agreed: line("agreed")?.parse().ok()?,
             founded: line("founded") == Some("here"),
             address: line("address").map(str::to_owned),
             supersedes: text

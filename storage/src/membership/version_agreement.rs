@@ -11,7 +11,7 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use janua_base::task;
-use janua_base::version::{OLDEST, RELEASED, TooOld};
+use janua_base::version::{DEFAULT_TARGET, OLDEST, TooOld};
 use janua_state::cluster::{
     self, AgreeOnVersion, Exclusions, Node, NodeState, PlacementSettings, SetPlacement,
     SetShardMap, ShardMap, Topology,
@@ -61,8 +61,14 @@ pub async fn agree(inner: Arc<Inner>) {
 }
 
 impl Membership {
-    /// Returns when the cluster has agreed on the version to which this node raises it.
+    /// Returns when the cluster has agreed on the version to which this node raises it. The founder also waits
+    /// for its own record, because the first request could otherwise see a cluster without nodes.
     pub async fn wait_for_target_version(&self) {
+        if self.inner.options.founded {
+            let mut known = self.inner.known.subscribe();
+            // The sender lives as long as `self`, so waiting cannot fail.
+            drop(known.wait_for(|nodes| nodes.as_ref().is_some_and(|all| !all.is_empty())).await);
+        }
         self.inner.shards.data_versions().agreed_above(self.inner.target_version() - 1).await;
     }
 }
@@ -73,7 +79,7 @@ impl Inner {
         if self.options.founded {
             self.shards.data_versions().supported()
         } else {
-            self.options.max_data_version.unwrap_or(RELEASED)
+            self.options.max_data_version.unwrap_or(DEFAULT_TARGET)
         }
     }
 
@@ -82,7 +88,7 @@ impl Inner {
     /// Decision: the setting of one node suffices. If only the leader's counted, an election could raise the version.
     async fn propose_unreleased_version(&self, nodes: &[Node]) -> Duration {
         let version = self.target_version();
-        if version <= RELEASED.max(self.shards.data_versions().agreed()) {
+        if version <= DEFAULT_TARGET.max(self.shards.data_versions().agreed()) {
             return NOW_AND_THEN;
         }
         if version <= self.supported_by_all(nodes) {

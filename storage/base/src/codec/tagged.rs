@@ -1,7 +1,7 @@
 //! Tagged fields: the fields that a type gains after its release.
 //!
 //! ```text
-//! #[serde(with = "Since::<2>")]
+//! #[serde(with = "Since::<4>")]
 //! pub job_title: Option<String>,
 //! ```
 //!
@@ -58,7 +58,7 @@ thread_local! {
     pub(super) static ENCODED: Cell<Option<Box<Fields<Vec<u8>>>>> = const { Cell::new(None) };
 }
 
-/// Marks a field that this data version introduced, as `#[serde(with = "Since::<2>")]`.
+/// Marks a field that this data version introduced, as `#[serde(with = "Since::<4>")]`.
 /// In JSON, it is an ordinary field; add `default` if it may be absent there.
 pub struct Since<const VERSION: u16>;
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use janua_base::codec;
 use janua_base::secret::Secret;
+use janua_base::version::OLDEST;
 use openraft::raft::AppendEntriesRequest;
 use openraft::{BasicNode, EntryPayload};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -17,7 +18,7 @@ use super::*;
 use crate::raft::{Entry, LogId, Membership, SnapshotMeta, Vote};
 
 /// Newest data version that the nodes of these tests support.
-const DATA: u16 = 2;
+const DATA: u16 = OLDEST + 1;
 pub(super) const SECRET: &str = "what the members of a cluster know";
 pub(super) const WAIT_LIMIT: Duration = Duration::from_secs(20);
 
@@ -288,21 +289,21 @@ async fn a_member_that_is_older_than_the_cluster_is_rejected() {
         let hello = Hello { data, ..hello(from, if from == 0 { 0 } else { 1 }) };
         connect(&identity(SECRET, from), &address, Channel::Control, hello).await
     };
-    assert!(connects(2, 1).await.is_ok());
-    one.data_versions.record_agreed(2);
-    let refused = connects(2, 1).await.expect_err("a refusal").to_string();
-    assert!(refused.contains("it supports version 1"), "{refused}");
-    assert!(connects(2, 2).await.is_ok());
-    assert_eq!(one.version_of(2), Some(2));
+    assert!(connects(2, OLDEST).await.is_ok());
+    one.data_versions.record_agreed(DATA);
+    let refused = connects(2, OLDEST).await.expect_err("a refusal").to_string();
+    assert!(refused.contains(&format!("it supports version {OLDEST}")), "{refused}");
+    assert!(connects(2, DATA).await.is_ok());
+    assert_eq!(one.version_of(2), Some(DATA));
     // A node without an id is informed about the version that it needs.
-    let (_, theirs) = connects(0, 1).await.expect("a connection");
-    assert_eq!(theirs.data, 2);
+    let (_, theirs) = connects(0, OLDEST).await.expect("a connection");
+    assert_eq!(theirs.data, DATA);
 }
 
 #[tokio::test]
 async fn connections_end_to_members_older_than_the_agreed_version() {
     let (one, address) = echo(1).await;
-    let (two, back) = echo_that_speaks(2, 1).await;
+    let (two, back) = echo_that_speaks(2, OLDEST).await;
     let (three, _) = echo(3).await;
     one.learn(2, &back);
     for other in [&two, &three] {
@@ -312,13 +313,13 @@ async fn connections_end_to_members_older_than_the_agreed_version() {
     for peer in &peers {
         assert!(peer.up_within(WAIT_LIMIT).await);
     }
-    let old = Hello { data: 1, ..hello(2, 1) };
+    let old = Hello { data: OLDEST, ..hello(2, 1) };
     let mut open = Vec::new();
     for channel in [Channel::Control, Channel::Snapshot] {
         let connected = connect(&identity(SECRET, 2), &address, channel, old.clone()).await;
         open.push(connected.expect("a connection").0);
     }
-    one.data_versions.record_agreed(2);
+    one.data_versions.record_agreed(DATA);
     for peer in &peers[..2] {
         timeout(WAIT_LIMIT, peer.down()).await.expect("an end");
         assert!(!peer.up_within(Duration::from_millis(200)).await, "nor is there another one");

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use janua_base::codec::{self, Since};
+use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use serde::{Deserialize, Serialize};
@@ -53,7 +53,6 @@ struct StoredMeta {
     bytes: u64,
     /// Numbers of the blocks of the journal.
     journal: Range<u64>,
-    #[serde(with = "Since::<2>")]
     saved_bytes: u64,
 }
 

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
-use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
@@ -40,9 +39,6 @@ pub struct RecoveryReport {
     /// All members answer, all shards serve, and the registry is complete.
     pub is_finished: bool,
     /// Disputes with an unreachable side.
-    ///
-    /// Decision: it is filled at any data version. No node receives a report, only the command on the same machine.
-    #[serde(with = "Since::<2>")]
     pub disputes: Vec<DecidedDispute>,
 }
 
