@@ -23,6 +23,10 @@ pub const OLDEST: u16 = 3;
 /// stay below [`OLDEST`], so that version counts even before its release.
 pub const DEFAULT_TARGET: u16 = if RELEASED > OLDEST { RELEASED } else { OLDEST };
 
+/// End of each message that refuses a data directory, a backup or a node of a version below [`OLDEST`].
+pub const OLDER_DATA_HELP: &str =
+    "see \"Move from Janua 0.3.0 or earlier\" in docs/operations/older-data.md";
+
 thread_local! {
     /// The newest version that the work of [`required_by`] has required so far.
     static REQUIRED: Cell<u16> = const { Cell::new(OLDEST) };

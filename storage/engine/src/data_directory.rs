@@ -23,8 +23,6 @@ const ALL: &[u8] = b"clean\n";
 /// Content of the marker if the state may have been written since the stop.
 const LOG_ALONE: &[u8] = b"log\n";
 const FORMAT: &str = "janua data version ";
-/// First line of the `format` file of Janua 0.1.0.
-const OBSOLETE_FORMAT: &[u8] = b"janua data 1\n";
 /// Line with the number of shards. Keys are assigned to shards by it, so it never changes.
 const SHARDS: &str = "shards ";
 
@@ -139,9 +137,13 @@ impl DataDirectory {
     }
 }
 
-/// Rejects a directory of Janua 0.1.0. Creates and changes no file.
+/// Rejects a directory with a data version below the oldest supported one. Creates and changes no file.
 pub fn reject_obsolete(dir: &Path) -> Result<(), OpenError> {
-    if fs::read(dir.join("format")).is_ok_and(|content| content.starts_with(OBSOLETE_FORMAT)) {
+    let content = fs::read_to_string(dir.join("format")).unwrap_or_default();
+    // In every release, the first line begins with these words and ends with the version.
+    let line = content.lines().next().filter(|line| line.starts_with("janua data "));
+    let version = line.and_then(|line| line.rsplit(' ').next()?.parse::<u16>().ok());
+    if version.is_some_and(|version| version < OLDEST) {
         return Err(OpenError::Obsolete(dir.into()));
     }
     Ok(())
@@ -149,6 +151,7 @@ pub fn reject_obsolete(dir: &Path) -> Result<(), OpenError> {
 
 /// Returns the number of shards with which a directory was created.
 pub fn shards_of(dir: &Path) -> Result<u16, OpenError> {
+    reject_obsolete(dir)?;
     let content = fs::read(dir.join("format"));
     let content = content.map_err(|_| foreign(dir, "it has no `format` file"))?;
     let text = String::from_utf8_lossy(&content);

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use janua_base::version::TooNew;
+use janua_base::version::{OLDER_DATA_HELP, TooNew};
 
 /// The remedy for damage that no other node repairs.
 const RESTORE: &str = "restore the data directory from a backup; \
@@ -22,11 +22,10 @@ pub enum OpenError {
     /// Another process uses the directory.
     #[error("data directory {path} is in use by another process", path = .0.display())]
     Locked(PathBuf),
-    /// Janua 0.1.0 wrote the directory.
+    /// The directory has a data version that this program no longer reads.
     #[error(
-        "data directory {path} has the format of Janua 0.1.0, which later versions cannot read: use \
-         an empty directory; to keep configuration and users, first run `janua export` and \
-         `janua users export` with 0.1.0",
+        "data directory {path} is from Janua 0.3.0 or earlier, and this program cannot read it: {help}",
+        help = OLDER_DATA_HELP,
         path = .0.display()
     )]
     Obsolete(PathBuf),

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 use janua_base::ids::TenantId;
+use janua_engine::reject_obsolete;
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -204,6 +205,7 @@ impl Remote {
             return self.client(url, token.ok_or(Failure::Usage(help.into()))?);
         }
         let (config, access) = self.location.find()?;
+        reject_obsolete(&config.node.data_dir).map_err(failed)?;
         if let Some(access) = access {
             let token = token.unwrap_or_else(|| access.token.expose().into());
             return self.client(&format!("http://127.0.0.1:{}", access.port), token);

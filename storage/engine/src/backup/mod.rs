@@ -14,6 +14,7 @@ pub mod signer;
 pub mod stream;
 
 use janua_base::error::StorageError;
+use janua_base::version::OLDER_DATA_HELP;
 use sha2::{Digest, Sha256};
 
 pub use self::creation::{Archive, BackupOptions, FetchPart, LocalPart, Part, PartChunk};
@@ -44,10 +45,10 @@ pub enum ArchiveError {
     /// The archive contains a range of keys or an increment instead of a cluster. The text says how to restore it.
     #[error("{0}")]
     OfRange(&'static str),
-    /// Janua 0.1.0 wrote the archive.
+    /// The archive has a version that this program no longer reads.
     #[error(
-        "it has the format of Janua 0.1.0, which later versions cannot read: restore it with 0.1.0, \
-         then move configuration and users with `janua export` and `janua users export`"
+        "it is from Janua 0.3.0 or earlier, and this program cannot read it: {help}",
+        help = OLDER_DATA_HELP
     )]
     Obsolete,
     /// A newer version of the program wrote the archive.

@@ -16,9 +16,7 @@ use super::ArchiveError;
 use super::recovery_key::{Recipient, RecoveryKey, RecoveryPublicKey};
 
 const MAGIC: &[u8; 8] = b"JANUABAK";
-const VERSION: u32 = 2;
-/// Version of the archives of Janua 0.1.0.
-const OBSOLETE_VERSION: u32 = 1;
+const VERSION: u32 = 3;
 /// Length of the address: magic, version, public half of the recovery key, ephemeral public key.
 const ADDRESS: usize = 8 + 4 + 32 + 32;
 /// Length of the head: the address, and a MAC of it under a key that only the cluster and the
@@ -98,7 +96,7 @@ impl<R: Read> Decryptor<R> {
             return Err(ArchiveError::CutShort { at: read as u64 });
         }
         let version = u32::from_be_bytes([head[8], head[9], head[10], head[11]]);
-        if version == OBSOLETE_VERSION {
+        if version < VERSION {
             return Err(ArchiveError::Obsolete);
         }
         if version > VERSION {

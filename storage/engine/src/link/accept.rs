@@ -16,6 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
+use super::connect::no_common_protocol;
 use super::identity::{Channel, is_of};
 use super::wire::{self, Hello, Welcome};
 use super::{Link, Refusal, Rejected, Stream, authority_of, inbound, snapshot};
@@ -196,9 +197,18 @@ async fn serve_channel(
 }
 
 /// Performs the TLS handshake and identifies the peer.
-async fn authenticate(link: &Link, stream: TcpStream) -> io::Result<(Stream, Channel, u64)> {
+pub(super) async fn authenticate(
+    link: &Link,
+    stream: TcpStream,
+) -> io::Result<(Stream, Channel, u64)> {
     stream.set_nodelay(true)?;
-    let stream = TlsAcceptor::from(link.identity().server()).accept(stream).await?;
+    let accepted = TlsAcceptor::from(link.identity().server()).accept(stream).await;
+    let stream = accepted.map_err(|error| {
+        match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
+            Some(rustls::Error::NoApplicationProtocol) => no_common_protocol(),
+            _ => error,
+        }
+    })?;
     let (certificate, channel) = {
         let (_, connection) = stream.get_ref();
         let shown = connection.peer_certificates().and_then(|chain| chain.first().cloned());

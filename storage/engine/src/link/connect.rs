@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use janua_base::version::OLDER_DATA_HELP;
 use rustls::pki_types::ServerName;
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::{Instant, timeout};
@@ -139,7 +140,7 @@ fn explained(error: io::Error) -> io::Error {
             | rustls::CertificateError::NotValidYetContext { .. },
         )) => "its certificate is not valid at this time: the clocks are weeks apart",
         Some(rustls::Error::AlertReceived(rustls::AlertDescription::NoApplicationProtocol)) => {
-            "it supports none of the protocols of this version"
+            return no_common_protocol();
         }
         Some(rustls::Error::InvalidCertificate(_) | rustls::Error::AlertReceived(_)) => {
             return io::Error::other(Rejected(Refusal::OtherSecret));
@@ -147,6 +148,14 @@ fn explained(error: io::Error) -> io::Error {
         _ => return error,
     };
     io::Error::other(Rejected(Refusal::Other(reason.into())))
+}
+
+/// Returns the error for a node whose program has no protocol version in common with this one.
+pub(super) fn no_common_protocol() -> io::Error {
+    let reason = format!(
+        "it supports none of the protocols of this version; if it runs an older one, {OLDER_DATA_HELP}"
+    );
+    io::Error::other(Rejected(Refusal::Other(reason)))
 }
 
 /// Sends one request on the control channel, and returns the answer.

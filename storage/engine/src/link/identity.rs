@@ -25,7 +25,7 @@ use time::OffsetDateTime;
 use zeroize::Zeroizing;
 
 /// Protocol version between nodes.
-pub const PROTOCOL: u16 = 2;
+pub const PROTOCOL: u16 = 3;
 /// Supported protocol versions, newest first.
 pub const UNDERSTOOD: &[u16] = &[PROTOCOL];
 

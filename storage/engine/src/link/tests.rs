@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use janua_base::codec;
 use janua_base::secret::Secret;
-use janua_base::version::OLDEST;
+use janua_base::version::{OLDER_DATA_HELP, OLDEST};
 use openraft::raft::AppendEntriesRequest;
 use openraft::{BasicNode, EntryPayload};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -13,6 +13,7 @@ use serde::Serialize;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
+use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::*;
 use crate::raft::{Entry, LogId, Membership, SnapshotMeta, Vote};
@@ -298,6 +299,47 @@ async fn a_member_that_is_older_than_the_cluster_is_rejected() {
     // A node without an id is informed about the version that it needs.
     let (_, theirs) = connects(0, OLDEST).await.expect("a connection");
     assert_eq!(theirs.data, DATA);
+}
+
+/// The control channel of Janua 0.3.0.
+const OLD_PROTOCOL: &[u8] = b"janua/2/control";
+
+#[tokio::test]
+async fn a_connection_to_a_node_of_an_old_protocol_fails_with_advice() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let address = listener.local_addr().expect("an address").to_string();
+    let mut old = Arc::unwrap_or_clone(identity(SECRET, 1).server());
+    old.alpn_protocols = vec![OLD_PROTOCOL.to_vec()];
+    let old_node = async {
+        let (stream, _) = listener.accept().await.expect("a connection");
+        assert!(TlsAcceptor::from(Arc::new(old)).accept(stream).await.is_err());
+    };
+    let joining = identity(SECRET, 0);
+    let (connected, ()) =
+        tokio::join!(connect(&joining, &address, Channel::Control, hello(0, 0)), old_node);
+    let refused = connected.expect_err("a refusal");
+    assert!(Rejected::reason(&refused).is_some(), "a joining node would try again for ever");
+    assert!(refused.to_string().ends_with(OLDER_DATA_HELP), "{refused}");
+}
+
+#[tokio::test]
+async fn a_connection_from_a_node_of_an_old_protocol_is_rejected_with_advice() {
+    let (one, _) = echo(1).await;
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let address = listener.local_addr().expect("an address");
+    let mut old = Arc::unwrap_or_clone(identity(SECRET, 2).client(Channel::Control));
+    old.alpn_protocols = vec![OLD_PROTOCOL.to_vec()];
+    let old_node = async {
+        let stream = TcpStream::connect(address).await.expect("a connection");
+        let name = super::identity::expected(Some(1));
+        assert!(TlsConnector::from(Arc::new(old)).connect(name, stream).await.is_err());
+    };
+    let new_node = async {
+        let (stream, _) = listener.accept().await.expect("a connection");
+        super::accept::authenticate(&one, stream).await.expect_err("a refusal")
+    };
+    let (refused, ()) = tokio::join!(new_node, old_node);
+    assert!(refused.to_string().ends_with(OLDER_DATA_HELP), "{refused}");
 }
 
 #[tokio::test]

@@ -37,12 +37,15 @@ async fn a_directory_of_a_newer_version_is_rejected_untouched() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_directory_of_0_1_0_is_rejected_untouched() {
-    let dir = tempfile::tempdir().expect("a directory");
-    fs::write(dir.path().join("format"), "janua data 1\nshards 2\n").expect("a file");
-    let text = refused(dir.path()).await;
-    assert!(text.contains("has the format of Janua 0.1.0"), "{text}");
-    assert_eq!(fs::read_dir(dir.path()).expect("a directory").count(), 1);
+async fn a_directory_of_an_older_version_is_rejected_untouched() {
+    // The first lines of 0.1.0, 0.2.0 and 0.3.0.
+    for line in ["janua data 1", "janua data version 1", "janua data version 2"] {
+        let dir = tempfile::tempdir().expect("a directory");
+        fs::write(dir.path().join("format"), format!("{line}\nshards 2\n")).expect("a file");
+        let text = refused(dir.path()).await;
+        assert!(text.contains("is from Janua 0.3.0 or earlier"), "{text}");
+        assert_eq!(fs::read_dir(dir.path()).expect("a directory").count(), 1);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -5,6 +5,7 @@ use std::time::Duration;
 use janua::config::Config;
 use janua::serve::membership::{NO_SECRET, known_secrets};
 use janua_engine::link::Secrets;
+use janua_engine::reject_obsolete;
 use janua_services::clock::{Clock, SystemClock};
 use janua_storage::membership::control::{ControlRequest, ControlResponse};
 use janua_storage::membership::node_identity::NodeIdentity;
@@ -34,6 +35,7 @@ impl Coordinator {
         wrapping: &WrappingKeys,
         patience: Duration,
     ) -> Result<Self, Failure> {
+        reject_obsolete(&config.node.data_dir).map_err(failed)?;
         let identity = NodeIdentity::read(&config.node.data_dir).map_err(failed)?;
         let address = identity.and_then(|identity| identity.address);
         let address = address.ok_or_else(|| {

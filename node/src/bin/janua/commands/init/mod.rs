@@ -13,6 +13,7 @@ use clap::Args;
 use janua::config::{self, Config, Input, Source};
 use janua::serve::{data_dir, permission, wiring};
 use janua_engine::backup::recovery_key::RecoveryKey;
+use janua_engine::reject_obsolete;
 use janua_services::clock::{Clock, SystemClock};
 use janua_storage::membership::node_identity::hex;
 use toml::Table;
@@ -88,6 +89,7 @@ pub fn run(command: &Init) -> Result<(), Failure> {
         require_missing(&file)?;
     }
     let (config, given) = command.load(&file)?;
+    as_owner(&config.node.data_dir, || reject_obsolete(&config.node.data_dir).map_err(failed))?;
     if let Some(key) = &config.storage.key_file {
         require_missing(key)?;
     }

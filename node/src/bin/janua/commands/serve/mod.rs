@@ -14,6 +14,7 @@ use janua::config::{Config, Secret};
 use janua::serve::ports::Ports;
 use janua::{Builder, Keys, Node};
 use janua_base::task;
+use janua_engine::reject_obsolete;
 use tokio::signal::unix::Signal;
 
 use self::collector::Collector;
@@ -37,6 +38,7 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
     }
     let ports = Ports::open(&config, true)?;
     become_owner(&config.node.data_dir)?;
+    reject_obsolete(&config.node.data_dir).map_err(failed)?;
     let dev_server = command.dev.then(|| DevServer::open(&config, command.empty)).transpose()?;
     if let Some(dev_server) = &dev_server {
         let listen = ports.public.as_ref().map_or(config.http.listen, |port| port.address);
