@@ -8,7 +8,6 @@ use janua_services::backup_store::BackupName;
 use janua_tests::cluster::Status;
 use janua_tests::command::Janua;
 use janua_tests::{Node, damage, wait};
-use serde_json::Value;
 
 use super::writes::{Clients, expect_state_of, users};
 use super::{Store, is_full_size, now, status, time};
@@ -178,26 +177,6 @@ async fn increments_are_deleted_with_their_backup_and_the_others_stay_usable() {
     let [(oldest, _)] = ranges[..] else { panic!("{ranges:?}") };
     store.restore(Some(oldest.after_ms(1)), &restored).run().await.expect_success();
     expect_state_of(oldest, &writes, &restored).await;
-}
-
-#[tokio::test]
-#[ignore = "needs `tests/run all`"]
-async fn continuous_backup_waits_for_data_version_2() {
-    let store = Store::in_directory();
-    let node = store.node().with("cluster.max_data_version", 1).start().await;
-    let first = Janua::command(["backup", "--scheduled", "--json"]).against(&node).run().await;
-    let created = first.expect_success().event("recoveryKey");
-    store.key.get_or_init(|| created["recoveryKey"].as_str().unwrap().into());
-    wait::until("the status has a warning", async || {
-        status(&node).await["warnings"].to_string().find("waits for data version 2")
-    })
-    .await;
-    assert_eq!(status(&node).await["backupLagSeconds"], Value::Null);
-    assert!(store.increments().await.is_empty());
-
-    node.restart_with(&["--set", "cluster.max_data_version=2"]).await;
-    let _clients = Clients::start([(&node.api, "default")]);
-    store.wait_for_increment().await;
 }
 
 #[tokio::test]

@@ -120,11 +120,6 @@ impl Store {
 
     /// Creates the recovery key, and waits for the first increment.
     async fn begin(&self, node: &Node) {
-        wait::until("the cluster has data version 2", async || {
-            let status = node.operator(Method::GET, "/admin/cluster", None).await;
-            (status.data()["agreedVersion"].as_u64() >= Some(2)).then_some(())
-        })
-        .await;
         let first = Janua::command(["backup", "--scheduled", "--json"]).against(node).run().await;
         let created = first.expect_success().event("recoveryKey");
         self.key.get_or_init(|| created["recoveryKey"].as_str().unwrap().into());

@@ -2,7 +2,6 @@
 
 use janua::SessionError::{Invalid, Unavailable};
 use janua::api::{EventKind, NewOrganization};
-use janua_base::version::{NEWEST, OLDEST};
 use janua_tests::cluster::{SECRET, free_address};
 use janua_tests::node::answer;
 use janua_tests::{User, wait};
@@ -12,7 +11,7 @@ use serde_json::Value;
 use super::{Application, CLIENT};
 
 /// Starts three applications, and waits until every shard has its voters.
-async fn cluster(replicas: usize, data_version: u16) -> Vec<Application> {
+async fn cluster(replicas: usize) -> Vec<Application> {
     let (first, mut applications) = (free_address(), Vec::new());
     for number in 1..=3 {
         let application = Application::with(|builder| {
@@ -20,7 +19,6 @@ async fn cluster(replicas: usize, data_version: u16) -> Vec<Application> {
                 .set("node.name", format!("app-{number}"))
                 .set("cluster.secret", SECRET)
                 .set("cluster.replicas", replicas)
-                .set("cluster.max_data_version", data_version)
                 .set("cluster.quorum_timeout", "1s")
                 .set("limits.authentication", 0)
                 .set(if number == 1 { "cluster.listen" } else { "cluster.join" }, &first)
@@ -73,7 +71,7 @@ async fn expect_immediate_revocations(applications: &[Application]) {
 /// The nodes of both clusters have the same numbers. In the second one, two nodes have no replica of the tenant.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_application_of_two_clusters_sees_a_revocation_at_once() {
-    let (replicated, single) = tokio::join!(cluster(3, NEWEST), cluster(1, NEWEST));
+    let (replicated, single) = tokio::join!(cluster(3), cluster(1));
     expect_immediate_revocations(&replicated).await;
     expect_immediate_revocations(&single).await;
 
@@ -92,7 +90,7 @@ async fn every_application_of_two_clusters_sees_a_revocation_at_once() {
 /// Only one node has the tenant, so the others forward each call, check and stream.
 #[tokio::test(flavor = "multi_thread")]
 async fn calls_rights_and_events_work_at_a_node_without_the_tenant() {
-    let applications = cluster(1, NEWEST).await;
+    let applications = cluster(1).await;
     for (number, application) in applications.iter().enumerate() {
         let user = User::register(application.api.clone(), &format!("user-{number}")).await;
         let (tenant, sessions) = (application.node.tenant("default"), application.node.sessions());
@@ -106,17 +104,5 @@ async fn calls_rights_and_events_work_at_a_node_without_the_tenant() {
         assert_eq!(check().await.organization, None);
         let event = events.next().await.unwrap().unwrap();
         assert_eq!(event.kind, EventKind::OrganizationDeleted { organization_id });
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn no_call_is_forwarded_before_data_version_2() {
-    let mut refusals = Vec::new();
-    for application in &cluster(3, OLDEST).await {
-        refusals.extend(application.node.tenant("default").users().list().all().await.err());
-    }
-    assert!(!refusals.is_empty());
-    for refusal in refusals {
-        assert!(refusal.message().contains("needs data version 2"), "{refusal}");
     }
 }
