@@ -23,9 +23,7 @@
 //! # Ok(()) }
 //! ```
 //!
-//! If another node leads the tenant, a call moves there. That needs data version 2, which every new cluster has. In a
-//! cluster from 0.2.0, such a call fails with `service_unavailable` until the upgrade is finished. It also fails with
-//! `cluster.max_data_version = 1`.
+//! If another node leads the tenant, a call moves there.
 
 mod audit;
 mod call;

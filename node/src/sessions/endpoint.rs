@@ -25,7 +25,7 @@ pub(super) const END_PATH: &str = "/session-end";
 
 /// A valid session.
 ///
-/// Invariant: nodes of 0.2.0 send and read the fields up to `actor`, so these keep their names.
+/// Invariant: nodes of two releases exchange this reply, so released fields keep their names.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct CheckReply {
     pub id: String,
@@ -39,29 +39,17 @@ pub(crate) struct CheckReply {
     pub last_name: Option<String>,
     /// URL of the uploaded picture.
     pub avatar: Option<String>,
-    #[serde(default)]
     pub rights: Rights,
 }
 
 /// The rights of a session in its organization, or the reason why it has none. The variants are those of [`Standing`].
-#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Rights {
-    Member {
-        organization: SessionOrganization,
-        roles: Vec<String>,
-        permissions: Vec<String>,
-    },
-    Rejected {
-        organization: String,
-        code: String,
-        message: String,
-    },
+    Member { organization: SessionOrganization, roles: Vec<String>, permissions: Vec<String> },
+    Rejected { organization: String, code: String, message: String },
     Unselected,
     Excluded,
     LoginRejected,
-    /// A node of 0.2.0 has answered.
-    #[default]
-    Unknown,
 }
 
 impl CheckReply {
@@ -137,18 +125,4 @@ async fn end(call: Call, _: Empty) -> Result<Raw, Error> {
         None => sign_out(&call, tenant).await?,
     }
     Ok(Raw(output::json(&tenant.id().as_str())?))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_reply_of_a_released_node_grants_no_permission() {
-        let released = r#"{"id":"sess_1","user_id":"usr_1","email":null,"username":"ada",
-            "email_verified":false,"restricted_to":null,"actor":null}"#;
-        let reply: CheckReply = serde_json::from_str(released).unwrap();
-        assert_eq!(reply.rights, Rights::Unknown);
-        assert!(!reply.has("members:read"));
-    }
 }

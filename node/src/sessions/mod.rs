@@ -178,7 +178,7 @@ impl Sessions {
             Rights::LoginRejected => Err(SessionError::Invalid),
             _ if reply.restricted_to.is_none() => Ok(reply),
             // A restricted session exists only for its organization, so it must meet the rules of that one.
-            Rights::Member { .. } | Rights::Unknown if self.0.allows_restricted => Ok(reply),
+            Rights::Member { .. } if self.0.allows_restricted => Ok(reply),
             _ => Err(SessionError::Restricted),
         }
     }

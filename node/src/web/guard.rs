@@ -237,10 +237,6 @@ impl Rules {
             Rights::Member { .. } | Rights::Excluded | Rights::LoginRejected => {
                 return Err(rejection::forbidden(needs));
             }
-            Rights::Unknown => {
-                tracing::warn!("a node of 0.2.0 has checked a session without its permissions");
-                return Err(rejection::unavailable());
-            }
             Rights::Rejected { organization, code, message } => {
                 (Some(organization.clone()), ApiError::new(StatusCode::FORBIDDEN, code, message))
             }

@@ -31,7 +31,6 @@ struct Certificate {
     host: String,
     status: String,
     expires_at: Option<String>,
-    /// A node of 0.2.0 does not send it.
     waits_for: Option<String>,
     error: Option<String>,
 }

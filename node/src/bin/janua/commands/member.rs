@@ -15,7 +15,7 @@ use crate::table::{self, Column, text};
 const COLUMNS: &[Column<Member>] = &[
     ("ID", |member| text(&member.person.id)),
     ("EMAIL", |member| member.person.login_name()),
-    ("ROLE", |member| member.roles.as_deref().map_or_else(|| text(&member.role), table::joined)),
+    ("ROLE", |member| table::joined(&member.roles)),
     ("STATUS", |member| text(&member.status)),
     ("NAME", |member| member.person.full_name()),
 ];
@@ -25,9 +25,7 @@ const COLUMNS: &[Column<Member>] = &[
 struct Member {
     #[serde(flatten)]
     person: Person,
-    role: String,
-    /// A node of 0.2.0 sends only the main role.
-    roles: Option<Vec<String>>,
+    roles: Vec<String>,
     status: String,
 }
 

@@ -19,8 +19,6 @@ use crate::reply::Reply;
 pub struct Export {
     /// Also print permissions, roles, organizations and memberships
     #[arg(long)]
-    // A node of version 0.2.0 rejects this field.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     organizations: bool,
     /// Do not mark users as suspended who lose a required passkey; their password alone then sets up a new factor
     #[arg(long)]
