@@ -1,5 +1,5 @@
 //! The data directories and backups of all releases, in `tests/fixtures`. Every later program must
-//! open them, and accept the credentials in them. It must refuse those of 0.1.0.
+//! open them, and accept the credentials in them. It must refuse those of 0.3.0, and import their export.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -24,13 +24,15 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-/// The version whose data no later program opens.
-const OBSOLETE: &str = "0.1.0";
-const REFUSAL: &str = "has the format of Janua 0.1.0, which later versions cannot read";
+/// The last version whose data no later program opens.
+const OBSOLETE: &str = "0.3.0";
+const REFUSAL: &str = "is from Janua 0.3.0 or earlier";
+/// The page that each refusal names.
+const PAGE: &str = "docs/operations/older-data.md";
 
-/// The files of one release, and the content of its `test-secrets.json`. That of 0.1.0 lacks some fields.
-#[derive(Default, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
+/// The files of one release, and the content of its `test-secrets.json`.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Fixture {
     #[serde(skip)]
     directory: PathBuf,
@@ -49,8 +51,8 @@ struct Fixture {
 }
 
 /// Ids and secrets of an organization with one record of each kind.
-#[derive(Default, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Customer {
     domain: String,
     user: String,
@@ -117,8 +119,7 @@ async fn the_tenant_backup_of_every_release_can_be_restored() {
         // Only the restore brings this client back.
         let client = format!("/clients/{}", fixture.customers[0].client);
         nodes[0].manage(Method::DELETE, &client, Value::Null).await.expect_ok(200);
-        let file = fixture.directory.join("tenant-backup");
-        let backup = Backup { file, key: fixture.tenant_recovery_key.clone() };
+        let backup = fixture.tenant_backup();
         backup.restore_tenant(&nodes[0], "default").and("--replace").run().await.expect_success();
         fixture.expect_content(&nodes).await;
     }
@@ -126,35 +127,89 @@ async fn the_tenant_backup_of_every_release_can_be_restored() {
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn the_data_directory_of_0_1_0_is_refused_untouched() {
+async fn the_data_directory_of_0_3_0_is_refused_untouched() {
     let fixture = Fixture::read(fixtures().join(OBSOLETE));
-    let setup = fixture.unpack("data");
-    let before = contents(&setup.data_dir());
-    for words in ["serve", "cluster init", "cluster recover --yes", "operator-token reset"] {
-        let command = Janua::command(words.split(' '))
-            .and("--data-dir")
-            .and(setup.data_dir())
+    let setup = fixture.unpack("node-1");
+    // Without the lock file, the comparison also detects a command that locks the directory.
+    fs::remove_file(setup.data_dir().join("lock")).ok();
+    let before = contents(setup.directory.path());
+    for words in [
+        "serve",
+        "serve --dev",
+        "init id.example.com",
+        "cluster init",
+        "cluster recover --yes",
+        "cluster status",
+        "operator-token reset",
+        "backup copy",
+        "users export",
+    ] {
+        let command = Janua::command(words.split(' ')).within(setup.directory.path());
+        let command = if words.starts_with("init") {
+            command.and("--set").and(format!("node.data_dir={}", setup.data_dir().display()))
+        } else {
+            command.and("--data-dir").and(setup.data_dir())
+        };
+        let command = command
             .with("JANUA_HTTP__LISTEN", "127.0.0.1:0")
             .with("JANUA_CLUSTER__LISTEN", "127.0.0.1:0")
             .with("JANUA_STORAGE__KEY_SECRET", &fixture.wrapping_key);
-        command.run().await.expect_failure(1, REFUSAL).expect_failure(1, "janua users export");
-        assert!(contents(&setup.data_dir()) == before, "`{words}` has changed the directory");
+        command.run().await.expect_failure(1, REFUSAL).expect_failure(1, PAGE);
+        assert!(contents(setup.directory.path()) == before, "`{words}` has changed a file");
     }
 }
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn the_backup_of_0_1_0_is_refused_before_anything_is_written() {
-    let backup = Fixture::read(fixtures().join(OBSOLETE)).backup();
+async fn the_backups_of_0_3_0_are_refused_before_anything_is_written() {
+    let fixture = Fixture::read(fixtures().join(OBSOLETE));
+    let before = contents(&fixture.directory);
     let node = Node::start().await;
     let target = node.directory().join("restored");
-    for command in [
-        backup.restore(&target),
-        backup.restore(&target).and("--check"),
-        backup.restore_tenant(&node, "default").and("--replace"),
+    for backup in [fixture.backup(), fixture.tenant_backup()] {
+        for command in [
+            backup.restore(&target),
+            backup.restore(&target).and("--check"),
+            backup.restore_tenant(&node, "default").and("--replace"),
+        ] {
+            command.run().await.expect_failure(1, REFUSAL).expect_failure(1, PAGE);
+            assert!(!target.exists());
+        }
+    }
+    assert!(contents(&fixture.directory) == before, "a backup has changed");
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn the_export_of_0_3_0_is_imported_by_the_commands_of_the_page() {
+    let fixture = Fixture::read(fixtures().join(OBSOLETE));
+    let page = fs::read_to_string(workspace().join(PAGE)).unwrap();
+    let export = fixture.directory.join("export");
+    let node = Node::start().await;
+    let run = async |words: &str| {
+        let command = Janua::command(words.split(' ')).within(&export).against(&node);
+        command.run().await.expect_success()
+    };
+    for words in [
+        "apply --tenant default -f configuration.yaml",
+        "users import --tenant default --from janua users.ndjson",
     ] {
-        command.run().await.expect_failure(1, REFUSAL).expect_failure(1, "restore it with 0.1.0");
-        assert!(!target.exists());
+        assert!(page.contains(&format!("\njanua {words}\n")), "the page lacks `{words}`");
+        run(words).await;
+    }
+
+    for customer in &fixture.customers {
+        // The owner's permission needs the imported organization and role.
+        customer.expect_login_with_two_factors(&node).await;
+    }
+    let exported = run("export --json").await.json();
+    assert_eq!(exported["settings"]["auditRetentionDays"], 0, "{exported}");
+    for customer in &fixture.customers {
+        let client = &exported["clients"][&customer.client];
+        assert_eq!(
+            client["resources"][0]["identifier"],
+            format!("https://api.{}", customer.domain)
+        );
     }
 }
 
@@ -186,7 +241,7 @@ impl Fixture {
         let paths = entries.flatten().map(|entry| entry.path());
         let directories = paths.filter(|path| path.is_dir() && !path.ends_with(OBSOLETE));
         let mut all: Vec<_> = directories.map(Self::read).collect();
-        if !fixtures().join(env!("CARGO_PKG_VERSION")).exists() {
+        if !all.iter().any(|fixture| fixture.directory.ends_with(env!("CARGO_PKG_VERSION"))) {
             all.push(Self::create());
         }
         all
@@ -210,6 +265,10 @@ impl Fixture {
 
     fn backup(&self) -> Backup {
         Backup { file: self.directory.join("backup"), key: self.recovery_key.clone() }
+    }
+
+    fn tenant_backup(&self) -> Backup {
+        Backup { file: self.directory.join("tenant-backup"), key: self.tenant_recovery_key.clone() }
     }
 
     /// Prepares a node with the secrets of the fixture, and without a data directory.

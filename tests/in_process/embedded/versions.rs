@@ -1,12 +1,14 @@
-//! The data version of a new node.
+//! The data version of a new node, and the refusal of an older one.
+
+use std::fs;
 
 use janua_base::ids::TenantNumber;
 use janua_base::transaction::Transaction;
-use janua_base::version::{NEWEST, OLDEST};
+use janua_base::version::{NEWEST, OLDER_DATA_HELP, OLDEST};
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::context::ApplyContext;
 
-use super::Application;
+use super::{Application, builder};
 
 /// Returns the version of a dry run in the default tenant. No later entry has a lower one.
 fn version(application: &Application) -> u16 {
@@ -26,4 +28,24 @@ async fn a_new_node_has_the_newest_rules_before_its_first_request() {
 async fn a_new_node_with_a_limit_has_the_rules_of_that_version() {
     let limited = Application::with(|builder| builder.set("cluster.max_data_version", OLDEST));
     assert_eq!(version(&limited.await), OLDEST);
+}
+
+#[tokio::test]
+async fn a_limit_below_the_oldest_version_is_refused() {
+    let directory = tempfile::tempdir().unwrap();
+    let limited = builder(directory.path()).set("cluster.max_data_version", OLDEST - 1);
+    let Err(janua::Error::Configuration(problems)) = limited.start().await else {
+        panic!("it starts")
+    };
+    assert_eq!(problems[0].key, "cluster.max_data_version");
+}
+
+#[tokio::test]
+async fn a_directory_of_an_older_version_is_refused_untouched() {
+    let directory = tempfile::tempdir().unwrap();
+    let format = format!("janua data version {}\nshards 16\n", OLDEST - 1);
+    fs::write(directory.path().join("format"), format).unwrap();
+    let Err(refusal) = builder(directory.path()).start().await else { panic!("it starts") };
+    assert!(refusal.to_string().contains(OLDER_DATA_HELP), "{refusal}");
+    assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
 }
