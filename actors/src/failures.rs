@@ -5,7 +5,6 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use janua_state::frame::command::Command;
 use janua_state::identity::failures::{Dependency, RecordResult};
 
 use crate::error::RequestError;
@@ -41,7 +40,7 @@ impl TenantRef {
 
 async fn record(tenant: &TenantRef, result: RecordResult) -> Result<(), RequestError> {
     let node = tenant.node();
-    if node.agreed_version() >= RecordResult::SINCE && is_change(tenant, &result)? {
+    if is_change(tenant, &result)? {
         node.propose_anywhere(tenant.number(), &Context::system(), &result).await?;
     }
     Ok(())

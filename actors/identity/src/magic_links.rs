@@ -224,8 +224,7 @@ pub(crate) async fn may_sign_up(tenant: &TenantRef) -> Result<bool, RequestError
     let settings = tenant.settings().await?;
     Ok(match settings.registration {
         Registration::Open | Registration::Approval => settings.magic_link_signup,
-        // Data version 1 would not demand the invitation.
-        Registration::Invite => tenant.node().agreed_version() >= 2,
+        Registration::Invite => true,
         Registration::Closed => false,
     })
 }

@@ -2,8 +2,6 @@
 //!
 //! Invariant: metadata selects attributes only from a fixed list, without roles and unverified email addresses.
 
-use std::collections::BTreeMap;
-
 use janua_actors::error::RequestError;
 use janua_actors::tokens::custom_claims::MAX_CLAIMS;
 use janua_openid_state::{AttributeFormat, NameIdFormat, Saml, SamlAttribute};
@@ -64,12 +62,8 @@ impl Provider {
     pub async fn read_saml_metadata(&self, xml: String) -> Result<SamlMetadata, RequestError> {
         let read = move || Application::from_metadata(xml.as_bytes());
         let parsed = self.run_in_saml_pool(read).await?;
-        let mut application =
+        let application =
             parsed.map_err(|error| RequestError::field("saml.metadataXml", error.to_string()))?;
-        // An older node cannot store them.
-        if self.tenant.node().agreed_version() < 2 {
-            application.acs_indexes = BTreeMap::new();
-        }
         Ok(SamlMetadata { application, scope: self.saml_scope() })
     }
 }

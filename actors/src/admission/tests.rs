@@ -58,7 +58,7 @@ impl Fixture {
         let command = match class {
             Login => EncodedCommand::new(&RecordActivity { activity: Vec::new() }),
             Removal => EncodedCommand::new(&EndSessions { user: UserId::new(1, 1) }),
-            _ => EncodedCommand::new(&Import { users: Vec::new() }),
+            _ => EncodedCommand::new(&Import { lines: Vec::new() }),
         };
         let proposal =
             tenant.node().proposal(tenant.number(), &Context::system(), command.unwrap());
@@ -98,7 +98,7 @@ async fn jobs_and_streams_wait_at_the_actor_while_logins_and_revocations_pass() 
     let fixture = Fixture::start().await;
     let (tenant, node, context) = (&fixture.tenant, fixture.tenant.node(), Context::system());
     let (before, blocked) = (fixture.position(), fixture.block(Bulk));
-    let (import, sweep) = (Import { users: Vec::new() }, RemoveExpired { entries: Vec::new() });
+    let (import, sweep) = (Import { lines: Vec::new() }, RemoveExpired { entries: Vec::new() });
     let detached = TenantRef::detached(tenant.id().clone(), tenant.number(), node.clone());
     assert!(Arc::ptr_eq(&detached.mailbox(), &tenant.mailbox()));
     let others = async {
@@ -108,7 +108,7 @@ async fn jobs_and_streams_wait_at_the_actor_while_logins_and_revocations_pass() 
         Ok(())
     };
     let all = tokio::try_join!(
-        detached.propose(&context, Import { users: Vec::new() }),
+        detached.propose(&context, Import { lines: Vec::new() }),
         node.propose(tenant.number(), &import),
         node.propose_anywhere(tenant.number(), &context, &import),
         node.propose_to_shard(tenant.shard(), &sweep),
@@ -225,7 +225,7 @@ async fn a_command_fails_clearly_after_the_second_failure_of_its_actor() {
 async fn a_command_of_a_later_version_fails_with_the_remedy() {
     let fixture = Fixture::start().await;
     let (tenant, before) = (&fixture.tenant, fixture.position());
-    let mut command = EncodedCommand::new(&Import { users: Vec::new() }).expect("a command");
+    let mut command = EncodedCommand::new(&Import { lines: Vec::new() }).expect("a command");
     command.since = u16::MAX;
     let proposal = tenant.node().proposal(tenant.number(), &Context::system(), command);
     let written = tenant.node().write_anywhere(proposal).await;

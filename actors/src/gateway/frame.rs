@@ -69,7 +69,7 @@ pub enum Kind {
     Load = 23,
     /// Requests the state of a tenant's copy in a replica of the receiver.
     Copy = 24,
-    /// Requests log entries for an increment. It is sent from data version 2 on.
+    /// Requests log entries for an increment.
     LogPage = 25,
     /// A call type of a newer version. It is never sent.
     Unknown = 127,

@@ -1,7 +1,6 @@
 //! Records of failed deliveries: of the receiver, and of the single mail.
 
 use janua_services::smtp::SmtpError;
-use janua_state::frame::command::Command;
 use janua_state::frame::outbox::{Channel, FailedAttempt, Message};
 use janua_state::identity::failures::{Dependency, RecordFailedMail};
 
@@ -34,7 +33,7 @@ pub(super) fn failed_mail(
     mail: &Message,
     error: &SmtpError,
 ) -> Option<RecordFailedMail> {
-    if mail.channel != Channel::Mail || tenant.node().agreed_version() < RecordFailedMail::SINCE {
+    if mail.channel != Channel::Mail {
         return None;
     }
     let (content, status_code) = (tenant.mail_content(cached, mail).ok()?, error.status_code());

@@ -171,8 +171,6 @@ impl<'a> Hosts<'a> {
             claims.extend(url.as_deref().map(entry));
             claims.extend(held.iter().map(|url| TenantHost { is_former: true, ..entry(url) }));
         }
-        // Shard 0 may have returned to a time before data version 2.
-        claims.retain(|host| !host.is_former || node.agreed_version() >= 2);
         claims.sort_by_key(|host| host.is_former);
         for host in claims {
             // Only the operator reassigns a former host.

@@ -26,8 +26,7 @@ pub struct Branding {
     pub terms_url: String,
     /// URL of the privacy policy.
     pub privacy_url: String,
-    /// URL of the page at which an organization gets more seats. Its default is null, so that a cluster of data
-    /// version 1 accepts the settings that it has returned.
+    /// URL of the page at which an organization gets more seats.
     pub upgrade_url: Option<String>,
 }
 

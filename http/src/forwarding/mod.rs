@@ -32,7 +32,7 @@ use janua_base::ids::ShardId;
 use janua_base::payer::Party;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
-use crate::app::{App, Listener};
+use crate::app::App;
 use crate::browser::cors;
 use crate::endpoint::Endpoint;
 use crate::error::Error;
@@ -64,9 +64,6 @@ const RETURN: Duration = Duration::from_millis(20);
 
 /// First and longest pause between attempts.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(50));
-
-/// First data version whose nodes accept a forwarded request of [`Listener::Embedded`].
-const EMBEDDED_SINCE: u16 = 2;
 
 /// Reason why an attempt has no response yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -239,11 +236,6 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         self.search.record_attempt(peer);
         let runtime = self.app.runtime()?;
         let Some(gateway) = runtime.gateway() else { return Err(leaderless().into()) };
-        if self.request.listener == Listener::Embedded
-            && runtime.node().agreed_version() < EMBEDDED_SINCE
-        {
-            return Err(needs_upgrade().into());
-        }
         self.context.has_replica = runtime.has_replica(shard);
         let endpoint = self.context.endpoint;
         let body = self.body.read_for(endpoint, &self.request.headers, &self.app.settings).await;
@@ -350,12 +342,6 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
 fn leaderless() -> Error {
     let message = "Temporarily unavailable; try again";
     Error::unavailable(message, Duration::from_secs(1))
-}
-
-fn needs_upgrade() -> Error {
-    let message = "Another node must answer this call, which needs data version 2. Upgrade all nodes, \
-                   and remove cluster.max_data_version";
-    Error::unavailable(message, Duration::from_secs(60))
 }
 
 fn unknown() -> Error {

@@ -67,7 +67,7 @@ pub struct ImportLine {
     /// The causes of a suspension, except a ban. Absent if the export does not show them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub suspend_for: Option<BTreeSet<String>>,
-    /// True if `suspended` stands for these causes, in a line for data version 1, or if it ends only a ban.
+    /// True if `suspended: false` ends only a ban.
     pub suspend_once: bool,
     /// Absent if the export does not show them.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -136,32 +136,10 @@ impl ImportLine {
         (self.may_suspend() || self.memberships.is_some()).then_some(line)
     }
 
-    /// Keeps `suspended: false` from ending causes that the export does not show. Data version 1 cannot end a ban alone.
-    pub fn keep_unknown_causes(&mut self, is_v1: bool) {
-        if self.suspend_for.is_some() || self.suspended != false {
-            return;
-        }
-        if is_v1 {
-            self.suspended = Value::Null;
-        } else {
+    /// Keeps `suspended: false` from ending causes that the export does not show.
+    pub fn keep_unknown_causes(&mut self) {
+        if self.suspend_for.is_none() && self.suspended == false {
             self.suspend_once = true;
-        }
-    }
-
-    /// Converts the causes to a suspension, for a cluster with data version 1.
-    pub fn convert_to_v1(&mut self, allows_lost_factors: bool) {
-        if self.sso_only.take() == Some(true) {
-            self.add_cause(REVIEW);
-        }
-        // There, an empty list would also remove the `enroll_mfa` of a lost factor.
-        self.required_actions.take_if(|actions| actions.is_empty());
-        let Some(causes) = self.suspend_for.take().filter(|all| !all.is_empty()) else { return };
-        if causes.contains(SECOND_FACTOR) {
-            self.add_action("enroll_mfa");
-        }
-        if matches!(self.suspended, Value::Null | Value::Bool(false)) {
-            self.suspend_once = !allows_lost_factors || causes.iter().any(|it| it != SECOND_FACTOR);
-            self.suspended = self.suspend_once.into();
         }
     }
 }

@@ -97,7 +97,6 @@ impl Monitoring {
             warnings.extend(app.warnings());
             if let Ok(runtime) = app.runtime() {
                 warnings.extend(ClusterBackups::of(runtime.node()).store_warnings());
-                warnings.extend(ClusterBackups::of(runtime.node()).version_warning());
                 warnings.extend(Moves::of(runtime.node()).warnings());
                 warnings.extend(Certificates::of(runtime.node()).and_then(Certificates::warning));
             }

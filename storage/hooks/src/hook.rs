@@ -213,9 +213,7 @@ impl Command for Delete {
         let hook = Hook::find(&context.view(), self.point)?;
         context.record(hook.event(DELETED));
         context.delete::<Hook>(self.point.name());
-        if context.version()? >= 2 {
-            context.delete::<DependencyFailure>((Dependency::Hook, self.point.name()));
-        }
+        context.delete::<DependencyFailure>((Dependency::Hook, self.point.name()));
         Ok(())
     }
 }

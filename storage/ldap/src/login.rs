@@ -80,8 +80,7 @@ impl Command for AcceptEntry {
             return Err(ApplyError::FailedAttempt(Rejection::InvalidCredentials));
         };
         let wanted = groups::save_all(context, connection.id, &self.groups)?;
-        let is_pending = context.version()? >= 2
-            && !outcome.is_created
+        let is_pending = !outcome.is_created
             && BTreeSet::from_iter(&groups::of_user(&context.view(), connection.id, user)?)
                 != BTreeSet::from_iter(&wanted);
         if !is_pending {

@@ -50,7 +50,7 @@ pub struct Saml {
     pub start_name: Option<String>,
 }
 
-/// The field `saml` in an event. It omits the fields of data version 2 while they are empty, as an older node does.
+/// The field `saml` in an event. It omits the rarely used fields while they are empty.
 pub(crate) struct SamlSnapshot<'a>(pub &'a Saml);
 
 impl Serialize for SamlSnapshot<'_> {

@@ -128,41 +128,6 @@ async fn a_user_whom_the_command_rejects_is_still_suspended() {
     }
 }
 
-#[tokio::test]
-async fn an_import_continues_one_of_data_version_1() {
-    let node = Node::with("cluster.max_data_version", 1).start().await;
-    let run = async |with_factor: &[&str]| {
-        let lines = ["released", "changed", "unchanged"].map(|name| {
-            let factors = Vec::from_iter(with_factor.contains(&name).then_some("guardian"));
-            json!({ "user_id": format!("email|{name}"), "email": format!("{name}@example.com"), "multifactor": factors })
-        });
-        import_content(&node, "auth0", json!(lines).to_string()).await["suspended"].take()
-    };
-    let path =
-        async |name: &str| format!("/users/{}", user(&node, name).await["id"].as_str().unwrap());
-    assert_eq!(run(&["released", "unchanged"]).await, 2);
-    node.manage(Method::POST, &(path("released").await + "/reactivate"), json!({}))
-        .await
-        .expect_ok(200);
-    node.manage(Method::PATCH, &path("changed").await, json!({ "firstName": "Bo" }))
-        .await
-        .expect_ok(200);
-    assert_eq!(run(&["released", "unchanged"]).await, 1);
-
-    raise_data_version(&node).await;
-    assert_eq!(run(&["released", "changed"]).await, 1);
-    assert_eq!(user(&node, "changed").await["status"], "suspended");
-}
-
-async fn raise_data_version(node: &Node) {
-    node.restart_with(&["--set", "cluster.max_data_version=2"]).await;
-    wait::until("the cluster has version 2", async || {
-        let status = node.operator(Method::GET, "/admin/cluster", None).await;
-        (status.data()["agreedVersion"] == 2).then_some(())
-    })
-    .await;
-}
-
 /// Sends a request of the backend about a user.
 async fn manage(node: &Node, method: Method, name: &str, suffix: &str, body: Value) {
     let id = user(node, name).await["id"].take();
@@ -182,39 +147,20 @@ async fn import_auth0(node: &Node, mut users: Value) -> Value {
 }
 
 #[tokio::test]
-async fn an_import_at_data_version_1_names_the_accounts_that_stay_open() {
-    let node = Node::with("cluster.max_data_version", 1).start().await;
-    import_auth0(&node, json!({ "bo": {}, "cy": {} })).await;
-    manage(&node, Method::PATCH, "bo", "", json!({ "firstName": "Bo" })).await;
-    manage(&node, Method::POST, "cy", "/suspend", json!({})).await;
-    let result =
-        import_auth0(&node, json!({ "bo": { "multifactor": ["guardian"] }, "cy": {} })).await;
-    assert_eq!(result["suspended"], 1);
-    assert!(result["problems"][0].to_string().contains("not suspended"), "{result}");
-    assert!(result["notImported"].to_string().contains("max_data_version"), "{result}");
-}
-
-#[tokio::test]
-async fn an_import_after_the_upgrade_keeps_a_suspension_of_the_backend_and_reports_a_kept_hash() {
-    let node = Node::with("cluster.max_data_version", 1).start().await;
-    let run = async |salt: &str, is_banned: bool| {
-        let hash =
-            format!("pbkdf2_sha256$1000${salt}$Cvu+7RmZPIVusIaxgXR+IEFucuD3ftQOWPqJyGYG9do=");
+async fn an_import_keeps_a_suspension_of_the_backend() {
+    let node = Node::start().await;
+    let run = async |is_banned: bool| {
         let lines = ["bo", "cy"].map(|name| {
-            json!({ "id": name, "email": format!("{name}@example.com"), "passwordHash": hash, "suspended": is_banned })
+            json!({ "id": name, "email": format!("{name}@example.com"), "suspended": is_banned })
         });
         let response = super::imports::import(&node, &lines).await.expect_ok(200);
         response.data()["errors"].clone()
     };
-    run("NaCl", true).await;
-    raise_data_version(&node).await;
+    run(true).await;
     manage(&node, Method::POST, "bo", "/suspend", json!({})).await;
-    assert_eq!(run("NaCl", false).await, json!([]));
+    assert_eq!(run(false).await, json!([]));
     assert_eq!(user(&node, "bo").await["status"], "suspended");
     assert_eq!(user(&node, "cy").await["status"], "active");
-    let errors = run("NaBr", false).await;
-    assert_eq!(errors[0]["code"], "kept");
-    assert_eq!(errors[1], Value::Null);
 }
 
 #[tokio::test]

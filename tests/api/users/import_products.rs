@@ -250,18 +250,9 @@ async fn a_dry_run_knows_the_lines_of_its_earlier_requests() {
 }
 
 #[tokio::test]
-async fn keycloak_finds_its_organization_of_data_version_1_and_no_other() {
-    let node = Node::with("cluster.max_data_version", 1).start().await;
+async fn keycloak_finds_its_organization_and_no_other() {
+    let node = Node::start().await;
     run(command_of_guide(&node, "keycloak"), &node).await;
-    let lines = file(&node, [json!({ "type": "permission", "id": "reports.view" })]);
-    import(&node, "janua", &lines).run().await.expect_failure(1, "data version 2");
-    let wide = json!({ "id": "reports.view", "name": "View reports" });
-    assert_eq!(node.manage(Method::POST, "/permissions", wide.clone()).await.status, 503);
-    node.restart_with(&["--set", "cluster.max_data_version=2"]).await;
-    janua_tests::wait::until("the cluster has data version 2", async || {
-        (node.manage(Method::POST, "/permissions", wide.clone()).await.status == 201).then_some(())
-    })
-    .await;
     run(command_of_guide(&node, "keycloak"), &node).await;
     let Value::Array(all) = get(&node, "/organizations").await["organizations"].take() else {
         panic!()

@@ -438,7 +438,7 @@ impl<'a> Invitations<'a> {
 
     async fn seats_used(self, id: OrganizationId) -> Result<u32, RequestError> {
         let records = self.tenant.read().await?;
-        Ok(self.tenant.view(&records).seats_used(id, self.tenant.node().agreed_version())?)
+        Ok(self.tenant.view(&records).seats_used(id)?)
     }
 
     async fn new_member(

@@ -83,7 +83,7 @@ impl Organizations<'_> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let organization = view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
-        Ok(OrganizationInfo::new(&view, self.tenant.node().agreed_version(), organization, None)?)
+        Ok(OrganizationInfo::new(&view, organization, None)?)
     }
 
     /// Changes the organization of the request.
@@ -129,8 +129,7 @@ impl Organizations<'_> {
         organization: Organization,
     ) -> Result<OrganizationInfo, RequestError> {
         let records = self.tenant.read().await?;
-        let version = self.tenant.node().agreed_version();
-        Ok(OrganizationInfo::new(&self.tenant.view(&records), version, organization, None)?)
+        Ok(OrganizationInfo::new(&self.tenant.view(&records), organization, None)?)
     }
 }
 

@@ -67,12 +67,11 @@ pub struct MembershipInfo {
 impl OrganizationInfo {
     pub(crate) fn new(
         view: &View<'_>,
-        version: u16,
         organization: Organization,
         membership: Option<MembershipInfo>,
     ) -> Result<Self, StorageError> {
         let member_count = view.member_counts(organization.id)?.total;
-        let seats_used = view.seats_used(organization.id, version)?;
+        let seats_used = view.seats_used(organization.id)?;
         let storage = view.storage_of(organization.id)?.unwrap_or_default();
         Ok(Self { organization, member_count, seats_used, storage, membership })
     }

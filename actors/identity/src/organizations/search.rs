@@ -70,13 +70,12 @@ impl Organizations<'_> {
         let view = self.tenant.view(&records);
         filter.list = filter.list.resolve(&view)?;
         let known = view.known_permissions()?;
-        let version = self.tenant.node().agreed_version();
         let mut memberships = view.organizations_of(user)?;
         memberships.retain(|(organization, member)| filter.matches(organization, Some(member)));
         let page = Page::of(memberships, request, |(organization, _)| organization.id);
         page.try_filter_map(|(organization, member)| {
             let membership = MembershipInfo::new(&view, &member, &known)?;
-            Ok(Some(OrganizationInfo::new(&view, version, organization, Some(membership))?))
+            Ok(Some(OrganizationInfo::new(&view, organization, Some(membership))?))
         })
     }
 
@@ -86,7 +85,6 @@ impl Organizations<'_> {
         request: PageRequest,
     ) -> Result<Page<OrganizationInfo>, RequestError> {
         let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
-        let version = tenant.node().agreed_version();
         let is_scan = filter.external_id.is_none() && filter.id().is_none();
         let read = move || -> Result<Page<OrganizationInfo>, RequestError> {
             let view = tenant.view(&records);
@@ -105,7 +103,7 @@ impl Organizations<'_> {
                 let found = id.map(|id| view.get::<Organization>(id)).transpose()?.flatten();
                 Page::of(found.filter(matches), &request, |organization| organization.id)
             };
-            page.try_filter_map(|one| Ok(Some(OrganizationInfo::new(&view, version, one, None)?)))
+            page.try_filter_map(|one| Ok(Some(OrganizationInfo::new(&view, one, None)?)))
         };
         if is_scan { self.tenant.scan(self.tenant.payer(None), read).await } else { read() }
     }

@@ -5,12 +5,11 @@
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
 use janua_base::ids::ConnectionId;
-use janua_base::upstream_account::Account;
 use janua_services::upstream::{Provider, UpstreamError};
 use janua_state::features::upstream::RecordFailure;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::failures::Dependency;
-use janua_state::identity::single_sign_on::{Connection, Failure};
+use janua_state::identity::single_sign_on::Failure;
 
 use super::Connections;
 
@@ -57,7 +56,7 @@ impl Connections<'_> {
             let cause = error.to_string();
             self.tenant.report_result(Dependency::Provider, &provider.name, Some(&cause)).await;
         }
-        let Some(connection) = self.recording_connection(provider) else { return };
+        let Some(connection) = connection_of(provider) else { return };
         let (reason, cause, is_fault) = match error {
             UpstreamError::LoginRejected(Some(cause)) => ("token", cause, is_fault),
             UpstreamError::RateLimited(cause) => ("provider", cause, false),
@@ -77,7 +76,7 @@ impl Connections<'_> {
 
     /// Stores the `error` of a callback. Anybody can send one, so only its first word remains.
     pub(crate) async fn record_denial(self, context: &Context, provider: &Provider, error: &str) {
-        let Some(connection) = self.recording_connection(provider) else { return };
+        let Some(connection) = connection_of(provider) else { return };
         let word = error.chars().take_while(|one| one.is_ascii_alphanumeric() || *one == '_');
         let word: String = word.take(MAX_ERROR_LENGTH).collect();
         let message = format!("the provider returned the error \"{word}\"");
@@ -90,7 +89,7 @@ impl Connections<'_> {
         context: &Context,
         provider: &Provider,
     ) -> RequestError {
-        if let Some(connection) = self.recording_connection(provider) {
+        if let Some(connection) = connection_of(provider) {
             let message = "the parameter iss of the callback is missing, or names another issuer";
             self.record_failure(context, connection, "issuer", message.into()).await;
         }
@@ -109,31 +108,6 @@ impl Connections<'_> {
         self.store(context, RecordFailure { connection, failure, is_fault: false }).await;
     }
 
-    /// Stores the rule that has rejected a valid SAML assertion. From data version 2, the login's own entry does.
-    pub(crate) async fn record_rejection_v1(
-        self,
-        context: &Context,
-        connection: &Connection,
-        account: &Account,
-        rejection: &Rejection,
-    ) {
-        if self.tenant.node().agreed_version() >= 2 {
-            return;
-        }
-        let (email, now) = (account.email.as_deref(), self.tenant.node().clock.now());
-        let failure = self.tenant.read().await.ok().and_then(|records| {
-            connection.describe_refusal(&self.tenant.view(&records), email, rejection, now).ok()
-        });
-        if let Some(Failure { reason, message, .. }) = failure {
-            self.record_failure(context, connection.id, &reason, message).await;
-        }
-    }
-
-    /// The connection of an OpenID provider. Data version 1 stores no failure of one.
-    fn recording_connection(self, provider: &Provider) -> Option<ConnectionId> {
-        provider.name.parse().ok().filter(|_| self.tenant.node().agreed_version() >= 2)
-    }
-
     fn failure(self, reason: &str, message: String) -> Failure {
         Failure { reason: reason.into(), message, at: self.tenant.node().clock.now() }
     }
@@ -145,4 +119,9 @@ impl Connections<'_> {
             tracing::debug!(%connection, %error, "a failed login was not recorded");
         }
     }
+}
+
+/// The connection that an OpenID provider stands for; `None` for a provider of the tenant.
+fn connection_of(provider: &Provider) -> Option<ConnectionId> {
+    provider.name.parse().ok()
 }

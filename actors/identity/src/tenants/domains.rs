@@ -31,7 +31,7 @@ pub(super) fn changed_address(
     Ok(PublicAddress { url, issuer_path })
 }
 
-/// Returns the former URLs that a tenant holds at a new address, if they change. Data version 1 holds none.
+/// Returns the former URLs that a tenant holds at a new address, if they change.
 pub(super) fn changed_held_urls(
     tenant: &TenantRef,
     before: &CachedTenant,
@@ -40,7 +40,7 @@ pub(super) fn changed_held_urls(
 ) -> Result<Option<Vec<String>>, RequestError> {
     let (node, present) = (tenant.node(), address.url.as_deref().map(host_of));
     let mut held = before.urls.held.clone();
-    held.extend(before.urls.own.url.clone().filter(|_| node.agreed_version() >= 2));
+    held.extend(before.urls.own.url.clone());
     held.retain(|url| Some(host_of(url)) != present);
     if let Some(host) = changes.released_host.as_deref() {
         // After an interrupted release, only the registry has the host.

@@ -140,11 +140,7 @@ impl UpstreamLogins<'_> {
         let fetched = upstream.account(payer, provider, callback).await;
         let (mut account, tokens) = connections.record_result(context, provider, fetched).await?;
         self.tenant.report_result(Dependency::Provider, &provider.name, None).await;
-        if self.tenant.node().agreed_version() >= 2 {
-            account.client_id = Some(provider.client_id.clone());
-        } else {
-            account.lacks_groups_claim = false;
-        }
+        account.client_id = Some(provider.client_id.clone());
         let tokens = self.encrypt_tokens(&key, provider, tokens, &flow.scope)?;
         let is_plain_login = flow.is_plain_login;
         Ok((account, tokens.map(|tokens| ProviderTokens { is_plain_login, ..tokens })))

@@ -190,14 +190,6 @@ impl UpstreamLogins<'_> {
             }
             outcome => outcome.unwrap_or_else(Outcome::Failed),
         };
-        if let Outcome::Failed(RequestError::Rejected(rejection, _)) = &outcome
-            && let (FlowProvider::Saml(connection), Some(Ok(login))) =
-                (&provider, claimed.saml_login())
-        {
-            Connections::of(self.tenant)
-                .record_rejection_v1(context, connection, &login.account, rejection)
-                .await;
-        }
         Ok(CallbackRedirect { page, page_state, outcome })
     }
 

@@ -42,12 +42,6 @@ pub enum ProviderLogin {
     },
 }
 
-/// In data version 1, `apply` does not check `registration`.
-fn may_register_v1(registration: Registration, account: &Account) -> bool {
-    registration.is_open()
-        || (registration == Registration::Invite && account.connection().is_some())
-}
-
 impl UpstreamLogins<'_> {
     /// Exchanges a code for a login, if the client presents the proof. A code for a link is valid
     /// only in the session that requested the link. `key` is the secret key of the request, if it has one.
@@ -110,13 +104,8 @@ impl UpstreamLogins<'_> {
         let registration = provider.and_then(|own| own.registration);
         Ok(CompleteProviderLogin {
             new_user: self.tenant.new_id(UserId::new),
-            may_register: if self.tenant.node().agreed_version() < 2 {
-                may_register_v1(registration.unwrap_or(settings.registration), &account)
-            } else {
-                registration != Some(Registration::Closed)
-            },
+            may_register: registration != Some(Registration::Closed),
             needs_verified_email: settings.hide_existing_accounts,
-            group_mapping: provider.map(|own| own.mapped_groups()).unwrap_or_default(),
             account,
             tokens: None,
             notice,

@@ -146,8 +146,7 @@ impl UpstreamLogins<'_> {
         let page_state = short(start.page_state, "state", MAX_PAGE_STATE_LENGTH)?;
         let scopes = short(start.scope, "scope", MAX_SCOPE_LENGTH)?.map(scopes).transpose()?;
         let node = self.tenant.node();
-        let is_plain_login =
-            purpose == Purpose::LogIn && scopes.is_none() && node.agreed_version() >= 2;
+        let is_plain_login = purpose == Purpose::LogIn && scopes.is_none();
         let state = self.tenant.new_secret(secret::Purpose::State);
         let browser = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
         let nonce = URL_SAFE_NO_PAD.encode(node.clock.random::<32>());

@@ -22,12 +22,10 @@ use janua_base::ids::{CredentialId, OrganizationId, UserId};
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
-use janua_base::version::TooNew;
 use janua_state::features::accounts::import::{
-    DryRunWrites, Import, ImportLines, ImportOutcome, ImportResult, ImportedLine,
-    ImportedOrganization, ImportedPermission, ImportedRole, ImportedUser,
+    DryRunWrites, Import, ImportOutcome, ImportResult, ImportedLine, ImportedOrganization,
+    ImportedPermission, ImportedRole, ImportedUser,
 };
-use janua_state::frame::command::Command;
 use janua_state::identity::organizations::Changes;
 use janua_state::identity::roles::CustomRoleId;
 
@@ -101,12 +99,6 @@ enum Mode {
 }
 
 impl Users<'_> {
-    /// Rejects an import of organizations, roles and permissions before data version 2.
-    pub fn require_all_line_types(self) -> Result<(), RequestError> {
-        let (needed, agreed) = (ImportLines::SINCE, self.tenant.node().agreed_version());
-        if agreed < needed { Err(RequestError::TooNew(TooNew { needed, agreed })) } else { Ok(()) }
-    }
-
     /// Starts an import, unless its idempotency key was used before.
     pub async fn begin_import(self, context: &Context) -> Result<ImportStart, RequestError> {
         match self.tenant.attempt::<Vec<ImportOutcome>>(context).await? {
@@ -137,11 +129,6 @@ impl Users<'_> {
 }
 
 impl RunningImport {
-    /// True if a batch may have the suspensions of invalid lines. Data version 1 would create accounts for them.
-    pub fn accepts_suspensions(&self) -> bool {
-        self.tenant.node().agreed_version() >= 2
-    }
-
     /// Imports a batch of lines with their numbers, and returns the outcome of each.
     pub async fn import_batch(
         &mut self,
@@ -179,7 +166,7 @@ impl RunningImport {
     /// Records the summary for a retried request.
     pub async fn end(self, context: &Context, summary: &str) -> Result<(), RequestError> {
         let Mode::Write(first) = &self.mode else { return Ok(()) };
-        let none = PreparedCommand::new(&Import { users: Vec::new() })?;
+        let none = PreparedCommand::new(&Import { lines: Vec::new() })?;
         let recorded = none.with_secrets(Secret::given(summary)).on_any_leader();
         self.tenant.submit(context, first, recorded).await.map(drop)
     }
@@ -194,18 +181,15 @@ impl RunningImport {
         let Mode::DryRun(created, earlier) = &mut self.mode else {
             let (lines, context) = (&lines[..lines.len().min(self.step)], context.for_step());
             let started = Instant::now();
-            // Data version 1 has only the command for users.
-            let outcomes = match lines.iter().map(|line| line.user().cloned()).collect() {
-                Some(users) => node.propose_anywhere(tenant, &context, &Import { users }).await,
-                None => node.propose_anywhere(tenant, &context, &ImportLines(lines.into())).await,
-            };
+            let import = Import { lines: lines.into() };
+            let outcomes = node.propose_anywhere(tenant, &context, &import).await;
             // Decision: a login waits for whole entries, so they are short while `apply` limits the rate. Long ones
             // save commits if those limit it.
             let is_busy = started.elapsed() > self.tenant.shard().work_limit() * 2;
             self.step = if is_busy { MIN_STEP.max(self.step / 2) } else { BATCH };
             return outcomes;
         };
-        let (import, mut writes) = (ImportLines(lines.into()), std::mem::take(earlier));
+        let (import, mut writes) = (Import { lines: lines.into() }, std::mem::take(earlier));
         let (records, now) = (self.tenant.read().await?, node.clock.now());
         let authorization = context.authorization.clone();
         let version = node.agreed_version();
@@ -279,8 +263,6 @@ impl RunningImport {
         unknown: &mut Vec<String>,
     ) -> Result<ImportedUser, RequestError> {
         let mut account = user.account;
-        // Data version 1 cannot remove the password of an earlier import.
-        account.has_unusable_hash &= self.tenant.node().agreed_version() >= 2;
         for (provider, subject) in user.identities {
             match self.issuer(&provider).await? {
                 Some(issuer) => account.identities.push(Account {

@@ -285,7 +285,7 @@ mod tests {
             former_id: None,
             directory_id: None,
             app_metadata: "{}".into(),
-            import_digest: None,
+            is_imported: false,
         }
     }
 

@@ -216,9 +216,7 @@ impl Provider {
     fn acs_url(&self, client: &Client, login: &Login) -> Result<String, OAuthError> {
         let saml = settings_of(client)?;
         let mut all = saml.acs_urls.iter().chain(&client.settings.allowed_redirect_uris);
-        // Before data version 2, no client can store its indexes.
-        let has_choice = (!saml.acs_indexes.is_empty() || all.clone().count() > 1)
-            && self.tenant.node().agreed_version() >= 2;
+        let has_choice = !saml.acs_indexes.is_empty() || all.clone().count() > 1;
         match (&login.acs_url, login.acs_index.filter(|_| has_choice)) {
             (Some(url), _) if self.allows_callback(client, url) => Ok(url.clone()),
             (Some(url), _) => {

@@ -57,9 +57,9 @@ impl ScimCaller {
                     view.get::<DirectoryState>(organization)?,
                 )
             };
-            let token = (tenant.node().agreed_version() >= 2).then_some(self.token);
+            let token = self.token;
             let last = state
-                .filter(|state| state.last_token == token)
+                .filter(|state| state.last_token == Some(token))
                 .and_then(|state| state.last_request);
             let is_recent =
                 last.is_some_and(|at| tenant.node().clock.now().distance(at) < RESOLUTION);

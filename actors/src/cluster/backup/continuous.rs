@@ -29,9 +29,6 @@ const LOOK_AHEAD: Duration = Duration::from_millis(500);
 /// Maximum time for which the last increment delays a stop.
 const MAX_STOP_DELAY: Duration = Duration::from_secs(10);
 
-const WAITS_FOR_VERSION: &str = "continuous backup waits for data version 2: upgrade all nodes, and remove \
-    cluster.max_data_version";
-
 /// The continuous backup of a node.
 pub struct Continuous {
     /// The setting `backup.continuous`.
@@ -118,9 +115,8 @@ impl<'a> ClusterBackups<'a> {
 
     /// The continuous backup, if it is configured and the cluster can write it.
     pub(super) fn active_continuous(self, records: &BackupRecords) -> Option<&'a Continuous> {
-        let has_version = self.node.agreed_version() >= RecordBackupChain::SINCE;
         let has_key = records.key_fingerprint.is_some();
-        self.continuous().filter(|_| has_version && has_key && !self.node.is_passive())
+        self.continuous().filter(|_| has_key && !self.node.is_passive())
     }
 
     /// The number of repairs in all shards. A backup from before a repair may have the replica that has lost.
@@ -210,12 +206,6 @@ impl<'a> ClusterBackups<'a> {
                 lag.as_secs()
             )
         })
-    }
-
-    /// The warning about a continuous backup that the data version prevents.
-    pub fn version_warning(self) -> Option<String> {
-        let waits = self.node.agreed_version() < RecordBackupChain::SINCE;
-        self.continuous().filter(|_| waits).map(|_| WAITS_FOR_VERSION.into())
     }
 
     /// Writes the last increment of a node that stops, if it leads shard 0.

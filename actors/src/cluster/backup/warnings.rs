@@ -6,7 +6,6 @@ use janua_base::ids::TenantNumber;
 use janua_state::cluster::backups::{
     Backup, BackupResult, BackupWarningTimes, SendBackupWarning, WARNING_INTERVAL,
 };
-use janua_state::frame::command::Command;
 use janua_state::identity::failures::{Dependency, DependencyFailure};
 
 use super::ClusterBackups;
@@ -82,7 +81,7 @@ impl ClusterBackups<'_> {
     /// Sends each operator one mail a day while backups fail.
     pub(super) async fn warn_operators(self) -> Result<(), RequestError> {
         let node = self.node;
-        if !self.is_failing() || node.agreed_version() < SendBackupWarning::SINCE {
+        if !self.is_failing() {
             return Ok(());
         }
         let Some(runtime) = node.runtime() else { return Ok(()) };

@@ -201,8 +201,7 @@ impl Certificates<'_> {
                         starts,
                         expires,
                         position,
-                        authority: (self.node.agreed_version() >= 2)
-                            .then(|| self.options.authority.directory.to_string()),
+                        authority: self.options.authority.directory.to_string(),
                     });
                 }
             }

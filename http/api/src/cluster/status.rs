@@ -25,7 +25,7 @@ pub struct Cluster {
     #[schema(example = "7d1a54127b222502f5b79b5fb0803061")]
     signer: String,
     /// Version of commands and records that all nodes have agreed on.
-    #[schema(example = 2)]
+    #[schema(example = 3)]
     agreed_version: u16,
     /// Target number of replicas for each shard. A cluster with fewer nodes has one replica on
     /// each.

@@ -85,8 +85,6 @@ pub(crate) fn query(Logo(image): &Logo) -> String {
 }
 
 /// Rejects the change of a logo that a configuration document contains.
-///
-/// Decision: the state machine does not check this, because nodes of data version 1 would accept the same entry.
 async fn require_unmanaged(call: &Call, scheme: &str) -> Result<(), Error> {
     let source = call.managed_by(SECTION, scheme).await?;
     source.map_or(Ok(()), |source| Err(Rejection::ManagedBySource(source).into()))

@@ -61,7 +61,7 @@ pub struct RecordRequest {
     /// Reason of a rejection.
     pub reason: Option<String>,
     #[serde(with = "Since::<2>")]
-    pub token: Option<SecretHash>,
+    pub token: SecretHash,
 }
 
 impl Command for RecordRequest {
@@ -73,7 +73,8 @@ impl Command for RecordRequest {
         let Self { organization, request, status, reason, token } = self;
         let (scope, now) = (Scope::Organization(organization), context.now);
         DirectoryState::change(context, scope, |state| {
-            (state.last_request, state.last_token) = (Some(now), token);
+            state.last_request = Some(now);
+            state.last_token = Some(token);
         })?;
         if context.list::<SetupLink>(organization)?.is_empty() {
             return Ok(());

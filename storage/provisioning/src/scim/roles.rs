@@ -23,8 +23,6 @@ pub(super) struct GroupRoles {
     disabled: Vec<String>,
     /// The custom roles, the system roles, and the keys and then the names of the tenant roles.
     named: Vec<RoleName>,
-    /// The data version of the entry.
-    version: u16,
 }
 
 /// A name by which a group receives a role.
@@ -50,7 +48,7 @@ impl RoleName {
     /// Invariant: a tenant role reaches no older group, unless that group is renamed or mapped to it.
     fn reaches(&self, group: &Group, name: &str) -> bool {
         let has_name = match &self.first_rename {
-            // The group may be older than the role, or than data version 2, and then has no `named_role` yet.
+            // The group may be older than the role, and then has no `named_role` yet.
             Some(rename) => group.modified < rename.time && normalize(&rename.former_name) == name,
             None => self.name == name,
         };
@@ -87,7 +85,7 @@ impl GroupRoles {
             ..RoleName::new(&role.name, role.id())
         });
         let named = custom.chain(system).chain(keys).chain(names).collect();
-        Ok(Self { mapped, disabled, named, version: context.version()? })
+        Ok(Self { mapped, disabled, named })
     }
 
     /// The `role` and the `named_role` of a group. A mapping of its name or `externalId` comes before the role with its
@@ -103,14 +101,13 @@ impl GroupRoles {
         let mapped = self.mapped.iter().find(|(key, _)| is_key(key));
         let named = self.find_by_name(&name, before);
         // Disabling a connection must not give a mapped group the role with its name.
-        let is_withheld = self.version >= 2
-            && before.is_some_and(|group| group.role != named)
-            && self.disabled.iter().any(is_key);
+        let is_withheld =
+            before.is_some_and(|group| group.role != named) && self.disabled.iter().any(is_key);
         if is_withheld && mapped.is_none() {
             return (None, named);
         }
         let role = mapped.map(|(_, role)| *role).or(named).filter(|role| *role != RoleId::OWNER);
-        (role, named.filter(|_| self.version >= 2))
+        (role, named)
     }
 
     /// A group that keeps its name keeps its role. Another role can only replace a deleted one.

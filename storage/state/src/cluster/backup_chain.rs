@@ -49,7 +49,7 @@ impl BackupChain {
     }
 }
 
-/// Ends the chain, because the log may no longer continue its entries. Data version 1 has no chain.
+/// Ends the chain, because the log may no longer continue its entries.
 pub(crate) fn end(context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
     let chain = context.get::<BackupChain>(())?.filter(|chain| !chain.has_ended);
     let Some(chain) = chain else { return Ok(()) };

@@ -83,9 +83,9 @@ pub struct IssuedCertificate {
     pub expires: Timestamp,
     /// Random position of the renewal in the authority's window, in 65,536ths.
     pub position: u16,
-    /// URL of the authority's directory. Data version 1 stores none.
+    /// URL of the authority's directory.
     #[serde(with = "Since::<2>")]
-    pub authority: Option<String>,
+    pub authority: String,
 }
 
 /// An unfinished order.
@@ -108,8 +108,7 @@ impl HostCertificate {
 
     /// True if the certificate names another authority than this one.
     pub fn has_other_authority(&self, directory: &str) -> bool {
-        let named = self.issued.as_ref().and_then(|issued| issued.authority.as_deref());
-        named.is_some_and(|named| named != directory)
+        self.issued.as_ref().is_some_and(|issued| issued.authority != directory)
     }
 
     /// True if the certificate has expired, or the immediate second attempt has failed too.
@@ -220,7 +219,7 @@ mod tests {
         }
     }
 
-    fn issued_by(authority: Option<&str>) -> IssuedCertificate {
+    fn issued_by(authority: &str) -> IssuedCertificate {
         IssuedCertificate {
             chain: String::new(),
             key: Key::new([1; 32]).encrypt([2; 12], b"", b"").unwrap(),
@@ -228,13 +227,13 @@ mod tests {
             starts: minute(0),
             expires: minute(90),
             position: 16_384,
-            authority: authority.map(Into::into),
+            authority: authority.into(),
         }
     }
 
     #[test]
-    fn a_certificate_that_names_no_authority_stays() {
-        for (named, is_other) in [(None, false), (Some("own"), false), (Some("other"), true)] {
+    fn a_certificate_shows_a_change_of_the_authority() {
+        for (named, is_other) in [("own", false), ("other", true)] {
             let record = HostCertificate { issued: Some(issued_by(named)), ..Default::default() };
             assert_eq!(record.has_other_authority("own"), is_other);
         }
@@ -242,7 +241,7 @@ mod tests {
 
     #[test]
     fn a_renewal_begins_in_the_window_and_within_two_thirds_of_the_lifetime() {
-        let issued = issued_by(None);
+        let issued = issued_by("own");
         assert_eq!(issued.renewal_time(None), minute(60));
         for (start, end, expected) in [(20, 40, 25), (70, 80, 60), (0, 0, 1)] {
             assert_eq!(issued.renewal_time(Some((minute(start), minute(end)))), minute(expected));

@@ -55,7 +55,7 @@ fn is_first_single_sign_on(
     context: &ApplyContext<'_, '_>,
     user: &User,
 ) -> Result<bool, StorageError> {
-    if context.version()? < 2 || context.login_attempt.is_none() {
+    if context.login_attempt.is_none() {
         return Ok(false);
     }
     let identities = context.view().identities_of(user.profile.id)?;

@@ -139,19 +139,12 @@ fn is_mailed(
     email: &str,
     method: Method,
 ) -> Result<bool, ApplyError> {
-    if context.version()? < 2 {
-        return is_mailed_v1(context, email);
-    }
     match AccountSource::Own(method).admit(&context.view(), email, false, context.now) {
         // The use of the mail then names single sign-on, as it does for a member.
         Ok(_) | Err(ApplyError::Rejected(Rejection::SsoRequired)) => Ok(true),
         Err(ApplyError::Rejected(_)) => Ok(false),
         Err(error) => Err(error),
     }
-}
-
-fn is_mailed_v1(context: &ApplyContext<'_, '_>, email: &str) -> Result<bool, ApplyError> {
-    Ok(context.view().accepts_domain_of(email)?)
 }
 
 impl Command for Redeem {

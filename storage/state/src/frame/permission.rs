@@ -111,15 +111,6 @@ impl Permission {
         if is_formed { Ok(Self(Cow::Owned(text.to_owned()))) } else { Err(MalformedPermission) }
     }
 
-    /// True for `resource:action` in lower case, the only form that data version 1 has.
-    pub(crate) fn fits_v1(&self) -> bool {
-        let is_plain = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_' | b'-');
-        let is_name = |name: &str| (1..=40).contains(&name.len()) && name.bytes().all(is_plain);
-        self.0
-            .split_once(':')
-            .is_some_and(|(resource, action)| is_name(resource) && is_name(action))
-    }
-
     /// The scopes that can lead to the login of a user, without wildcards.
     pub fn privileged() -> impl Iterator<Item = &'static Self> {
         PRIVILEGED.iter()

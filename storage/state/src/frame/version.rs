@@ -12,7 +12,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{self, Bound, Record};
-use crate::frame::view::View;
 
 /// The newest version of the applied entries. A shard of the oldest version has no record.
 #[derive(Debug, Serialize, Deserialize)]
@@ -45,14 +44,6 @@ impl ApplyContext<'_, '_> {
     }
 }
 
-impl View<'_> {
-    /// The data version of the shard, for the snapshot of an event.
-    pub(crate) fn version(&self) -> Result<u16, StorageError> {
-        let stored = View::new(self.records, TenantNumber::CLUSTER).get::<ShardVersion>(())?;
-        Ok(stored.map_or(OLDEST, |ShardVersion(version)| version))
-    }
-}
-
 /// Invariant: this read does not count for the limit of a command, because an older program may not make it.
 fn load(transaction: &Transaction<'_>) -> Result<u16, StorageError> {
     let Some(value) = transaction.previous(&key())? else { return Ok(OLDEST) };
@@ -73,7 +64,9 @@ mod tests {
     fn the_version_of_a_shard_never_decreases_and_costs_no_read_bytes() {
         let records = BTreeMap::<Vec<u8>, Vec<u8>>::new();
         let mut transaction = Transaction::new(&records);
-        for (of_entry, applied) in [(1, 1), (3, 3), (2, 3), (1, 3)] {
+        let [first, second, third] = [OLDEST, OLDEST + 1, OLDEST + 2];
+        for (of_entry, applied) in [(first, first), (third, third), (second, third), (first, third)]
+        {
             raise(&mut transaction, of_entry).expect("no fault");
             transaction.discard();
             assert_eq!(load(&transaction).expect("no fault"), applied);

@@ -155,13 +155,13 @@ impl ApplyContext<'_, '_> {
         if is_allowed { Ok(()) } else { Err(Rejection::OwnerRequired.into()) }
     }
 
-    /// Rejects a current user whose email address is unverified. Version 1 has no such rule.
+    /// Rejects a current user whose email address is unverified.
     ///
     /// Decision: single sign-on and SCIM wait for the owner's verification. The owner's first login through the
     /// connection would otherwise reset the account, and undo the setup.
     pub fn require_verified_email(&self) -> Result<(), ApplyError> {
         let is_user = matches!(self.principal, Principal::User { .. });
-        if is_user && self.version()? >= 2 && !self.user()?.is_verified() {
+        if is_user && !self.user()?.is_verified() {
             return Err(Rejection::EmailNotVerified.into());
         }
         Ok(())

@@ -90,9 +90,9 @@ pub(crate) fn admit_login(
     Ok(())
 }
 
-/// The direct and inherited groups that count for a user. A question of data version 1 has none.
+/// The direct and inherited groups that count for a user.
 fn group_ids(context: &ApplyContext<'_, '_>, user: &User) -> Result<Vec<String>, ApplyError> {
-    if context.version()? < 2 || !user.has_effective_groups() {
+    if !user.has_effective_groups() {
         return Ok(Vec::new());
     }
     let ids = context.view().group_ids_of(user.profile.id)?;

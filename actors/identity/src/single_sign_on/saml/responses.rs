@@ -141,17 +141,13 @@ impl Saml<'_> {
         rejection: &Rejection,
     ) {
         let (reason, message) = match response {
-            Unsolicited::Tile => return,
             Unsolicited::Invalid(reason, message) => (reason, message),
             Unsolicited::Valid(login) if *rejection == Rejection::InvalidToken => {
                 let id = login.assertion.id;
                 (Reason::Replay, format!("Expected an unused assertion ID, received {id}"))
             }
-            Unsolicited::Valid(login) => {
-                return Connections::of(self.tenant)
-                    .record_rejection_v1(context, connection, &login.account, rejection)
-                    .await;
-            }
+            // The command of a valid login stores its own rejection.
+            Unsolicited::Valid(_) | Unsolicited::Tile => return,
         };
         Connections::of(self.tenant)
             .record_failure(context, connection.id, reason.as_str(), message)

@@ -103,7 +103,6 @@ pub async fn tenant(
     call: Call,
     request: ImportRequest<TenantImportLine>,
 ) -> Result<Data<Imported>, Error> {
-    Users::of(call.tenant()?).require_all_line_types()?;
     import(call, request).await
 }
 
@@ -157,8 +156,7 @@ async fn import_lines<T: LineFormat>(
             Ok(content) => (Some(content), Some(losses)),
             Err(error) => {
                 summary.add_failure(line.number(), &error);
-                let fields = fields().ok().filter(|_| import.accepts_suspensions());
-                (fields.and_then(T::read_restrictions), None)
+                (fields().ok().and_then(T::read_restrictions), None)
             }
         };
         if let Some(mut content) = content {

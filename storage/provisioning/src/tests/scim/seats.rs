@@ -9,12 +9,12 @@ use super::*;
 const FULL: Option<Rejection> = Some(Rejection::MemberLimitReached);
 
 fn seats(world: &World) -> u32 {
-    world.view().seats_used(organization(1), world.version).expect("no fault")
+    world.view().seats_used(organization(1)).expect("no fault")
 }
 
 /// An organization with two seats: those of its owner and of user 2, who is a managed member or a guest.
-fn full_organization(version: u16, is_managed: bool) -> World {
-    let mut world = World { version, ..new_world() };
+fn full_organization(is_managed: bool) -> World {
+    let mut world = new_world();
     world.found(1);
     world.set_domain(is_managed);
     world.set_up(1, IssueToken { token: TOKEN, grace_ms: 0 });
@@ -31,27 +31,18 @@ fn hire(world: &mut World, number: u8, is_active: bool) -> Option<Rejection> {
 
 #[test]
 fn a_leaver_frees_a_seat_and_needs_one_to_return() {
-    for (version, is_managed) in [(1, true), (1, false), (2, true), (2, false)] {
-        let mut world = full_organization(version, is_managed);
+    for is_managed in [true, false] {
+        let mut world = full_organization(is_managed);
         assert_eq!(hire(&mut world, 3, true), FULL);
         world.set_active(2, false);
-        world.version = 2;
         assert_eq!(seats(&world), 1);
         assert_eq!(hire(&mut world, 3, true), None);
 
-        // Before and after the indexing of an organization from version 1.
-        for _ in 0..2 {
-            let data = UserData { is_active: Some(true), ..data(2) };
-            let update = Change::UpdateUser { id: user(2), expected: 2, data };
-            assert_eq!(world.provision(vec![update]).err(), FULL);
-            assert_eq!(
-                world.propose_as(Principal::Operator, Reactivate { user: user(2) }).err(),
-                FULL
-            );
-            assert_eq!(seats(&world), 2);
-            world.run_jobs();
-        }
-        assert!(world.member_counts().has_seat_index);
+        let data = UserData { is_active: Some(true), ..data(2) };
+        let update = Change::UpdateUser { id: user(2), expected: 2, data };
+        assert_eq!(world.provision(vec![update]).err(), FULL);
+        assert_eq!(world.propose_as(Principal::Operator, Reactivate { user: user(2) }).err(), FULL);
+        assert_eq!(seats(&world), 2);
 
         world.set_active(3, false);
         world.set_active(2, true);
@@ -63,18 +54,9 @@ fn a_leaver_frees_a_seat_and_needs_one_to_return() {
 
 #[test]
 fn an_inactive_newcomer_needs_no_seat_and_an_invitation_does() {
-    let mut world = full_organization(2, true);
+    let mut world = full_organization(true);
     assert_eq!((hire(&mut world, 3, false), seats(&world)), (None, 2));
     assert_eq!(world.act(acting(1), invite(9, MEMBER, 50)).err(), FULL);
     world.set_active(2, false);
     world.act(acting(1), invite(9, MEMBER, 50)).expect("an invitation");
-}
-
-#[test]
-fn in_data_version_1_each_member_has_a_seat() {
-    let mut world = full_organization(1, true);
-    world.set_active(2, false);
-    assert_eq!((hire(&mut world, 3, false), seats(&world)), (FULL, 2));
-    world.act(acting(1), invite(9, MEMBER, 50)).expect("an invitation");
-    world.set_active(2, true);
 }

@@ -1,6 +1,5 @@
 //! Roles with few permissions: no demotion, deletion or rename gives their holders more.
 
-use janua_state::identity::groups::{Group, GroupId, Scope};
 use janua_state::identity::organizations::Leave;
 use janua_state::identity::roles::{
     AssignRole, CreateTenantRole, DeleteTenantRole, UnassignRole, UpdateRole, UpdateTenantRole,
@@ -148,23 +147,16 @@ fn a_deleted_role_of_a_group_gives_viewer() {
 
 #[test]
 fn a_group_keeps_its_role_if_tenant_roles_exchange_their_names() {
-    for is_of_version_1 in [false, true] {
-        let (mut world, manager, contributor) = with_roles();
+    let (mut world, manager, contributor) = with_roles();
+    world.push_group("Contributors", true);
+    rename(&mut world, "contributor", "Managers");
+    rename(&mut world, "manager", "Contributors");
+    for (mapping, role) in
+        [(&[][..], contributor), (&[("A1", manager)], manager), (&[], contributor)]
+    {
+        world.map(mapping);
         world.push_group("Contributors", true);
-        if is_of_version_1 {
-            let key = (Scope::Organization(organization(1)), GroupId::new(1, 1));
-            let group = Group { named_role: None, ..world.get::<Group>(key).expect("a group") };
-            world.change(|context| Ok(context.put::<Group>(key, &group)?));
-        }
-        rename(&mut world, "contributor", "Managers");
-        rename(&mut world, "manager", "Contributors");
-        for (mapping, role) in
-            [(&[][..], contributor), (&[("A1", manager)], manager), (&[], contributor)]
-        {
-            world.map(mapping);
-            world.push_group("Contributors", true);
-            assert_eq!(roles_of(&world, 5), [role], "{mapping:?}");
-        }
+        assert_eq!(roles_of(&world, 5), [role], "{mapping:?}");
     }
 }
 

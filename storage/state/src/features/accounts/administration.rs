@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use janua_base::ids::{CredentialId, SessionId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::import::invalidate_digest_v1;
 use crate::features::password_reset::SendWelcome;
 use crate::features::{email_codes, mfa, passkeys, phones, upstream};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
@@ -208,10 +207,7 @@ impl Command for Manage {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         match self.action {
-            Action::Suspend => {
-                invalidate_digest_v1(context, &mut user)?;
-                suspend(context, &mut user, SuspendedBy::Server)?;
-            }
+            Action::Suspend => suspend(context, &mut user, SuspendedBy::Server)?,
             Action::ResetMfa => mfa::reset(context, &mut user)?,
             Action::Reset => reset_account(context, &mut user)?,
         }

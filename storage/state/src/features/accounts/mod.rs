@@ -31,7 +31,6 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<EndSessions>(),
         CommandType::of::<Delete>(),
         CommandType::of::<RemoveCredential>(),
-        CommandType::of::<import::ImportLines>(),
     ],
     records: &[
         RecordType::of::<import::ImportedAccount>(),

@@ -163,8 +163,7 @@ pub(crate) fn remove_factors(
 ) -> Result<bool, StorageError> {
     let is_demanded = context.view().login_policy()?.requires_mfa(&context.view(), user)?;
     let mut factors = context.list::<Passkey>(user.profile.id)?;
-    let must_enroll =
-        context.version()? >= 2 && user.required_actions.contains(&RequiredAction::EnrollMfa);
+    let must_enroll = user.required_actions.contains(&RequiredAction::EnrollMfa);
     factors.retain(|passkey| is_demanded || must_enroll || passkey.needs_first_factor);
     factors.iter().for_each(|passkey| passkey.remove_from_account(context));
     Ok(!factors.is_empty())

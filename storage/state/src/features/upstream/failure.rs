@@ -26,10 +26,6 @@ impl Command for RecordFailure {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let mut connection =
             context.view().connection(self.connection)?.ok_or(Rejection::NotFound)?;
-        let is_oidc_v1 = connection.oidc().is_some() && context.version()? < 2;
-        if is_oidc_v1 {
-            return Err(Rejection::NotFound.into());
-        }
         if self.is_fault {
             connection.fault = Some(self.failure.clone());
         }

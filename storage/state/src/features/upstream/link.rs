@@ -117,11 +117,6 @@ fn link(
         let organization = organizations::find(context, connection.organization)?;
         trusts_mfa = connection.trusts_mfa || organization.settings.mfa_required;
     }
-    // Data version 1 also checks an account that is linked already.
-    let is_v1 = context.version()? < 2;
-    if trusts_mfa && is_v1 {
-        require_own_factor(context)?;
-    }
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());
     }
@@ -131,7 +126,7 @@ fn link(
         Some(_) => context.get::<Identity>((id, &account.provider))?,
         None => None,
     };
-    if trusts_mfa && present.is_none() && !is_v1 {
+    if trusts_mfa && present.is_none() {
         require_own_factor(context)?;
     }
     // The search may have ended a link of this user.
@@ -169,11 +164,7 @@ impl Command for Unlink {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.user()?;
-        if context.version()? < 2 {
-            unlink(context, &user, &self.provider)?;
-        } else {
-            unlink_own(context, &user, &self.provider)?;
-        }
+        unlink_own(context, &user, &self.provider)?;
         user.require_other_login_method(context, LoginMethod::of_provider(&self.provider))
     }
 }

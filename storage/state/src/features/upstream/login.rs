@@ -17,12 +17,12 @@ use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use super::{CompletedLogin, FlowOutcome, NextStep, login_v1};
+use super::{CompletedLogin, FlowOutcome, NextStep};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::outbox::OutgoingMessage;
-use crate::identity::groups::{self, GroupId};
+use crate::identity::groups;
 use crate::identity::linked_accounts::{
     Identity, IdentityOwner, PendingTokens, ProviderTokens, adopt_permanent_id,
 };
@@ -44,8 +44,6 @@ pub struct CompleteProviderLogin {
     /// True if an address that the provider has not verified is ignored. If the tenant hides
     /// accounts, it would reveal whether the address has one.
     pub needs_verified_email: bool,
-    /// The names of groups at the provider, each with a group of the tenant. Only data version 1 reads them.
-    pub group_mapping: Vec<(String, GroupId)>,
     /// Reports to the owner of the address what their first login has removed.
     pub notice: OutgoingMessage,
     /// The continuation of the login.
@@ -60,9 +58,6 @@ impl Command for CompleteProviderLogin {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
         context.attempt_login(Method::Federated, None);
         context.view().require_provider(&self.account.provider)?;
-        if context.version()? < 2 {
-            return login_v1::apply(self, context);
-        }
         if let Some(id) = self.account.connection() {
             context.login_connection = Some((id, self.account.email.clone()));
             Connection::clear_fault(context, id)?;
@@ -193,17 +188,14 @@ impl PendingAccount {
 }
 
 /// Rejects the login of a suspended user, and of the user of a directory.
-pub(super) fn require_active(
-    context: &mut ApplyContext<'_, '_>,
-    user: &User,
-) -> Result<(), Rejection> {
+fn require_active(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), Rejection> {
     context.attempt_login(Method::Federated, Some(user.profile.id));
     user.require_local()?;
     if user.status == Status::Suspended { Err(Rejection::AccountSuspended) } else { Ok(()) }
 }
 
 /// Updates the profile and the membership from a single sign-on.
-pub(super) fn join(
+fn join(
     context: &mut ApplyContext<'_, '_>,
     connection: &Connection,
     mut user: User,
@@ -222,14 +214,14 @@ pub(super) fn join(
 }
 
 /// The existing user of an account at a provider.
-pub(super) struct Match {
-    pub user: User,
+struct Match {
+    user: User,
     /// True if only the email address matches.
-    pub is_new_link: bool,
+    is_new_link: bool,
 }
 
 /// Finds the connection and the user of an account. Outdated links are updated or removed.
-pub(super) fn identify(
+fn identify(
     context: &mut ApplyContext<'_, '_>,
     account: &mut Account,
     needs_verified_email: bool,
@@ -269,7 +261,7 @@ fn find(
 }
 
 /// Resets an unverified account. As with a mailed link, this proof of the address needs no second factor.
-pub(super) fn claim(
+fn claim(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     account: &Account,
@@ -279,7 +271,7 @@ pub(super) fn claim(
     reset::claim_at_login(context, user, claimant, notice)
 }
 
-pub(super) fn register(
+fn register(
     context: &mut ApplyContext<'_, '_>,
     account: &Account,
     id: UserId,

@@ -6,7 +6,6 @@ mod failure;
 mod flow;
 mod link;
 mod login;
-mod login_v1;
 mod profile;
 mod saml_responses;
 mod test_login;

@@ -48,11 +48,6 @@ pub trait Command: Serialize + DeserializeOwned {
     /// The result of an accepted command.
     type Reply: Reply;
 
-    /// The data version that the values of the command need, apart from its tagged fields.
-    fn required_version(&self) -> u16 {
-        Self::SINCE
-    }
-
     /// Changes the records: a pure function of the command and the records. Time, ids and randomness are
     /// part of the command. After a release it changes only with a new [version](ApplyContext::version).
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError>;
@@ -101,11 +96,7 @@ impl EncodedCommand {
     /// Encodes a command.
     pub fn new<C: Command>(command: &C) -> Result<Self, StorageError> {
         let (content, required) = version::required_by(|| codec::encode(command));
-        Ok(Self {
-            name: C::NAME.into(),
-            since: command.required_version().max(required),
-            content: content?,
-        })
+        Ok(Self { name: C::NAME.into(), since: C::SINCE.max(required), content: content? })
     }
 }
 

@@ -155,10 +155,9 @@ fn organization(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
         .with("externalId", organization.external_id)
         .with("features", organization.features.iter().collect::<Vec<_>>())
         .with_json("metadata", organization.metadata)
-        .with("maxMembers", organization.max_members);
-    let version = view.version()?;
-    let seats_used = (version >= 2).then(|| view.seats_used(id, version)).transpose()?;
-    Ok(Some(snapshot.with_optional("seatsUsed", seats_used)))
+        .with("maxMembers", organization.max_members)
+        .with("seatsUsed", view.seats_used(id)?);
+    Ok(Some(snapshot))
 }
 
 fn role(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {

@@ -92,8 +92,7 @@ fn require_member_for_sso(
     email: &str,
 ) -> Result<(), ApplyError> {
     let view = context.view();
-    if context.version()? >= 2
-        && let Some(organization) = view.organization_by_address(Some(email))?
+    if let Some(organization) = view.organization_by_address(Some(email))?
         && !view.contains::<Member>((organization, user))?
         && view.discover(email)?.is_some_and(|found| found.is_required)
     {

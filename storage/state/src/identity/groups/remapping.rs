@@ -56,8 +56,7 @@ impl Remapping {
         context: &mut ApplyContext<'_, '_>,
         organization: OrganizationId,
     ) -> Result<(), StorageError> {
-        let sender = context.impersonator.clone().or_else(|| context.principal.name());
-        let actor = if context.version()? < 2 { None } else { sender };
+        let actor = context.impersonator.clone().or_else(|| context.principal.name());
         context.queue_job(&Self { organization, position: Position::Groups(None), actor })
     }
 
@@ -98,12 +97,7 @@ impl Remapping {
         mut after: Option<UserId>,
     ) -> Result<Position, ApplyError> {
         let (organization, scope) = (self.organization, Scope::Organization(self.organization));
-        // Data version 1 treats a disabled connection like a deleted one.
-        let connections = if context.version()? < 2 {
-            context.view().enabled_connections(organization)?
-        } else {
-            context.view().connections_of(organization)?
-        };
+        let connections = context.view().connections_of(organization)?;
         let disabled =
             Vec::from_iter(connections.iter().filter(|one| !one.is_enabled).map(|one| one.id));
         let default = roles::default_role(context, scope)?;

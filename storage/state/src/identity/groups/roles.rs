@@ -21,9 +21,6 @@ pub fn default_role(
     let Some(first) = view.enabled_connections(organization)?.into_iter().next() else {
         return Ok(None);
     };
-    if context.version()? < 2 {
-        return first.default_role_v1(&view);
-    }
     view.role_or_viewer(organization, first.default_role).map(Some)
 }
 
@@ -34,7 +31,7 @@ pub fn newcomer_role(
     user: UserId,
 ) -> Result<Option<RoleId>, StorageError> {
     let default = default_role(context, Scope::Organization(organization))?;
-    if default.is_some() || context.version()? < 2 {
+    if default.is_some() {
         return Ok(default);
     }
     let view = context.view();
@@ -67,7 +64,7 @@ pub fn role_sources(
             scim.push(role);
         }
     }
-    if has_role && scim.is_empty() && context.version()? >= 2 {
+    if has_role && scim.is_empty() {
         scim.push(RoleId::VIEWER);
     }
     context.reads += reads;

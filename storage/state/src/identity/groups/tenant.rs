@@ -159,7 +159,7 @@ pub(crate) fn leave_mapped_keeping_factor(
     let was_required = policy.requires_mfa(&context.view(), user)?;
     leave_mapped(context, user.profile.id, account)?;
     let view = context.view();
-    if context.version()? >= 2 && was_required && !policy.requires_mfa(&view, user)? {
+    if was_required && !policy.requires_mfa(&view, user)? {
         user.needs_kept_factor = user.count_factors(&view)? > 0;
     }
     Ok(())

@@ -1,6 +1,4 @@
 //! Links after a change of the issuer or client. Subjects may differ from client to client (OpenID Connect Core §8).
-//!
-//! In data version 1, no account names its client. These rules then apply only to connections.
 
 use janua_base::error::StorageError;
 use janua_base::upstream_account::Account;

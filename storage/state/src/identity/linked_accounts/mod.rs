@@ -102,10 +102,8 @@ impl IdentityOwner {
                 || identity.may_be_another_person(&context.view(), account)?)
         {
             identity.unlink(context);
-            if context.version()? >= 2 {
-                groups::leave_mapped_keeping_factor(context, &mut owner, account)?;
-                owner.save(context)?;
-            }
+            groups::leave_mapped_keeping_factor(context, &mut owner, account)?;
+            owner.save(context)?;
         }
         unlink_former_organizations(context, &owner.profile)?;
         Ok(context.contains::<Self>(digest)?.then_some(user))

@@ -16,7 +16,7 @@ pub struct Identity {
     pub user: UserId,
     /// The account, as the provider has described it at the last login.
     pub account: Account,
-    /// The client id at the last login or link. An import stores none, and data version 1 only that of a connection.
+    /// The client id at the last login or link. An import stores none.
     pub client_id: Option<String>,
     /// True if the provider is a connection whose organization managed the user at the last login or link.
     pub depends_on_domain: bool,

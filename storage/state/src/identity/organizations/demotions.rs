@@ -11,7 +11,6 @@ use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
-use super::role_sources::rank;
 use super::{LoginGroup, Member};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
@@ -69,11 +68,6 @@ impl RetainedDemotion {
             self.by_hand = None;
         }
         Ok(())
-    }
-
-    /// Data version 1 compares only the ranks of the main roles.
-    fn drop_promotion_v1(&mut self, member: &Member) {
-        self.by_hand.take_if(|role| rank(*role) >= rank(member.role));
     }
 }
 
@@ -164,11 +158,7 @@ impl Member {
             }
         }
         let Some(mut retained) = found else { return Ok(()) };
-        if context.version()? < 2 {
-            retained.drop_promotion_v1(self);
-        } else {
-            retained.drop_promotion(&context.view(), self)?;
-        }
+        retained.drop_promotion(&context.view(), self)?;
         let mut sources = self.sources.clone();
         if let Some(role) = retained.by_hand
             && sources.by_hand.or(sources.invitation).is_none()

@@ -128,7 +128,7 @@ impl Invitation {
             redirect_url: self.redirect_url.clone(),
         };
         self.token = mail.token;
-        self.mail = (context.version()? >= 2).then_some(mail.mail.id);
+        self.mail = Some(mail.mail.id);
         self.delivery_error = None;
         self.expires = context.now.after_ms(mail.mail.ttl_ms);
         let (key, subject) = ((self.organization, self.id), Subject::Invitee(&self.email));
@@ -243,9 +243,7 @@ impl Command for Invite {
         {
             return Err(Rejection::MemberAlreadyExists.into());
         }
-        if context.version()? >= 2 {
-            seats::require_free(context, organization.id)?;
-        }
+        seats::require_free(context, organization.id)?;
         invitees::revoke(context, &invitation.email, organization.id)?;
         let entry = Invitee(organization.id, invitation.id);
         context.put::<Invitee>(invitees::key(&invitation.email, organization.id), &entry)?;

@@ -8,7 +8,7 @@ use super::ip_ranges::IpRanges;
 use super::membership_summary::{Rules, SummaryUpdate};
 use super::{
     CREATED, DELETED, ExternalIdOwner, Member, MemberCounts, Organization, Removal, Settings,
-    SlugOwner, UPDATED, event, seats, seats_v1,
+    SlugOwner, UPDATED, event, seats,
 };
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
@@ -125,8 +125,7 @@ impl Command for Create {
         context.put::<SlugOwner>(&organization.slug, &SlugOwner(id))?;
         context.put::<Organization>(id, &organization)?;
         IpRanges::update(context, &organization, &[])?;
-        let has_seat_index = context.version()? >= 2;
-        context.put::<MemberCounts>(id, &MemberCounts { has_seat_index, ..Default::default() })?;
+        context.put::<MemberCounts>(id, &MemberCounts::default())?;
         context.record(event(CREATED, owner, id));
         if let Some(owner) = owner {
             let user = context.get::<User>(owner)?.ok_or(Rejection::NotFound)?;
@@ -189,7 +188,6 @@ impl Command for Update {
             let logo = organization.logo.as_deref();
             pictures::release::<OrganizationLogo>(context, before.logo.as_deref(), logo);
             IpRanges::update(context, &organization, &before.settings.allowed_ip_ranges)?;
-            seats_v1::queue_indexing(context, organization.id)?;
         }
         let summarized = |settings: &Settings| (settings.session_timeout, Rules::of(settings));
         if summarized(&organization.settings) != summarized(&before.settings) {

@@ -87,9 +87,7 @@ impl Command for SetRole {
         let id = context.organization()?.id;
         let before = member(context, id, self.user)?;
         let mut after = match self.role {
-            Some(role) => {
-                before.with_main_role(roles::require_role(context, id, role)?, context.version()?)
-            }
+            Some(role) => before.with_main_role(roles::require_role(context, id, role)?),
             None => before.clone(),
         };
         if let Some(permissions) = self.permissions {
@@ -181,12 +179,11 @@ impl Command for Transfer {
         if target.is_suspended || account.status != Status::Active {
             return Err(Rejection::AccountSuspended.into());
         }
-        let version = context.version()?;
-        target.with_main_role(RoleId::OWNER, version).replace(context, &target)?;
+        target.with_main_role(RoleId::OWNER).replace(context, &target)?;
         if let Some(previous) = previous.filter(|previous| *previous != self.user) {
             let previous = member(context, id, previous)?;
             let administrator = RoleId::System(SystemRole::Admin);
-            previous.with_main_role(administrator, version).replace(context, &previous)?;
+            previous.with_main_role(administrator).replace(context, &previous)?;
         }
         Ok(organization)
     }

@@ -15,7 +15,7 @@ use super::lifecycle::MAX_PER_USER;
 use super::{
     Admission, MEMBER_ADDED, MEMBER_REMOVED, Member, MemberCounts, Memberships, Organization,
     ROLE_CHANGED, RoleSources, authors, credential_withdrawal, demotions, earlier_memberships,
-    event, invitees, search, seats, seats_v1,
+    event, invitees, search, seats,
 };
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
@@ -45,14 +45,13 @@ impl Member {
         self.join(context, profile, true)
     }
 
-    /// Adds a user whom the directory deactivates in the same command. Only version 1 requires a free seat for that.
+    /// Adds a user whom the directory deactivates in the same command. That needs no free seat.
     pub fn add_inactive(
         &mut self,
         context: &mut ApplyContext<'_, '_>,
         profile: &Profile,
     ) -> Result<(), ApplyError> {
-        let needs_seat = context.version()? < 2;
-        self.join(context, profile, needs_seat)
+        self.join(context, profile, false)
     }
 
     /// Adds the user. An import needs no seat.
@@ -86,7 +85,7 @@ impl Member {
         if self.is_deactivated(&context.view())? {
             self.record_suspension(context, true)?;
         }
-        Ok(seats_v1::queue_indexing(context, self.organization)?)
+        Ok(())
     }
 
     /// Writes the record, the index of its roles and their counts. Ends the credentials that the member can no longer

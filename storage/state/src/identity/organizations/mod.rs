@@ -21,7 +21,6 @@ pub(super) mod records;
 mod role_sources;
 pub(crate) mod search;
 mod seats;
-mod seats_v1;
 pub(crate) mod suspensions;
 mod timeouts;
 
@@ -106,7 +105,6 @@ pub const CAPABILITY: Capability = Capability {
         JobType::of::<credential_withdrawal::Withdrawal>(),
         JobType::of::<Removal>(),
         JobType::of::<deleted_accounts::Departure>(),
-        JobType::of::<seats_v1::SeatIndexing>(),
     ],
     tokens: &[TokenType::of::<InvitationToken>()],
     events: &[

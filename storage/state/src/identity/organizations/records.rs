@@ -301,9 +301,6 @@ pub struct MemberCounts {
     /// The entries in the index of deactivated members.
     #[serde(with = "Since::<2>")]
     pub released_seats: u32,
-    /// True if that index is complete.
-    #[serde(with = "Since::<2>")]
-    pub has_seat_index: bool,
 }
 
 impl Record for MemberCounts {
@@ -343,7 +340,7 @@ pub struct Invitation {
     pub created: Timestamp,
     /// Time of expiry.
     pub expires: Timestamp,
-    /// The last mail of the invitation. Data version 1 does not store it.
+    /// The last mail of the invitation.
     #[serde(with = "Since::<2>")]
     pub mail: Option<MessageId>,
     /// The failure of that mail, if it was given up.

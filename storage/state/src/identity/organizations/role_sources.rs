@@ -23,7 +23,7 @@ impl RoleSources {
         self.scim.iter().copied().chain(self.logins.iter().map(|group| group.role))
     }
 
-    /// The overruled roles that no group gives at present, as after a change of a mapping. Data version 1 has none.
+    /// The overruled roles that no group gives at present, as after a change of a mapping.
     pub(super) fn dormant(&self) -> BTreeSet<RoleId> {
         let given = BTreeSet::from_iter(self.of_groups());
         self.overruled.iter().copied().filter(|role| !given.contains(role)).collect()
@@ -48,12 +48,6 @@ impl RoleSources {
         let system = self.scim.iter().copied().filter(|role| role.is_system());
         system.chain(self.of_logins())
     }
-
-    /// In data version 1, a manual role overrules only higher roles, and no custom role of a SCIM group.
-    fn overruled_by_v1(&self, role: RoleId) -> impl Iterator<Item = RoleId> {
-        let given = self.main_of_groups().chain(self.logins.iter().map(|group| group.role));
-        given.filter(move |other| rank(*other) > rank(role))
-    }
 }
 
 /// The order of main roles. A custom role is between `member` and `admin`.
@@ -69,13 +63,6 @@ impl Member {
     pub(crate) fn with_sources(&self, sources: RoleSources) -> Self {
         let of_group = sources.scim.iter().copied().find(|role| !sources.overruled.contains(role));
         self.with_fallback(of_group.or(sources.default), sources)
-    }
-
-    /// Data version 1 adds the default role to the custom roles of SCIM groups. It overrules a role only while a group
-    /// gives it.
-    fn with_sources_v1(&self, mut sources: RoleSources) -> Self {
-        sources.end_overruling(&self.sources.overruled);
-        self.with_fallback(sources.default, sources)
     }
 
     /// Computes the roles. The main one is the highest competing role, else `fallback`. Other custom roles are added.
@@ -100,15 +87,11 @@ impl Member {
     }
 
     /// The same member with a main role that is set by hand. It overrules all other roles of groups, also hidden ones.
-    pub(crate) fn with_main_role(&self, role: RoleId, version: u16) -> Self {
+    pub(crate) fn with_main_role(&self, role: RoleId) -> Self {
         let mut sources = self.sources.clone();
         (sources.by_hand, sources.invitation) = (Some(role), None);
         sources.further.retain(|other| *other != role);
-        if version < 2 {
-            sources.overruled.extend(self.sources.overruled_by_v1(role));
-        } else {
-            sources.overruled.extend(self.sources.of_groups().filter(|other| *other != role));
-        }
+        sources.overruled.extend(self.sources.of_groups().filter(|other| *other != role));
         self.with_sources(sources)
     }
 
@@ -201,18 +184,13 @@ impl Member {
             return Ok(());
         }
         let mut sources = RoleSources { default: default.or(sources.default), ..sources };
-        let changed = if context.version()? < 2 {
-            self.with_sources_v1(sources)
-        } else {
-            // Without the deleted roles, the number of roles bounds the list.
-            for role in sources.dormant() {
-                context.reads += 1;
-                if !context.view().has_role(self.organization, role)? {
-                    sources.overruled.retain(|other| *other != role);
-                }
+        // Without the deleted roles, the number of roles bounds the list.
+        for role in sources.dormant() {
+            context.reads += 1;
+            if !context.view().has_role(self.organization, role)? {
+                sources.overruled.retain(|other| *other != role);
             }
-            self.with_sources(sources)
-        };
-        Ok(changed.replace(context, self)?)
+        }
+        Ok(self.with_sources(sources).replace(context, self)?)
     }
 }

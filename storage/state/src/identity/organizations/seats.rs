@@ -7,7 +7,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Member, MemberCounts, Organization, find, seats_v1};
+use super::{Member, MemberCounts, Organization, find};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
@@ -24,14 +24,10 @@ impl Record for ReleasedSeat {
 }
 
 impl View<'_> {
-    /// The number of members with a seat, by the rules of a data version. In version 1, each member has one.
-    pub fn seats_used(&self, id: OrganizationId, version: u16) -> Result<u32, StorageError> {
+    /// The number of members with a seat.
+    pub fn seats_used(&self, id: OrganizationId) -> Result<u32, StorageError> {
         let counts = self.member_counts(id)?;
-        let mut released = counts.released_seats;
-        if version >= 2 && !counts.has_seat_index {
-            released += seats_v1::count_unindexed(self, id)?;
-        }
-        Ok(counts.total.saturating_sub(released))
+        Ok(counts.total.saturating_sub(counts.released_seats))
     }
 }
 
@@ -41,15 +37,12 @@ pub(super) fn require_free(
     id: OrganizationId,
 ) -> Result<(), ApplyError> {
     let Some(max) = find(context, id)?.max_members else { return Ok(()) };
-    let has_seat = context.view().seats_used(id, context.version()?)? < max;
+    let has_seat = context.view().seats_used(id)? < max;
     if has_seat { Ok(()) } else { Err(Rejection::MemberLimitReached.into()) }
 }
 
 /// The tenant setting `organizations.maxMembers`.
 pub(super) fn initial_max(context: &ApplyContext<'_, '_>) -> Result<Option<u32>, StorageError> {
-    if context.version()? < 2 {
-        return Ok(None);
-    }
     let Some(tenant) = context.view().tenant()? else { return Ok(None) };
     let settings: Value = serde_json::from_str(&tenant.settings).unwrap_or_default();
     Ok(u32::deserialize(&settings["organizations"]["maxMembers"]).ok())
@@ -62,17 +55,13 @@ impl Member {
         context: &mut ApplyContext<'_, '_>,
         is_deactivated: bool,
     ) -> Result<(), ApplyError> {
-        if context.version()? < 2 || !context.contains::<Organization>(self.organization)? {
+        if !context.contains::<Organization>(self.organization)? {
             return Ok(());
         }
-        seats_v1::queue_indexing(context, self.organization)?;
-        // Also before a reactivation, because a deactivation of version 1 may lack its entry.
-        self.index_seat(context, true)?;
         if !is_deactivated {
             require_free(context, self.organization)?;
-            self.index_seat(context, false)?;
         }
-        Ok(())
+        Ok(self.index_seat(context, is_deactivated)?)
     }
 
     /// Adds or removes the member's [`ReleasedSeat`].
@@ -82,7 +71,7 @@ impl Member {
         is_released: bool,
     ) -> Result<(), StorageError> {
         let key = (self.organization, self.user);
-        if context.version()? < 2 || context.contains::<ReleasedSeat>(key)? == is_released {
+        if context.contains::<ReleasedSeat>(key)? == is_released {
             return Ok(());
         }
         let mut counts = context.view().member_counts(self.organization)?;

@@ -177,7 +177,7 @@ impl Command for UpdateRole {
         }
         let name = self.name.unwrap_or_else(|| before.name.clone());
         let role = Role {
-            first_rename: before.first_rename.or(Rename::between(context, &before.name, &name)?),
+            first_rename: before.first_rename.or(Rename::between(&before.name, &name, context.now)),
             name,
             description: self.description.unwrap_or(before.description),
             permissions: self.permissions.unwrap_or(before.permissions),

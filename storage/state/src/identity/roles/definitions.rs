@@ -46,10 +46,6 @@ impl Command for DefinePermission {
     const NAME: &'static str = "roles.define_permission";
     type Reply = PermissionDefinition;
 
-    fn required_version(&self) -> u16 {
-        if self.definition.permission.fits_v1() { 1 } else { 2 }
-    }
-
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<PermissionDefinition, ApplyError> {
         let permission = &self.definition.permission;
         if permission.is_of_servers() || context.view().definitions()?.is_known(permission) {

@@ -241,14 +241,9 @@ pub struct Rename {
 }
 
 impl Rename {
-    /// The change from one name to another, if they differ. Data version 1 stores none.
-    pub(super) fn between(
-        context: &ApplyContext<'_, '_>,
-        former: &str,
-        name: &str,
-    ) -> Result<Option<Self>, StorageError> {
-        let is_stored = former != name && context.version()? >= 2;
-        Ok(is_stored.then(|| Self { former_name: former.into(), time: context.now }))
+    /// The change from one name to another, if they differ.
+    pub(super) fn between(former: &str, name: &str, time: Timestamp) -> Option<Self> {
+        (former != name).then(|| Self { former_name: former.into(), time })
     }
 }
 

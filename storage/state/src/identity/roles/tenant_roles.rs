@@ -51,10 +51,6 @@ impl Command for CreateTenantRole {
     const NAME: &'static str = "roles.create_tenant_role";
     type Reply = TenantRole;
 
-    fn required_version(&self) -> u16 {
-        if self.key.as_str().contains('_') { 2 } else { 1 }
-    }
-
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantRole, ApplyError> {
         let Self { key, name, description, mut permissions } = self;
         if context.contains::<TenantRole>(key)? {
@@ -88,7 +84,7 @@ impl Command for UpdateTenantRole {
         let mut role = before.clone();
         role.name = self.name.unwrap_or(role.name);
         role.first_rename =
-            role.first_rename.or(Rename::between(context, &before.name, &role.name)?);
+            role.first_rename.or(Rename::between(&before.name, &role.name, context.now));
         role.description = self.description.unwrap_or(role.description);
         if let Some(permissions) = self.permissions {
             role.permissions = permissions;

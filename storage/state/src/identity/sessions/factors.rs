@@ -48,40 +48,8 @@ impl View<'_> {
 impl ApplyContext<'_, '_> {
     /// Rejects a session that must present a passkey before it changes a factor.
     pub(crate) fn require_protecting_passkey(&self) -> Result<(), ApplyError> {
-        if self.version()? < 2 {
-            return self.require_protecting_passkey_v1();
-        }
         let (session, user) = (self.session()?, self.user()?);
         if self.view().lacks_protecting_passkey(&user, (&session).into())? {
-            return Err(Rejection::MfaRequired.into());
-        }
-        Ok(())
-    }
-
-    /// Data version 1 reads only the present groups, and accepts a remembered device or the MFA of a provider.
-    fn require_protecting_passkey_v1(&self) -> Result<(), ApplyError> {
-        let (session, user, view) = (self.session()?, self.user()?, self.view());
-        if session.methods.contains(&Method::Passkey)
-            || view.first::<Passkey>(session.user, 1)?.is_empty()
-        {
-            return Ok(());
-        }
-        // A phished code must not replace the passkey that an application requires.
-        let app = user.profile.mfa_enabled.then_some(Method::Totp);
-        let factor =
-            session.methods.iter().copied().find(|method| method.is_second_factor()).or(app);
-        if view.relies_on_factor(&user, factor.as_slice())? {
-            return Err(Rejection::MfaRequired.into());
-        }
-        if factor.is_some() {
-            return Ok(());
-        }
-        session.require_mfa_rule(&view)?;
-        let is_excluded = view.rules_of(session.user)?.iter().any(|(organization, _)| {
-            organization.settings.mfa_required
-                && !has_second_factor(organization.id, (&session).into())
-        });
-        if is_excluded {
             return Err(Rejection::MfaRequired.into());
         }
         Ok(())

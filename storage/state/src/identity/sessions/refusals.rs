@@ -121,9 +121,7 @@ impl ApplyContext<'_, '_> {
         // The rejection may have discarded a new account.
         let exists = user.map_or(Ok(false), |user| self.contains::<User>(user))?;
         let user = user.filter(|_| exists);
-        // Data version 1 treats a connection like any other provider.
-        let version = self.version()?;
-        let Some((id, email)) = self.login_connection.clone().filter(|_| version >= 2) else {
+        let Some((id, email)) = self.login_connection.clone() else {
             if let Some(event) = refusal(user, method, rejection) {
                 self.record(event);
             }

@@ -46,9 +46,6 @@ impl TentativeChanges {
         user: &mut User,
         login: &mut Login,
     ) -> Result<Self, ApplyError> {
-        if context.version()? < 2 {
-            return Ok(Self(None));
-        }
         let must_enroll = user.required_actions.contains(&RequiredAction::EnrollMfa);
         let must_present = must_enroll && user.count_factors(&context.view())? > 0;
         login.demand = if must_present { FactorDemand::Rule } else { FactorDemand::None };

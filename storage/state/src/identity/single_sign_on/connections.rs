@@ -87,7 +87,7 @@ impl Connection {
         let is_cleared = self.role_mapping.is_empty()
             && before.as_ref().is_some_and(|before| !before.role_mapping.is_empty());
         if before.as_ref().map_or(&[][..], Self::active_mapping) != self.active_mapping()
-            || (is_cleared && context.version()? >= 2)
+            || is_cleared
         {
             Remapping::start(context, self.organization)?;
         }
@@ -138,10 +138,8 @@ impl Connection {
         context: &ApplyContext<'_, '_>,
     ) -> Result<(), StorageError> {
         self.role_mapping.clear();
-        // From data version 2, a deleted role gives `viewer`.
-        if context.version()? >= 2
-            && !context.view().has_role(self.organization, self.default_role)?
-        {
+        // A deleted role gives `viewer`.
+        if !context.view().has_role(self.organization, self.default_role)? {
             return Ok(());
         }
         let definitions = context.view().definitions()?;
@@ -188,7 +186,7 @@ impl Connection {
     /// Rejects roles that do not exist, and those that the principal could not give to a member.
     /// Another claim or attribute for the groups gives all mapped roles anew.
     ///
-    /// Decision: from data version 2, a setup link maps groups to any role but `owner`. It acts for an owner or the
+    /// Decision: a setup link maps groups to any role but `owner`. It acts for an owner or the
     /// backend, and its directory already gives each role by the name of a group.
     fn require_roles(
         &self,
@@ -197,8 +195,7 @@ impl Connection {
     ) -> Result<(), ApplyError> {
         let has_same_claim =
             before.is_some_and(|before| before.groups_source() == self.groups_source());
-        let maps_any_role =
-            matches!(context.principal, Principal::Credential { .. }) && context.version()? >= 2;
+        let maps_any_role = matches!(context.principal, Principal::Credential { .. });
         for grant @ (group, role) in self.grants() {
             let is_known = before.is_some_and(|before| before.grants().any(|known| known == grant));
             if role == BASIC_ROLE || (is_known && (has_same_claim || group.is_none())) {
@@ -308,7 +305,7 @@ impl Command for UpdateConnection {
             TestLogin::forget(context, &connection)?;
         }
         let mut updated = connection.event(CONNECTION_UPDATED);
-        if connection.role_mapping != before.role_mapping && context.version()? >= 2 {
+        if connection.role_mapping != before.role_mapping {
             updated = updated.with(ROLE_MAPPING_CHANGED.name, true);
         }
         context.record(updated);
@@ -326,9 +323,8 @@ impl Command for DeleteConnection {
         let connection = find(context, self.id)?;
         connection.delete(context)?;
         ProviderEnd::switch(context, &self.id.to_string(), false)?;
-        // From data version 2, members keep the groups of a disabled connection.
-        if !connection.role_mapping.is_empty() && (connection.is_enabled || context.version()? >= 2)
-        {
+        // Also if the connection is disabled, because members keep its groups.
+        if !connection.role_mapping.is_empty() {
             Remapping::start(context, connection.organization)?;
         }
         TestLogin::forget(context, &connection)?;

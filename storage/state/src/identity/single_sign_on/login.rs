@@ -10,7 +10,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::organizations;
 use crate::identity::organizations::{LoginGroup, Member, RoleSources};
-use crate::identity::roles::{RoleId, SystemRole};
+use crate::identity::roles::RoleId;
 use crate::identity::users::User;
 
 /// The actor of a role that changes by the groups of a login.
@@ -85,7 +85,7 @@ impl Connection {
             let list = if role == *mapped { &mut groups } else { &mut deleted };
             list.push(self.group(name, role));
         }
-        Ok(if groups.is_empty() && context.version()? >= 2 { deleted } else { groups })
+        Ok(if groups.is_empty() { deleted } else { groups })
     }
 
     fn group(&self, name: &str, role: RoleId) -> LoginGroup {
@@ -115,23 +115,6 @@ impl Connection {
         Ok(groups)
     }
 
-    /// The default role; `viewer` if it was deleted.
-    fn existing_default_role(
-        &self,
-        context: &ApplyContext<'_, '_>,
-    ) -> Result<RoleId, StorageError> {
-        let view = context.view();
-        if context.version()? < 2 {
-            return Ok(self.default_role_v1(&view)?.unwrap_or(RoleId::System(SystemRole::Member)));
-        }
-        view.role_or_viewer(self.organization, self.default_role)
-    }
-
-    /// Data version 1 ignores a deleted default role.
-    pub(crate) fn default_role_v1(&self, view: &View<'_>) -> Result<Option<RoleId>, StorageError> {
-        Ok(view.has_role(self.organization, self.default_role)?.then_some(self.default_role))
-    }
-
     /// The role with which a user with these groups joins.
     pub(crate) fn role(
         &self,
@@ -139,7 +122,10 @@ impl Connection {
         groups: &[String],
     ) -> Result<RoleId, StorageError> {
         let mapped = self.mapped_groups(context, |name| groups.contains(name))?;
-        mapped.first().map_or_else(|| self.existing_default_role(context), |group| Ok(group.role))
+        match mapped.first() {
+            Some(group) => Ok(group.role),
+            None => context.view().role_or_viewer(self.organization, self.default_role),
+        }
     }
 
     /// The sources with the groups of a login. If the provider has omitted groups, those of the last login count too.
@@ -181,7 +167,7 @@ impl Connection {
     ) -> Result<(), ApplyError> {
         let organization = organizations::find(context, self.organization)?;
         let (view, profile) = (context.view(), &user.profile);
-        let default = self.existing_default_role(context)?;
+        let default = view.role_or_viewer(self.organization, self.default_role)?;
         if let Some(member) = view.get::<Member>((organization.id, profile.id))? {
             if account.has_more_groups && self.saml().is_some() {
                 return Ok(());
@@ -195,8 +181,7 @@ impl Connection {
                 );
             }
             let sources = self.sources_after(context, member.sources.clone(), account)?;
-            let actor = (context.version()? >= 2).then(|| ACTOR.into());
-            return context.with_initiator(actor, |context| {
+            return context.with_initiator(Some(ACTOR.into()), |context| {
                 member.set_group_roles(context, sources, Some(default))
             });
         }

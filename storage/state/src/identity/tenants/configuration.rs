@@ -102,9 +102,7 @@ impl Command for Configure {
         let before = tenant.own_settings();
         let tenant = Tenant { name, settings, revision, ..tenant };
         end_former_tokens(context, &before, &tenant)?;
-        if context.version()? >= 2 {
-            record_client_changes(context, &before, &tenant.own_settings())?;
-        }
+        record_client_changes(context, &before, &tenant.own_settings())?;
         tenant.updated(context, &self.paths.join(","))?;
         Ok(Impersonation::review(context)?)
     }

@@ -51,9 +51,7 @@ impl Command for SignOut {
             return Err(Rejection::Stale.into());
         }
         let tenant = Tenant::replace_keys(context, &self.key)?;
-        if context.version()? >= 2 {
-            device_tokens::forget_in_tenant(context)?;
-        }
+        device_tokens::forget_in_tenant(context)?;
         context.record(tenant.event(SIGNED_OUT));
         Ok(())
     }

@@ -88,15 +88,7 @@ impl AccountSource {
                 Err(Rejection::EmailRequired.into())
             };
         };
-        if context.version()? < 2 {
-            return self.admit_v1(&view, email);
-        }
         self.admit(&view, email, new.email_verified, context.now)
-    }
-
-    /// In data version 1, only the proposer of a command checks `registration`.
-    fn admit_v1(self, view: &View<'_>, email: &str) -> Result<Status, ApplyError> {
-        self.check_method_and_domain(view, email)
     }
 
     /// Applies `login.methods` and `registrationDomains`, and returns the status of the account.
@@ -129,9 +121,7 @@ impl AccountSource {
             // An import brings its own groups. SCIM adds the defaults itself, unless the directory is an organization's.
             Self::Server(route) => !["import", "scim"].contains(&route),
             Self::OpenProvider => true,
-            Self::Own(_) => {
-                context.version()? < 2 || context.view().login_policy()?.registration.is_open()
-            }
+            Self::Own(_) => context.view().login_policy()?.registration.is_open(),
         })
     }
 

@@ -144,7 +144,7 @@ impl DeletedImport {
         user: &User,
     ) -> Result<(), StorageError> {
         match user.former_id.as_ref().or(user.external_id.as_ref()) {
-            Some(id) if user.import_digest.is_some() && !user.devices.is_empty() => {
+            Some(id) if user.is_imported && !user.devices.is_empty() => {
                 let marker = Self(context.now);
                 context.put::<Self>(SecretHash::of(id), &marker)
             }

@@ -139,8 +139,8 @@ pub struct User {
     pub directory_id: Option<(Scope, String)>,
     /// A JSON object in text form that only servers change.
     pub app_metadata: String,
-    /// Present if an import has created the account. In data version 1, the digest of the account as it has left it.
-    pub import_digest: Option<SecretHash>,
+    /// True if an import has created the account.
+    pub is_imported: bool,
 }
 
 impl Record for User {
@@ -267,7 +267,7 @@ pub enum SuspendedBy {
     Directory(Scope),
     /// The LDAP directory of the account, in which its entry is disabled, expired or missing.
     Ldap,
-    /// An import, since data version 2.
+    /// An import.
     Import,
 }
 

@@ -144,7 +144,7 @@ impl NewUser {
             former_id: None,
             directory_id: None,
             app_metadata: std::mem::take(&mut self.app_metadata),
-            import_digest: None,
+            is_imported: false,
             profile: self.into_profile(context.now),
         };
         if user.profile.locale.is_none() && !matches!(source, AccountSource::Server(_)) {

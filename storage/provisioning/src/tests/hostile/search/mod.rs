@@ -23,8 +23,6 @@ mod worlds;
 
 use std::collections::{BTreeSet, VecDeque};
 
-use invariants::Violation;
-use janua_base::version::NEWEST;
 use janua_state::identity::roles::SystemRole;
 use model::{Address, Kind, MappedGroup, Party};
 use state::{ADMIN_USER, State};
@@ -157,25 +155,12 @@ struct Coverage {
 
 /// Visits every state that these actions of these parties reach after the steps of `setup`. Panics at a violation.
 fn search(setup: &[&[Step]], parties: &[(Party, &[Action])]) -> Coverage {
-    explore(NEWEST, setup, parties, |violation, path| {
-        let lines = path.iter().map(|(party, action)| format!("\n  {party:?}: {action:?}"));
-        panic!("Violation of {violation}{}", lines.collect::<String>());
-    })
-}
-
-/// Searches under the rules of a data version. A sequence ends with its first violation, which `report` receives.
-fn explore(
-    version: u16,
-    setup: &[&[Step]],
-    parties: &[(Party, &[Action])],
-    mut report: impl FnMut(Violation, Vec<Step>),
-) -> Coverage {
     let steps: Vec<Step> = parties
         .iter()
         .flat_map(|(party, actions)| actions.iter().map(|action| (*party, *action)))
         .collect();
     let mut refused: BTreeSet<_> = steps.iter().map(|(_, action)| *action).collect();
-    let mut start = State::new(version);
+    let mut start = State::new();
     for step in setup.concat() {
         start = start.next();
         assert!(start.run(step).is_some(), "the setup is refused: {step:?}");
@@ -196,8 +181,8 @@ fn explore(
             let mut after = std::mem::replace(&mut next, before.next());
             let path = [&path[..], &[step]].concat();
             if let Err(violation) = invariants::check(&before, step, is_accepted, &after) {
-                report(violation, path);
-                continue;
+                let lines = path.iter().map(|(party, action)| format!("\n  {party:?}: {action:?}"));
+                panic!("Violation of {violation}{}", lines.collect::<String>());
             }
             after.forget_removed();
             if seen.insert(after.key()) {

@@ -3,7 +3,6 @@
 use janua_base::ids::{CredentialId, TenantNumber};
 use janua_state::features::mfa::Factors;
 use janua_state::features::password_reset::Reset;
-use janua_state::features::upstream::CompleteProviderLogin;
 use janua_state::frame::one_time_token::OneTimeToken;
 use janua_state::frame::permission::{self, Permission};
 use janua_state::identity::groups::{Group, Scope, UserGroup};
@@ -26,10 +25,8 @@ pub(super) const OTHER_TENANT: TenantNumber = TenantNumber(2);
 pub(super) const ADMIN_USER: u8 = 2;
 
 /// Commands that need no event.
-const SILENT: &[(&str, &str)] = &[
-    (CompleteProviderLogin::NAME, "last use of a link, by an unfinished login of data version 1"),
-    (SetRole::NAME, "the member has had the same role from another source"),
-];
+const SILENT: &[(&str, &str)] =
+    &[(SetRole::NAME, "the member has had the same role from another source")];
 
 /// Name of each group. A directory's group gives the role with its name, unless that is `owner`.
 pub(super) const GROUP_NAME: &str = "owner";
@@ -66,8 +63,8 @@ pub(super) fn passkey_of(number: u8) -> CredentialId {
 
 impl State {
     /// A tenant with the users of the owner and the `admin`. The organization and the searched account do not exist yet.
-    pub fn new(version: u16) -> Self {
-        let mut world = World { version, ..new_world() };
+    pub fn new() -> Self {
+        let mut world = new_world();
         for number in [1, ADMIN_USER] {
             world.register(number).expect("a session");
         }
@@ -92,13 +89,7 @@ impl State {
     pub fn next(&self) -> Self {
         let (records, now) = (self.world.records.clone(), self.world.now.after_ms(1000));
         Self {
-            world: World {
-                records,
-                now,
-                version: self.world.version,
-                silent: SILENT,
-                ..World::new()
-            },
+            world: World { records, now, silent: SILENT, ..World::new() },
             model: self.model.clone(),
             number: self.number + 1,
             account: self.account.clone(),

@@ -10,8 +10,7 @@ use MappedGroup::{OfApplication, OfTenantRule};
 use Party::{Admin, Backend, LimitedKey, Owner, Person, Stranger, TenantDirectory};
 
 use super::{
-    Action, Address, Claim, Coverage, Evidence, Kind, MappedGroup, Party, Step, SystemRole,
-    explore, search,
+    Action, Address, Claim, Coverage, Evidence, Kind, MappedGroup, Party, Step, SystemRole, search,
 };
 
 /// An organization with an owner, an `admin`, a connection and a SCIM token. It has no domain.
@@ -319,22 +318,4 @@ fn no_sequence_at_a_provider_passes_the_passkey() {
         Coverage { states: 9, refused },
     ];
     assert_eq!(coverage, expected);
-}
-
-#[test]
-fn the_search_finds_the_ways_past_a_passkey_in_data_version_1() {
-    let passes = "Factor: a login passes without the second factor";
-    let adds = "Factor: a party adds a factor without the passkey";
-    for (rules, violation, actions) in [
-        (MAPPED_MFA_GROUP, passes, vec![LogInByProvider(Person, Omitted)]),
-        (MAPPED_APPLICATION, adds, vec![UnlinkProvider, AddApp]),
-        (TRUSTED_PROVIDER, passes, vec![LogInByProvider(Stranger, Omitted)]),
-    ] {
-        let mut found = Vec::new();
-        explore(1, &[ACCOUNT, PASSKEY, rules], AT_PROVIDER, |broken, path| {
-            found.push((broken, path))
-        });
-        let path = Vec::from_iter(actions.into_iter().map(|action| (Stranger, action)));
-        assert!(found.contains(&(violation, path)), "{rules:?}: {found:?}");
-    }
 }

@@ -18,7 +18,7 @@ fn key_with(names: &[&str]) -> ApiKey {
 }
 
 fn import(number: u8) -> EncodedCommand {
-    encode(&Import { users: vec![ImportedUser::with_email(user(number), email(number))] })
+    encode(&Import::of_users([ImportedUser::with_email(user(number), email(number))]))
 }
 
 fn allow(names: &[&str]) -> EncodedCommand {

@@ -16,6 +16,9 @@ use crate::cluster::{
 };
 use crate::identity::tenants::Cause;
 use janua_base::ids::ShardId;
+use janua_base::version::OLDEST;
+
+const NEXT: u16 = OLDEST + 1;
 
 impl World {
     fn decide<C: Command>(&mut self, command: C) -> Result<C::Reply, Rejection> {
@@ -95,37 +98,37 @@ impl World {
 #[test]
 fn a_version_is_agreed_on_when_every_node_supports_it() {
     let mut world = World::new();
-    assert_eq!(world.agree(2), Err(Rejection::Stale));
-    assert_eq!(world.announce(1, 2), Ok(()));
-    assert!(world.join(2, 1).is_ok());
-    assert_eq!(world.agree(2), Err(Rejection::Stale));
-    assert_eq!(world.agreed(), 1);
-    assert_eq!(world.announce(2, 2), Ok(()));
-    assert_eq!(world.agree(2), Ok(()));
-    assert_eq!(world.agree(1), Ok(()));
-    assert_eq!(world.agreed(), 2);
+    assert_eq!(world.agree(NEXT), Err(Rejection::Stale));
+    assert_eq!(world.announce(1, NEXT), Ok(()));
+    assert!(world.join(2, OLDEST).is_ok());
+    assert_eq!(world.agree(NEXT), Err(Rejection::Stale));
+    assert_eq!(world.agreed(), OLDEST);
+    assert_eq!(world.announce(2, NEXT), Ok(()));
+    assert_eq!(world.agree(NEXT), Ok(()));
+    assert_eq!(world.agree(OLDEST), Ok(()));
+    assert_eq!(world.agreed(), NEXT);
 }
 
 #[test]
 fn removed_nodes_delay_no_version() {
     let mut world = World::new();
-    assert_eq!(world.announce(1, 2), Ok(()));
-    assert!(world.join(2, 1).is_ok());
+    assert_eq!(world.announce(1, NEXT), Ok(()));
+    assert!(world.join(2, OLDEST).is_ok());
     assert_eq!(world.decide(Drain { node: 2, working: Vec::new() }), Ok(()));
     assert_eq!(world.decide(Remove { node: 2 }), Ok(()));
-    assert_eq!(world.agree(2), Ok(()));
+    assert_eq!(world.agree(NEXT), Ok(()));
 }
 
 #[test]
 fn nodes_older_than_the_agreed_version_are_rejected() {
     let mut world = World::new();
-    assert_eq!(world.announce(1, 2), Ok(()));
-    assert_eq!(world.agree(2), Ok(()));
-    assert_eq!(world.join(2, 1), Err(Rejection::NodeTooOld));
-    assert_eq!(world.announce(1, 1), Err(Rejection::NodeTooOld));
+    assert_eq!(world.announce(1, NEXT), Ok(()));
+    assert_eq!(world.agree(NEXT), Ok(()));
+    assert_eq!(world.join(2, OLDEST), Err(Rejection::NodeTooOld));
+    assert_eq!(world.announce(1, OLDEST), Err(Rejection::NodeTooOld));
     let nodes = cluster::nodes(&world.records).expect("no fault");
-    assert_eq!(nodes.iter().map(|node| node.version.data).collect::<Vec<_>>(), [2]);
-    assert!(world.join(2, 2).is_ok());
+    assert_eq!(nodes.iter().map(|node| node.version.data).collect::<Vec<_>>(), [NEXT]);
+    assert!(world.join(2, NEXT).is_ok());
 }
 
 #[test]
@@ -145,7 +148,7 @@ fn the_configured_number_of_replicas_applies_until_another_is_set() {
 #[test]
 fn a_leader_zone_needs_a_node_and_outdates_a_shard_map() {
     let mut world = World::new();
-    assert_eq!(world.announce(1, 1), Ok(()));
+    assert_eq!(world.announce(1, OLDEST), Ok(()));
     let topology = Topology { members: [(1, Some("zone-1".into()))].into(), ..Default::default() };
     let map = SetShardMap(ShardMap { topology, ..Default::default() });
     assert_eq!(world.decide(map.clone()), Ok(()));
@@ -187,9 +190,9 @@ fn a_certificate_changes_only_from_its_present_revision() {
 #[test]
 fn each_change_of_the_cluster_has_one_event() {
     let mut world = World::new();
-    assert_eq!((world.announce(1, 1), world.replicate(3, false)), (Ok(()), Ok(())));
+    assert_eq!((world.announce(1, OLDEST), world.replicate(3, false)), (Ok(()), Ok(())));
     for _repetition in 0..2 {
-        assert!(world.join(2, 1).is_ok());
+        assert!(world.join(2, OLDEST).is_ok());
         assert_eq!(world.replicate(5, true), Ok(()));
     }
     assert_eq!(world.decide(RecordMaintenance(Maintenance::Rebalance)), Ok(()));
@@ -208,9 +211,9 @@ fn each_change_of_the_cluster_has_one_event() {
 #[test]
 fn a_removal_needs_two_other_working_nodes_and_can_be_cancelled() {
     let mut world = World::new();
-    assert_eq!((world.announce(1, 1), world.replicate(3, false)), (Ok(()), Ok(())));
+    assert_eq!((world.announce(1, OLDEST), world.replicate(3, false)), (Ok(()), Ok(())));
     for node in 2..=3 {
-        assert!(world.join(node, 1).is_ok() && world.announce(node.into(), 1).is_ok());
+        assert!(world.join(node, OLDEST).is_ok() && world.announce(node.into(), OLDEST).is_ok());
     }
     let drain = |node, working: &[u64]| Drain { node, working: working.into() };
     assert_eq!(world.decide(drain(3, &[1, 3])), Err(Rejection::TooFewWorkingNodes));
@@ -227,14 +230,14 @@ fn a_recovery_removes_the_lost_nodes_and_skips_numbers() {
     let mut world = World::new();
     let cluster = Cluster { id: [1; 16], founded: START, operator_token: token(1) };
     let create = CreateCluster { cluster, tenants: Vec::new(), keys: Vec::new() };
-    assert_eq!((world.decide(create), world.announce(1, 1)), (Ok(()), Ok(())));
-    assert!(world.join(2, 1).is_ok());
+    assert_eq!((world.decide(create), world.announce(1, OLDEST)), (Ok(()), Ok(())));
+    assert!(world.join(2, OLDEST).is_ok());
     let begin =
         BeginEpochChange::new(Cause::Recovered, &world.records, &[], ShardId(0)).expect("no fault");
     assert_eq!(world.decide(begin), Ok(()));
     assert_eq!(world.decide(RecordRecovery { lost: vec![2], shards: vec![ShardId(0)] }), Ok(()));
     assert_eq!(world.cluster_events("cluster."), ["node_joined", "node_removed", "recovered"]);
-    assert!(world.join(3, 1).is_ok());
+    assert!(world.join(3, OLDEST).is_ok());
     let is_removed = |node| recovery::is_removed(&world.records, node).expect("no fault");
     assert_eq!([1, 2, 3, 102, 103, 104].map(is_removed), [false, true, true, true, false, false]);
     assert!(world.of_cluster().contains::<Node>(103).expect("no fault"));
@@ -323,7 +326,7 @@ fn a_scheduled_backup_starts_once_in_each_interval() {
 #[test]
 fn each_start_and_end_of_a_shortage_has_one_event() {
     let mut world = World::new();
-    world.announce(1, 1).expect("a node");
+    world.announce(1, OLDEST).expect("a node");
     for state in [0, 1, 2, 0].map(|index| janua_base::space::SpaceState::ALL[index]) {
         let path = "/var/lib/janua".into();
         let report = cluster::ReportDisk { node: 1, state, path, free_bytes: 1, reserve_bytes: 2 };

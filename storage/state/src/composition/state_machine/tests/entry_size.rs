@@ -26,7 +26,7 @@ fn an_import_stops_when_its_entry_is_full() {
 
     let mut world = World::new();
     let user = |number| ImportedUser::with_email(employee(number), format!("{number}@example.com"));
-    let import = Import { users: (0..2000).map(user).collect() };
+    let import = Import::of_users((0..2000).map(user));
     let outcomes = world.propose_as(Principal::Operator, import).expect("the first users");
     assert!((100..2000).contains(&outcomes.len()), "{}", outcomes.len());
     assert_eq!(world.count::<User>(), outcomes.len());
@@ -40,7 +40,7 @@ fn any_command_beyond_the_limit_is_rejected() {
     let mut world = World::new();
     let user = |number| ImportedUser::with_email(employee(number), format!("{number}@example.com"));
     for first in (0..5100).step_by(100) {
-        let import = Import { users: (first..first + 100).map(user).collect() };
+        let import = Import::of_users((first..first + 100).map(user));
         world.propose_as(Principal::Operator, import).expect("users");
     }
     world.now = world.now.after(HOUR);

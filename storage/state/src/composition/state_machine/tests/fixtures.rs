@@ -6,7 +6,8 @@ use janua_base::ids::{CredentialId, MagicLinkId, MessageId};
 use janua_base::rate::Rate;
 
 use super::*;
-use crate::features::accounts::{ImportedUser, Update};
+use crate::features::accounts::import::ImportedLine;
+use crate::features::accounts::{Import, ImportedUser, Update};
 use crate::features::mfa::{Enable, Enroll};
 use crate::features::passkeys::{AllowedUser, Ceremony, CeremonyPurpose};
 use crate::features::phones::SendCode;
@@ -231,6 +232,12 @@ impl World {
         world.must(request(acting(1), &send));
         world.must_all([register_passkey(), link(), enroll(), enable(100)]);
         world
+    }
+}
+
+impl Import {
+    pub fn of_users(users: impl IntoIterator<Item = ImportedUser>) -> Self {
+        Self { lines: users.into_iter().map(|user| ImportedLine::User(user.into())).collect() }
     }
 }
 

@@ -56,7 +56,6 @@ fn an_address_that_a_provider_has_not_verified_counts_as_none() {
     world.register(1).expect("a session");
     for address in [1, 2] {
         let log_in = CompleteProviderLogin {
-            group_mapping: Vec::new(),
             account: Account { email: Some(email(address)), email_verified: false, ..account() },
             new_user: user(9),
             may_register: true,

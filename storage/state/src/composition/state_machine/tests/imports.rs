@@ -4,13 +4,12 @@ use janua_base::ids::OrganizationId;
 
 use super::*;
 use crate::features::accounts::import::{
-    ImportLines, ImportResult, ImportedLine, ImportedMembership, ImportedOrganization,
+    Import, ImportResult, ImportedLine, ImportedMembership, ImportedOrganization,
     ImportedPermission, ImportedRole, ImportedUser,
 };
-use crate::frame::command::EncodedCommand;
 use crate::frame::permission::{Permission, Permissions};
 use crate::identity::organizations::{self, Member, Organization, SettingsChanges};
-use crate::identity::roles::{CreateTenantRole, CustomRoleId, UpdatePermission};
+use crate::identity::roles::{CustomRoleId, UpdatePermission};
 use crate::identity::single_sign_on::AddDomain;
 
 const PAY: Permission = Permission::new("billing:write");
@@ -20,7 +19,7 @@ fn acme() -> OrganizationId {
 }
 
 /// A product whose parts all have a name. Only the complete one has a domain and a member.
-fn product(name: &str, is_complete: bool) -> ImportLines {
+fn product(name: &str, is_complete: bool) -> Import {
     let (name, key) = (Some(name.to_owned()), "billing_manager".parse().expect("a key"));
     let permission = UpdatePermission {
         permission: PAY,
@@ -82,13 +81,15 @@ fn product(name: &str, is_complete: bool) -> ImportLines {
         memberships: Some(Vec::from_iter(is_complete.then_some(membership))),
         ..ImportedUser::with_email(user(2), "ada@acme.example".into())
     };
-    ImportLines(vec![
-        ImportedLine::Permission(ImportedPermission(permission)),
-        ImportedLine::Organization(organization.into()),
-        ImportedLine::Role(role),
-        ImportedLine::Role(custom),
-        ImportedLine::User(member.into()),
-    ])
+    Import {
+        lines: vec![
+            ImportedLine::Permission(ImportedPermission(permission)),
+            ImportedLine::Organization(organization.into()),
+            ImportedLine::Role(role),
+            ImportedLine::Role(custom),
+            ImportedLine::User(member.into()),
+        ],
+    }
 }
 
 #[test]
@@ -109,15 +110,5 @@ fn each_type_is_created_repeated_and_updated() {
         assert_eq!(world.events().len() == events, result == ImportResult::Unchanged);
         assert_eq!(world.get::<Member>((acme(), user(1))).is_some(), is_complete);
         assert_eq!(outcomes[4].is_suspended, !is_complete);
-    }
-}
-
-#[test]
-fn a_key_with_an_underscore_needs_data_version_2() {
-    for (key, since) in [("billing-manager", 1), ("billing_manager", 2)] {
-        let (name, description, permissions) = Default::default();
-        let create =
-            CreateTenantRole { key: key.parse().expect("a key"), name, description, permissions };
-        assert_eq!(EncodedCommand::new(&create).expect("a command").since, since);
     }
 }

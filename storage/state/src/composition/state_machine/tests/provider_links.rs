@@ -67,7 +67,7 @@ fn a_slow_login_does_not_undo_a_later_one() {
 
 #[test]
 fn a_new_client_replaces_a_link_under_the_conditions_of_a_first_link() {
-    // A link of data version 1 has no client id.
+    // An imported link has no client id.
     for stored in [Some("old"), None] {
         let world = &mut scene();
         assert_eq!(log_in(world, at(stored, "a"), 2), Ok(user(1)));

@@ -312,7 +312,7 @@ fn an_imported_password_remains_if_the_address_was_verified_before() {
         let new = ImportedUser::with_email(user(1), email(1));
         let users = vec![ImportedUser { email_verified: Some(email_verified), password, ..new }];
         let mut world = World::new();
-        assert!(world.propose(Import { users }).is_ok());
+        assert!(world.propose(Import::of_users(users)).is_ok());
         let reported = world.starts(AddressProof::MagicLink).password_removed;
         let is_removed = world.user(1).password.is_none();
         assert_eq!((reported, is_removed), (!email_verified, !email_verified));
@@ -342,7 +342,7 @@ fn a_change_of_the_address_by_a_stranger_ends_when_the_owner_signs_in() {
 fn the_mailbox_removes_no_app_of_an_imported_account() {
     let new = ImportedUser::with_email(user(1), email(1));
     let mut world = World::new();
-    world.propose(Import { users: vec![new] }).expect("an account");
+    world.propose(Import::of_users([new])).expect("an account");
     let mut account = world.user(1);
     world.change(|context| {
         replace_app(context, &mut account, encrypted(b"seed"), 0)?;

@@ -29,7 +29,7 @@ fn a_day_counts_its_own_events_and_no_import() {
     let mut world = World::new();
     world.register(1).expect("a session");
     let users = vec![ImportedUser::with_email(user(2), email(2))];
-    world.propose(Import { users }).expect("an import");
+    world.propose(Import::of_users(users)).expect("an import");
     world.pass(2 * DAY);
     world.log_in(1, 10, 100).expect("a login");
     for _ in 0..2 {

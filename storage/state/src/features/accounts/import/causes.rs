@@ -187,30 +187,6 @@ impl Causes {
     pub fn has_lost_sso(&self) -> bool {
         self.states.get(&SuspensionCause::SingleSignOn) == Some(&CauseState::Active)
     }
-
-    /// Takes over the suspension of an account that is as data version 1 has imported it. The caller saves the user.
-    ///
-    /// That version stored no cause. A lost factor may hide a ban, so a secret alone does not lift the suspension.
-    pub fn take_over_v1(user: &mut User) -> Self {
-        if !user.suspended_by.remove(&SuspendedBy::Server) {
-            return Self::default();
-        }
-        user.suspended_by.insert(SuspendedBy::Import);
-        if user.required_actions.contains(&EnrollMfa) {
-            Self::presume_v1(user)
-        } else {
-            Self { is_banned: true, ..Self::default() }
-        }
-    }
-
-    /// The causes for which data version 1 may have suspended an account. They count as released if it is active now.
-    pub fn presume_v1(user: &User) -> Self {
-        let mut states = BTreeMap::from([(SuspensionCause::Review, CauseState::Active)]);
-        if user.required_actions.contains(&EnrollMfa) {
-            states.insert(SuspensionCause::SecondFactor, CauseState::Active);
-        }
-        Self { is_banned: false, states }
-    }
 }
 
 /// True if the account has a suspension that no directory ends.

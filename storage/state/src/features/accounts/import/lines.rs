@@ -53,18 +53,20 @@ pub enum ImportLoss {
 
 /// Imports permissions, organizations, roles and users.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ImportLines(pub Vec<ImportedLine>);
+pub struct Import {
+    pub lines: Vec<ImportedLine>,
+}
 
-impl Command for ImportLines {
-    const NAME: &'static str = "users.import_lines";
+impl Command for Import {
+    const NAME: &'static str = "users.import";
     const SINCE: u16 = 2;
     const CLASS: Class = Class::Bulk;
     /// The outcomes of the first lines, at least one. The others need another entry.
     type Reply = Vec<ImportOutcome>;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
-        let mut outcomes = Vec::with_capacity(self.0.len());
-        for line in self.0 {
+        let mut outcomes = Vec::with_capacity(self.lines.len());
+        for line in self.lines {
             if !outcomes.is_empty() && (!context.has_room() || line.is_large()) {
                 break;
             }
@@ -78,7 +80,7 @@ impl Command for ImportLines {
 #[derive(Default)]
 pub struct DryRunWrites(Overlay);
 
-impl ImportLines {
+impl Import {
     /// Returns the outcomes that the first lines would have in an entry of this data version. Nothing is stored.
     pub fn dry_run(
         self,
@@ -95,8 +97,8 @@ impl ImportLines {
         let mut transaction = Transaction::new(records).with_writes(std::mem::take(&mut earlier.0));
         version::raise(&mut transaction, data_version)?;
         let mut context = ApplyContext::new(&mut transaction, tenant, now, authorization);
-        let mut outcomes = Vec::with_capacity(self.0.len());
-        for line in self.0 {
+        let mut outcomes = Vec::with_capacity(self.lines.len());
+        for line in self.lines {
             let is_resource = line.user().is_none();
             outcomes.push(line.import(&mut context)?);
             if is_resource {

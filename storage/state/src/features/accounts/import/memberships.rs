@@ -73,7 +73,7 @@ impl ImportedMemberships {
 }
 
 /// Adds the user to each organization and group. The outcome lists those that reject the user.
-pub fn add(
+fn add(
     context: &mut ApplyContext<'_, '_>,
     profile: &Profile,
     organizations: Vec<OrganizationId>,
@@ -121,7 +121,7 @@ pub fn differing_groups(
 }
 
 /// True if the `appMetadata` of a line has the list `groups` of the other system.
-pub fn lists_all_groups(imported: &ImportedUser) -> bool {
+fn lists_all_groups(imported: &ImportedUser) -> bool {
     let metadata = imported.app_metadata.as_deref().unwrap_or_default();
     serde_json::from_str::<Value>(metadata).is_ok_and(|all| all["groups"].is_array())
 }

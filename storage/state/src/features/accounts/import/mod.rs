@@ -13,7 +13,6 @@ mod organizations;
 mod parts;
 mod record;
 mod update;
-mod v1;
 
 use std::collections::BTreeSet;
 
@@ -27,16 +26,16 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
-pub use lines::{DryRunWrites, ImportLines, ImportLoss, ImportedLine};
+pub use lines::{DryRunWrites, Import, ImportLoss, ImportedLine};
 pub use members::ImportedMembership;
 pub(super) use organizations::OrganizationOrigin;
 pub use organizations::{FormerOrganizationId, ImportedOrganization};
-pub(super) use record::{CALLBACKS, ImportedAccount, invalidate_digest_v1};
+pub(super) use record::{CALLBACKS, ImportedAccount};
 use serde::{Deserialize, Serialize};
 
 use super::UpdateAccount;
 use crate::features::{mfa, passkeys};
-use crate::frame::command::{ApplyError, Class, Command, ImpersonalReply, Rejection};
+use crate::frame::command::{ApplyError, Command, ImpersonalReply, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::view::View;
@@ -46,12 +45,6 @@ use crate::identity::users::{
     AccountSource, Changes, DeletedImport, FormerIdHolder, LdapIdentity, NewUser, Passkey,
     RequiredAction, UPDATED, User,
 };
-
-/// Imports accounts of another system.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Import {
-    pub users: Vec<ImportedUser>,
-}
 
 /// An account of another system. An absent value removes nothing.
 ///
@@ -218,18 +211,6 @@ impl ImportOutcome {
 
 impl ImpersonalReply for Vec<ImportOutcome> {}
 
-impl Command for Import {
-    const NAME: &'static str = "users.import";
-    const CLASS: Class = Class::Bulk;
-    /// The outcomes of the first accounts, at least one. The others need another entry.
-    type Reply = Vec<ImportOutcome>;
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
-        let lines = self.users.into_iter().map(|user| ImportedLine::User(Box::new(user)));
-        ImportLines(lines.collect()).apply(context)
-    }
-}
-
 /// The accounts that have the unique values of a line.
 struct Holders {
     email: Option<User>,
@@ -274,7 +255,7 @@ impl ImportedUser {
         let view = context.view();
         let holders = Holders::find(&view, &self)?;
         let found = self.find(&view, holders.email.as_ref().or(holders.username.as_ref()))?;
-        if self.email.is_none() && self.username.is_none() && context.version()? >= 2 {
+        if self.email.is_none() && self.username.is_none() {
             if let Some(user) = found {
                 update::suspend_only(context, &self, user)?;
             }
@@ -291,9 +272,6 @@ impl ImportedUser {
             }
             return holders.conflict(None).map_or_else(|| self.create(context), Ok);
         };
-        if context.version()? < 2 {
-            return v1::update(context, self, user, &holders);
-        }
         update::existing_account(context, &self, user, &holders)
     }
 
@@ -372,9 +350,6 @@ impl ImportedUser {
         }
         if let Some(entry) = entry {
             user.link_entry(context, entry);
-        }
-        if context.version()? < 2 {
-            return v1::complete(context, self, user, ImportResult::Created);
         }
         update::new_account(context, &self, user)
     }

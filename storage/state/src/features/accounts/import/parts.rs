@@ -101,24 +101,6 @@ impl ImportedUser {
             .with("hasPassword", self.has_password.filter(|has| !has))
     }
 
-    /// The credentials that an unused account of data version 1 lacks. That version has not stored the earlier line.
-    pub(super) fn missing_credentials_v1(
-        &self,
-        view: &View<'_>,
-        user: &User,
-    ) -> Result<BTreeSet<String>, StorageError> {
-        if user.import_digest.is_none() || !user.devices.is_empty() {
-            return Ok(BTreeSet::new());
-        }
-        let (account, line) = (PartValues::of_credentials(view, user)?, self.credential_values()?);
-        // An unfinished login may have replaced the hash by an equivalent one.
-        let has_own_hash =
-            user.password.as_ref().is_some_and(|it| it.phc.starts_with("$argon2id$"));
-        let comparable = line.0.iter().filter(|(field, _)| !has_own_hash || *field != PASSWORD);
-        let missing = comparable.filter(|value| !account.0.contains(value));
-        Ok(missing.map(|(field, _)| (*field).to_owned()).collect())
-    }
-
     pub(super) fn without_profile(self) -> Self {
         Self { profile: Changes::default(), phone_verified: None, app_metadata: None, ..self }
     }

@@ -10,7 +10,6 @@ use super::causes::Causes;
 use super::members::MemberOrigins;
 use super::memberships::ImportedMemberships;
 use super::parts::{ImportedPart, PartValues};
-use super::v1;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
@@ -23,9 +22,9 @@ pub const CALLBACKS: Callbacks =
     Callbacks { erase_user: Some(erase), reset_account: Some(reset), ..Callbacks::NONE };
 
 /// An account, as imports have left it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportedAccount {
-    /// Absent if no import has created the account, or if data version 1 counts it as changed.
+    /// Absent if no import has created the account.
     pub(super) parts: Option<AccountParts>,
     pub(super) causes: Causes,
 }
@@ -69,43 +68,8 @@ impl AccountParts {
     }
 }
 
-impl ImportedAccount {
-    /// Reads the record of an existing account, or derives it from the digest of data version 1.
-    pub(super) fn load(
-        context: &mut ApplyContext<'_, '_>,
-        user: &mut User,
-    ) -> Result<Self, StorageError> {
-        if let Some(record) = context.get::<Self>(user.profile.id)? {
-            return Ok(record);
-        }
-        if !v1::is_unchanged(&context.view(), user)? {
-            return Ok(Self { parts: None, causes: Causes::presume_v1(user) });
-        }
-        let causes = Causes::take_over_v1(user);
-        user.save(context)?;
-        let unknown = PartValues::default();
-        Ok(Self {
-            parts: Some(AccountParts::of(&context.view(), user, &unknown, &unknown)?),
-            causes,
-        })
-    }
-}
-
-/// Marks an account of data version 1 as changed. Its digest cannot tell a backend's suspension from an import's.
-pub fn invalidate_digest_v1(
-    context: &ApplyContext<'_, '_>,
-    user: &mut User,
-) -> Result<(), StorageError> {
-    if user.import_digest.is_some() && context.version()? >= 2 {
-        user.import_digest = Some(v1::unmatched_digest());
-    }
-    Ok(())
-}
-
 fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
-    if context.version()? >= 2 {
-        context.delete::<ImportedAccount>(user.profile.id);
-    }
+    context.delete::<ImportedAccount>(user.profile.id);
     Ok(())
 }
 
@@ -115,10 +79,6 @@ fn reset(
     user: &mut User,
     _: ResetCause,
 ) -> Result<(), ApplyError> {
-    if context.version()? < 2 || user.import_digest.is_none() {
-        return Ok(());
-    }
-    user.import_digest = Some(v1::unmatched_digest());
     if let Some(mut record) = context.get::<ImportedAccount>(user.profile.id)?
         && let Some(parts) = &mut record.parts
     {

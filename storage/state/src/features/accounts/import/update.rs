@@ -7,7 +7,7 @@ use super::parts::{ImportedPart, PartValues};
 use super::record::{AccountParts, ImportedAccount};
 use super::{
     Holders, ImportLoss, ImportOutcome, ImportResult, ImportedMembership, ImportedUser, id_of,
-    memberships, record_update, v1,
+    memberships, record_update,
 };
 use crate::features::mfa;
 use crate::frame::command::{ApplyError, Rejection};
@@ -21,7 +21,7 @@ pub fn new_account(
     line: &ImportedUser,
     mut user: User,
 ) -> Result<ImportOutcome, ApplyError> {
-    user.import_digest = Some(v1::unmatched_digest());
+    user.is_imported = true;
     let mut update = LineUpdate::new(line, user, Causes::default(), ImportResult::Created);
     line.add_login_methods(context, &mut update.user, &mut update.outcome)?;
     let mut parts = AccountParts::of(
@@ -38,19 +38,18 @@ pub fn new_account(
 pub fn existing_account(
     context: &mut ApplyContext<'_, '_>,
     line: &ImportedUser,
-    mut user: User,
+    user: User,
     holders: &Holders,
 ) -> Result<ImportOutcome, ApplyError> {
     context.is_import = true;
     let id = id_of(&user);
-    let ImportedAccount { parts, causes } = ImportedAccount::load(context, &mut user)?;
+    let ImportedAccount { parts, causes } = context.get::<ImportedAccount>(id)?.unwrap_or_default();
     let is_of_earlier_attempt = id.random() == line.id.random();
     let result =
         if is_of_earlier_attempt { ImportResult::Created } else { ImportResult::Unchanged };
     let mut update = LineUpdate::new(line, user, causes, result);
     let Some(mut parts) = parts else {
         update.report_lost_factors(holders);
-        update.outcome.kept = line.missing_credentials_v1(&context.view(), &update.user)?;
         update.outcome.kept.extend(line.memberships.iter().flatten().map(ImportedMembership::name));
         update.outcome.lost_groups =
             memberships::differing_groups(&context.view(), &update.user, line)?;
@@ -80,9 +79,10 @@ pub fn existing_account(
 pub fn suspend_only(
     context: &mut ApplyContext<'_, '_>,
     line: &ImportedUser,
-    mut user: User,
+    user: User,
 ) -> Result<(), ApplyError> {
-    let ImportedAccount { parts, causes } = ImportedAccount::load(context, &mut user)?;
+    let ImportedAccount { parts, causes } =
+        context.get::<ImportedAccount>(id_of(&user))?.unwrap_or_default();
     LineUpdate::new(line, user, causes, ImportResult::Unchanged).fail(context, parts)
 }
 

@@ -189,15 +189,8 @@ impl<'a> Batches<'a> {
         for error in &result.errors {
             add_error(&mut user, outcome, error);
         }
-        match &self.upload.v1 {
-            Some(suspended) => suspended.complete(
-                &mut user,
-                result.id.as_deref(),
-                outcome,
-                self.upload.allows_lost_factors,
-            ),
-            None if user.is_rejected() => {}
-            None => user.line.suspended = result.suspended.into(),
+        if !user.is_rejected() {
+            user.line.suspended = result.suspended.into();
         }
         self.report(user, result.id, outcome)
     }
@@ -209,7 +202,7 @@ impl<'a> Batches<'a> {
         id: Option<String>,
         outcome: Outcome,
     ) -> Result<(), Failure> {
-        if self.upload.v1.is_none() && user.is_rejected() && user.line.may_suspend() {
+        if user.is_rejected() && user.line.may_suspend() {
             for problem in &mut user.problems {
                 problem.message += "; an account from an earlier import may be suspended now";
             }
@@ -229,7 +222,7 @@ impl<'a> Batches<'a> {
 /// Sends lines to an endpoint, and returns their results.
 pub async fn send(upload: &Upload, path: &str, body: Vec<u8>) -> Result<Vec<LineResult>, Failure> {
     let mut path = format!("{path}?report=true&dryRun={}", upload.is_dry_run);
-    if upload.allows_lost_factors && upload.v1.is_none() {
+    if upload.allows_lost_factors {
         path += "&allowLostFactors=true";
     }
     // With a key, a repeated request has the results of the first one.

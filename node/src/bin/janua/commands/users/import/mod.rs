@@ -12,23 +12,19 @@ mod replies;
 mod source_api;
 mod summary;
 mod upload;
-mod v1;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use janua_base::version::TooNew;
 use janua_importers::api::clerk::VERSION_HEADER;
 use janua_importers::error::Error;
 use janua_importers::export::{Export, Source};
 use janua_importers::lines::{JanuaLines, Subject};
 use janua_importers::{auth0, clerk, firebase, keycloak, supabase};
-use reqwest::Method;
 use url::Url;
 
 use self::product::ProductImport;
-use self::replies::ClusterVersion;
 use self::source_api::SourceApi;
 use self::summary::Summary;
 use self::upload::Upload;
@@ -123,22 +119,13 @@ pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
     let mut summary = Summary::new(command.dry_run, command.report.as_deref())?;
     let providers = BTreeMap::from_iter(command.providers.iter().cloned());
     block_on(async {
-        let status = node.call::<ClusterVersion>(Method::GET, "/admin/cluster", None).await;
-        let mut upload = Upload {
+        let upload = Upload {
             node,
             is_dry_run: command.dry_run,
             allows_lost_factors: command.allow_lost_factors,
-            v1: None,
             providers,
         };
         let mut tenant = upload.read_tenant().await?;
-        if status.is_ok_and(|status| status.agreed_version == 1) {
-            if command.api.is_some() || command.from == SourceName::Janua {
-                return Err(failed(TooNew { needed: 2, agreed: 1 }));
-            }
-            upload.v1 = Some(v1::SuspendedUsers::read(&upload.node).await?);
-            export.tenant.notes.decisions.push(v1::NOTE.into());
-        }
         let mut product = None;
         if let Some(url) = &command.api {
             let api = &SourceApi::new(

@@ -6,13 +6,6 @@ use serde::Deserialize;
 use super::summary::Outcome;
 use crate::commands::tenant::Provider;
 
-/// The part of the cluster's status that names its data version.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct ClusterVersion {
-    pub agreed_version: u16,
-}
-
 /// The tenant that receives the users.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -73,7 +66,6 @@ pub struct LineResult {
     pub line: u64,
     pub id: Option<String>,
     pub result: Outcome,
-    /// A cluster with data version 1 sends neither this field nor the next one.
     pub suspended: Option<bool>,
     pub mfa_enabled: Option<bool>,
     pub errors: Vec<LineError>,
@@ -118,7 +110,5 @@ pub struct ImportedUser {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct UserOrganization {
-    pub id: String,
     pub former_id: Option<String>,
-    pub role: String,
 }

@@ -18,7 +18,6 @@ use super::batches::{Batches, TENANT_IMPORT, USER_IMPORT};
 use super::product::ProductImport;
 use super::replies::{CurrentTenant, ImportedUser, SamlCertificates};
 use super::summary::Summary;
-use super::v1::SuspendedUsers;
 use super::{groups, organizations};
 use crate::commands::client::Client;
 use crate::commands::tenant::Tenant;
@@ -32,8 +31,6 @@ pub struct Upload {
     pub node: OperatorClient,
     pub is_dry_run: bool,
     pub allows_lost_factors: bool,
-    /// Present if the cluster has data version 1, which neither stores causes nor reports the status of an account.
-    pub v1: Option<SuspendedUsers>,
     /// Providers of the tenant, by their names in the source.
     pub providers: BTreeMap<String, String>,
 }
@@ -85,7 +82,7 @@ impl Upload {
         summary.add_omissions(&export.tenant.notes);
         let groups = groups::import(&export.tenant.groups, self).await?;
         let organizations =
-            organizations::import(&export.tenant.organizations, tenant, self, summary).await?;
+            organizations::import(&export.tenant.organizations, self, summary).await?;
         let lines = std::mem::take(&mut export.tenant.lines);
         let path = if lines.is_empty() && product.is_none() { USER_IMPORT } else { TENANT_IMPORT };
         let mut batches = Batches::new(self, path, export.total + lines.len() as u64, summary);
@@ -107,10 +104,7 @@ impl Upload {
             }
             user.complete_causes(tenant.settings.require_verified_email);
             if !self.allows_lost_factors {
-                user.line.keep_unknown_causes(self.v1.is_some());
-            }
-            if self.v1.is_some() {
-                user.line.convert_to_v1(self.allows_lost_factors);
+                user.line.keep_unknown_causes();
             }
             batches.push(line_of(user, needs_placeholder)?).await?;
         }

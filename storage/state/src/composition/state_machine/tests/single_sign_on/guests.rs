@@ -118,7 +118,6 @@ fn a_restricted_browser_restricts_new_applications_and_does_not_end_earlier_ones
     let mut new = new_login(4, temporary(4));
     new.browser = browser_login(4, Some((1, 1)));
     let login = CompleteProviderLogin {
-        group_mapping: Vec::new(),
         account: guest(),
         new_user: user(4),
         may_register: false,

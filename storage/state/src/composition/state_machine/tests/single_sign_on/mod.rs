@@ -144,7 +144,6 @@ fn required_single_sign_on_accepts_only_the_own_connection() {
     // A code that is exchanged later starts a session of the connection too.
     let next = NextStep::IssueCode { code: SETUP, challenge: None };
     let login = CompleteProviderLogin {
-        group_mapping: Vec::new(),
         account: own,
         new_user: user(9),
         may_register: true,

@@ -72,7 +72,6 @@ impl World {
 
     fn enter_unsolicited(&mut self, number: u8, id: &str) -> Result<FlowOutcome, Rejection> {
         let login = CompleteProviderLogin {
-            group_mapping: Vec::new(),
             account: employee(1, "alice"),
             new_user: user(number),
             may_register: true,
