@@ -68,7 +68,7 @@ fn add_first_keys(value: &Value, prefix: &str, keys: &mut BTreeSet<String>) {
 }
 
 #[test]
-fn the_settings_of_the_first_data_version_are_written_alike() {
+fn the_settings_of_the_oldest_data_version_are_written_alike() {
     janua::register_extensions();
     let mut settings = Settings::default();
     let group_mapping = vec![GroupMapping::default()];
@@ -77,7 +77,7 @@ fn the_settings_of_the_first_data_version_are_written_alike() {
     let mut keys = BTreeSet::new();
     add_first_keys(&json!(settings), "", &mut keys);
 
-    // The keys of version 0.2.0. The file never changes.
+    // The keys of the oldest data version. After its release, the file never changes.
     let file = workspace().join("tests/contract/settings.txt");
     let released = fs::read_to_string(file).unwrap().lines().map(String::from).collect();
     let changed: Vec<_> = keys.symmetric_difference(&released).collect();

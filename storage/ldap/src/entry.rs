@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::timestamp::Timestamp;
@@ -55,7 +54,6 @@ pub struct EntryAccount {
     /// Time at which a login has last read the entry, or else of the link.
     pub(crate) confirmed: Timestamp,
     /// The groups that this login has read, if the account has others. They apply when a session starts.
-    #[serde(with = "Since::<2>")]
     pub(crate) pending_groups: Option<Vec<GroupId>>,
 }
 

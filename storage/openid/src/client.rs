@@ -1,6 +1,5 @@
 //! Clients: the applications that request tokens.
 
-use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
@@ -120,7 +119,6 @@ pub struct ClientSettings {
     pub access_ttl: Option<u32>,
     pub is_enabled: bool,
     /// Origins at which every URL is a redirect URI, for logins and logouts.
-    #[serde(with = "Since::<2>")]
     pub redirect_origins: Vec<String>,
 }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_state::frame::command::{ApplyError, Rejection};
@@ -34,19 +33,15 @@ pub struct Saml {
     pub attributes: Vec<SamlAttribute>,
     pub default_relay_state: Option<String>,
     /// The URL in `acs_urls` for each `AssertionConsumerServiceIndex`.
-    #[serde(with = "Since::<2>")]
     pub acs_indexes: BTreeMap<u16, String>,
     /// Maximum lifetime of the application's session in seconds, instead of 24 hours.
-    #[serde(with = "Since::<2>")]
     pub session_ttl: Option<u32>,
     /// The class of authentication context by which the application recognizes a second factor.
-    #[serde(with = "Since::<2>")]
     pub mfa_context: Option<String>,
     /// True if a request for another NameID format fails.
-    #[serde(rename = "strictNameIdFormat", with = "Since::<2>")]
+    #[serde(rename = "strictNameIdFormat")]
     pub is_name_id_format_strict: bool,
     /// The end of a second URL that begins a login, unique in the tenant.
-    #[serde(with = "Since::<2>")]
     pub start_name: Option<String>,
 }
 

@@ -11,7 +11,6 @@ use std::time::Duration;
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
-use janua_base::codec::Since;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::named_enum;
 use janua_base::pkce::Challenge;
@@ -41,9 +40,7 @@ pub struct AuthorizationRequest {
     pub has_shown_page: bool,
     pub target: Target,
     /// The provider at which the login begins, from `kc_idp_hint`.
-    #[serde(with = "Since::<2>")]
     pub provider_hint: Option<String>,
-    #[serde(with = "Since::<2>")]
     pub action: Option<ActionRequest>,
 }
 

@@ -11,7 +11,6 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::error::RequestError;
-use janua_base::codec::Since;
 use janua_base::ids::SessionId;
 use janua_base::secret::SecretHash;
 use janua_openid_state::{Access, Client, ClientId, Saml};
@@ -41,7 +40,6 @@ pub struct SamlTarget {
     /// True if the request names only classes of authentication context that need a second factor.
     pub requires_mfa: bool,
     /// The requested classes that Janua knows, the preferred one first.
-    #[serde(with = "Since::<2>")]
     contexts: Vec<String>,
 }
 

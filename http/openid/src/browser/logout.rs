@@ -3,7 +3,6 @@
 use askama::Template;
 use http::StatusCode;
 use janua_actors::runtime::SessionCaller;
-use janua_base::codec::Since;
 use janua_base::ids::SessionId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -54,7 +53,6 @@ pub(super) struct LogoutRequest {
     sessions: Vec<SessionId>,
     destination: Destination,
     /// The client and the sessions of a signed SAML request.
-    #[serde(with = "Since::<2>")]
     saml_sessions: Option<(ClientId, Vec<SessionIndex>)>,
 }
 

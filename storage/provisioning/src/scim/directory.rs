@@ -1,6 +1,5 @@
 //! Size, last activity and failure of the directory of an organization.
 
-use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_base::secret::SecretHash;
@@ -28,7 +27,6 @@ pub struct DirectoryState {
     /// Time of the last recorded request with a token.
     pub last_request: Option<Timestamp>,
     /// The token of that request. A request with an ended token identifies no organization, and is not recorded.
-    #[serde(with = "Since::<2>")]
     pub last_token: Option<SecretHash>,
 }
 

@@ -1,6 +1,5 @@
 //! Latest requests of directories. The page of a setup link shows them to the administrator of the directory.
 
-use janua_base::codec::Since;
 use janua_base::ids::OrganizationId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -60,7 +59,6 @@ pub struct RecordRequest {
     pub status: u16,
     /// Reason of a rejection.
     pub reason: Option<String>,
-    #[serde(with = "Since::<2>")]
     pub token: SecretHash,
 }
 

@@ -65,7 +65,6 @@ pub struct RecordBackupChain(pub BackupChain);
 
 impl Command for RecordBackupChain {
     const NAME: &'static str = "backups.record_chain";
-    const SINCE: u16 = 2;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

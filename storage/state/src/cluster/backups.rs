@@ -283,7 +283,6 @@ pub struct SendBackupWarning {
 
 impl Command for SendBackupWarning {
     const NAME: &'static str = "backups.send_warning";
-    const SINCE: u16 = 2;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

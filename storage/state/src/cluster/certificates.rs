@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -84,7 +83,6 @@ pub struct IssuedCertificate {
     /// Random position of the renewal in the authority's window, in 65,536ths.
     pub position: u16,
     /// URL of the authority's directory.
-    #[serde(with = "Since::<2>")]
     pub authority: String,
 }
 

@@ -3,7 +3,6 @@
 //!
 //! Invariant: a host has at most one tenant, and a tenant stores only a domain whose host it has claimed.
 
-use janua_base::codec::Since;
 use janua_base::ids::{TenantId, TenantNumber};
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +22,6 @@ pub struct TenantHost {
     /// The revision of the tenant that stores the domain.
     pub revision: u64,
     /// True if the tenant has left the host, which then only redirects.
-    #[serde(with = "Since::<2>")]
     pub is_former: bool,
 }
 
@@ -58,7 +56,6 @@ pub struct ReleaseHosts {
     /// The public URL of that revision, whose host stays.
     pub kept: Option<String>,
     /// The former URLs of that revision, whose hosts stay as former ones.
-    #[serde(with = "Since::<2>")]
     pub former: Vec<String>,
 }
 

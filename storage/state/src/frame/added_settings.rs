@@ -1,4 +1,4 @@
-//! The keys that the settings of a tenant have gained after the first release.
+//! The keys that the settings of a tenant have gained after the oldest supported data version.
 //!
 //! Invariant: settings with such a key need its data version, as a tagged field does. An older node rejects unknown keys.
 
@@ -8,9 +8,8 @@ use janua_base::version::{self, OLDEST};
 use serde::Serializer;
 use serde_json::Value;
 
-/// Each key with its data version, such as `("oauth.*.prompt", 2)`. A `*` stands for any name or list item.
-pub const ADDED_SETTINGS: &[(&str, u16)] =
-    &[("branding.upgradeUrl", 2), ("organizations.maxMembers", 2)];
+/// Each key with its data version, such as `("oauth.*.prompt", 4)`. A `*` stands for any name or list item.
+pub const ADDED_SETTINGS: &[(&str, u16)] = &[];
 
 /// Serializes the JSON text of settings, and reports the data version that they need.
 pub(crate) fn serialize<S: Serializer>(settings: &str, serializer: S) -> Result<S::Ok, S::Error> {
@@ -41,12 +40,16 @@ mod tests {
 
     #[test]
     fn settings_need_the_version_of_their_newest_key() {
-        let added = [("motto", 2), ("oauth.*.prompt", 3), ("tokens.claims.*.note", 4)];
+        let added = [
+            ("motto", OLDEST + 1),
+            ("oauth.*.prompt", OLDEST + 2),
+            ("tokens.claims.*.note", OLDEST + 3),
+        ];
         for (settings, version) in [
             (r#"{"oauth":{"motto":{"enabled":true}},"tokens":{"claims":[]}}"#, OLDEST),
-            (r#"{"motto":""}"#, 2),
-            (r#"{"motto":"","oauth":{"a":{},"b":{"prompt":"login"}}}"#, 3),
-            (r#"{"tokens":{"claims":[{},{"note":null}]}}"#, 4),
+            (r#"{"motto":""}"#, OLDEST + 1),
+            (r#"{"motto":"","oauth":{"a":{},"b":{"prompt":"login"}}}"#, OLDEST + 2),
+            (r#"{"tokens":{"claims":[{},{"note":null}]}}"#, OLDEST + 3),
         ] {
             assert_eq!(required_version(settings, &added), version, "{settings}");
         }

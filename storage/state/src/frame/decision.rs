@@ -1,6 +1,5 @@
 //! Decisions about registrations and logins that are made outside `apply`, and enter the log as data.
 
-use janua_base::codec::Since;
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
@@ -39,7 +38,6 @@ pub struct Question {
     /// The origin of a new session. It may differ from that of the request.
     pub origin: Option<Origin>,
     /// The groups of the tenant with which a session would start. A login stores its changes of them only afterwards.
-    #[serde(with = "Since::<2>")]
     pub group_ids: Vec<String>,
 }
 

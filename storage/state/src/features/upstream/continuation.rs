@@ -1,7 +1,6 @@
 //! Continuation of a login that a redirect has completed: with a session, or with a one-time code for the page to
 //! which the browser returns. Tokens never travel in a URL.
 
-use janua_base::codec::Since;
 use janua_base::ids::UserId;
 use janua_base::pkce::{Challenge, Proof};
 use janua_base::secret::SecretHash;
@@ -48,7 +47,6 @@ pub struct CompletedLogin {
     /// Tokens of the provider, which are stored when the session starts.
     pub provider_tokens: Option<Box<PendingTokens>>,
     /// The account at the provider, which is linked and mapped when the session starts.
-    #[serde(with = "Since::<2>")]
     pub account: Option<Box<PendingAccount>>,
 }
 

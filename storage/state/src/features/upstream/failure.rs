@@ -1,6 +1,5 @@
 //! A login through a connection that fails before its provider has identified a user.
 
-use janua_base::codec::Since;
 use janua_base::ids::ConnectionId;
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +13,6 @@ pub struct RecordFailure {
     pub connection: ConnectionId,
     pub failure: Failure,
     /// True if no stranger can have caused it. The connection is then failing.
-    #[serde(with = "Since::<2>")]
     pub is_fault: bool,
 }
 

@@ -1,6 +1,5 @@
 //! Redirects to providers, from the start until the browser returns.
 
-use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
@@ -44,7 +43,6 @@ pub struct Flow {
     /// The hash of a code that the provider has accepted, with its account and tokens. A provider accepts no code twice.
     pub exchanged: Option<(SecretHash, Account, Option<ProviderTokens>)>,
     /// True for a login that names no `scope`.
-    #[serde(with = "Since::<2>")]
     pub is_plain_login: bool,
 }
 

@@ -9,7 +9,6 @@
 mod failure;
 mod own_delivery;
 
-use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{MessageId, TenantNumber};
@@ -124,7 +123,6 @@ pub struct Message {
     /// Time after which the message is no longer needed.
     pub expires: Timestamp,
     /// The last failed attempt to send a mail.
-    #[serde(with = "Since::<2>")]
     pub failed_attempt: Option<FailedAttempt>,
 }
 

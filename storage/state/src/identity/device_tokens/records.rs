@@ -1,6 +1,5 @@
 //! Records of device tokens.
 
-use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{DeviceId, UserId};
 use janua_base::secret::SecretHash;
@@ -50,7 +49,6 @@ pub struct DeviceToken {
     /// Time of the second factor that the token replaces, and `login.rememberMfaDays` at that time.
     pub(super) remembered: Option<(Timestamp, u32)>,
     /// The tenant's [`SignOuts`] at the time of that second factor.
-    #[serde(with = "Since::<2>")]
     pub(super) sign_outs: u32,
 }
 

@@ -20,7 +20,6 @@ pub struct RecordFailedMail {
 
 impl Command for RecordFailedMail {
     const NAME: &'static str = "failures.record_failed_mail";
-    const SINCE: u16 = 2;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -34,7 +34,6 @@ pub struct RecordResult {
 
 impl Command for RecordResult {
     const NAME: &'static str = "failures.record_result";
-    const SINCE: u16 = 2;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

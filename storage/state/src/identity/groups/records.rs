@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use janua_base::codec::Since;
 use janua_base::ids::{LdapConnectionId, OrganizationId, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::timestamp::Timestamp;
@@ -102,7 +101,6 @@ pub struct Group {
     /// The role that its members have.
     pub role: Option<RoleId>,
     /// The role that its name has matched. It applies without a mapping, also after a rename of that role.
-    #[serde(with = "Since::<2>")]
     pub named_role: Option<RoleId>,
     /// The number of changes.
     pub version: u32,

@@ -1,6 +1,5 @@
 //! Effect of a changed `roleMapping` on existing groups and members, in steps.
 
-use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
@@ -21,7 +20,6 @@ pub struct Remapping {
     organization: OrganizationId,
     position: Position,
     /// The party that has changed the mapping. The events of the changed roles name it.
-    #[serde(with = "Since::<2>")]
     actor: Option<String>,
 }
 

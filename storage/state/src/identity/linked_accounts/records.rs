@@ -1,6 +1,5 @@
 //! Records of linked accounts, their index by subject, and their tokens.
 
-use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
@@ -65,7 +64,6 @@ pub struct ProviderTokens {
     /// Revision of the settings with which the tokens were requested.
     pub revision: u64,
     /// True if they come from a login that has named no `scope`.
-    #[serde(with = "Since::<2>")]
     pub is_plain_login: bool,
 }
 

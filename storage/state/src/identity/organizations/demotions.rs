@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 
-use janua_base::codec::Since;
 use janua_base::encryption::mac;
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
@@ -25,7 +24,6 @@ pub struct RetainedDemotion {
     /// The groups whose roles were taken away.
     overruled: Vec<LoginGroup>,
     /// The roles that were taken away, and that no group gave when the membership ended.
-    #[serde(with = "Since::<2>")]
     dormant: BTreeSet<RoleId>,
 }
 

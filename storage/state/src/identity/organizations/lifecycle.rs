@@ -1,6 +1,5 @@
 //! Creation, changes and deletion of organizations.
 
-use janua_base::codec::Since;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
@@ -81,7 +80,6 @@ pub struct SettingsChanges {
     /// The address ranges from which members may act.
     pub allowed_ip_ranges: Option<Vec<String>>,
     /// True if the providers of the tenant never count as single sign-on.
-    #[serde(with = "Since::<2>")]
     pub forbids_sso_fallback: Option<bool>,
 }
 

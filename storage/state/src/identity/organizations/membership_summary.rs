@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use janua_base::codec::{Since, SkippedText};
+use janua_base::codec::SkippedText;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
@@ -49,7 +49,6 @@ pub(super) struct Rules {
     requires_mfa: bool,
     forbids_impersonation: bool,
     has_ip_ranges: bool,
-    #[serde(with = "Since::<2>")]
     forbids_sso_fallback: bool,
 }
 

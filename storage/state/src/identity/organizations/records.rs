@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, MessageId, OrganizationId, UserId};
 use janua_base::secret::SecretHash;
@@ -78,7 +77,6 @@ pub struct Settings<Text = String> {
     /// The address ranges (CIDR) from which members may act. Every address is allowed if there are none.
     pub allowed_ip_ranges: Vec<Text>,
     /// True if the providers of the tenant never count as single sign-on.
-    #[serde(with = "Since::<2>")]
     pub forbids_sso_fallback: bool,
 }
 
@@ -251,10 +249,8 @@ pub struct LoginGroup {
     pub name: String,
     pub role: RoleId,
     /// True if the group gives no role, because the member's groups are unknown. A demotion still overrules its role.
-    #[serde(with = "Since::<2>")]
     pub is_hidden: bool,
     /// True if the entry stands for SCIM groups while its connection is disabled. It has no name.
-    #[serde(with = "Since::<2>")]
     pub is_of_directory: bool,
 }
 
@@ -299,7 +295,6 @@ pub struct MemberCounts {
     /// The invitations that were not accepted yet.
     pub invitations: u32,
     /// The entries in the index of deactivated members.
-    #[serde(with = "Since::<2>")]
     pub released_seats: u32,
 }
 
@@ -341,10 +336,8 @@ pub struct Invitation {
     /// Time of expiry.
     pub expires: Timestamp,
     /// The last mail of the invitation.
-    #[serde(with = "Since::<2>")]
     pub mail: Option<MessageId>,
     /// The failure of that mail, if it was given up.
-    #[serde(with = "Since::<2>")]
     pub delivery_error: Option<DeliveryError>,
 }
 

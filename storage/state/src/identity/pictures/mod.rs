@@ -66,7 +66,6 @@ pub struct RemoveOrganizationLogo;
 
 impl Command for SetAvatar {
     const NAME: &'static str = "pictures.set_avatar";
-    const SINCE: u16 = 2;
     type Reply = ManagedUser;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
@@ -78,7 +77,6 @@ impl Command for SetAvatar {
 
 impl Command for RemoveAvatar {
     const NAME: &'static str = "pictures.remove_avatar";
-    const SINCE: u16 = 2;
     const CLASS: Class = Class::Removal;
     type Reply = ManagedUser;
 
@@ -89,7 +87,6 @@ impl Command for RemoveAvatar {
 
 impl Command for SetOrganizationLogo {
     const NAME: &'static str = "pictures.set_logo";
-    const SINCE: u16 = 2;
     type Reply = Organization;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Organization, ApplyError> {
@@ -103,7 +100,6 @@ impl Command for SetOrganizationLogo {
 
 impl Command for RemoveOrganizationLogo {
     const NAME: &'static str = "pictures.remove_logo";
-    const SINCE: u16 = 2;
     const CLASS: Class = Class::Removal;
     type Reply = Organization;
 

@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
 
-use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{InvalidId, OrganizationId, UserId};
 use janua_base::key_part::KeyPart;
@@ -258,7 +257,6 @@ pub struct Role {
     pub permissions: Permissions,
     /// Time of creation.
     pub created: Timestamp,
-    #[serde(with = "Since::<2>")]
     pub first_rename: Option<Rename>,
 }
 
@@ -284,7 +282,6 @@ pub struct TenantRole {
     pub permissions: Permissions,
     /// Time of creation.
     pub created: Timestamp,
-    #[serde(with = "Since::<2>")]
     pub first_rename: Option<Rename>,
 }
 

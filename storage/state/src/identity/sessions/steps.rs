@@ -2,7 +2,6 @@
 //!
 //! Invariant: the temporary token stores no steps. They follow from its proofs and the current records.
 
-use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
@@ -83,10 +82,8 @@ pub struct Login {
     /// Hash of the temporary token, once it is issued.
     pub token: Option<SecretHash>,
     /// The account at the provider, which is linked and mapped when the session starts.
-    #[serde(with = "Since::<2>")]
     pub account: Option<Box<PendingAccount>>,
     /// Each step computes it again, before a session can start.
-    #[serde(with = "Since::<2>")]
     pub demand: FactorDemand,
 }
 

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
@@ -46,7 +45,6 @@ pub struct Connection {
     /// Time of creation.
     pub created: Timestamp,
     /// The last failure that the connection itself has caused, until a login succeeds. No stranger can set it.
-    #[serde(with = "Since::<2>")]
     pub fault: Option<Failure>,
 }
 
@@ -165,7 +163,6 @@ pub struct OidcSettings {
     /// The claim with the groups, instead of the usual ones.
     pub groups_claim: Option<String>,
     /// The last failed login.
-    #[serde(with = "Since::<2>")]
     pub last_failure: Option<Failure>,
 }
 

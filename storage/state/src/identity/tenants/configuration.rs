@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -43,7 +42,6 @@ pub struct Configure {
     /// The providers that the change enables (true) or disables.
     pub providers: Vec<(String, bool)>,
     /// The new [`TenantDomain::held_urls`], if they change. Only an operator changes them.
-    #[serde(with = "Since::<2>")]
     pub held_urls: Option<Vec<String>>,
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use janua_base::codec::{self, Since};
+use janua_base::codec;
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
@@ -78,7 +78,6 @@ pub struct TenantDomain {
     /// The addresses that earlier tokens may name, the latest one first.
     pub former: Vec<PublicAddress>,
     /// The former public URLs whose hosts the tenant still holds.
-    #[serde(with = "Since::<2>")]
     pub held_urls: Vec<String>,
 }
 

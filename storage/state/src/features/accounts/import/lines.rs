@@ -59,7 +59,6 @@ pub struct Import {
 
 impl Command for Import {
     const NAME: &'static str = "users.import";
-    const SINCE: u16 = 2;
     const CLASS: Class = Class::Bulk;
     /// The outcomes of the first lines, at least one. The others need another entry.
     type Reply = Vec<ImportOutcome>;

@@ -19,7 +19,6 @@ use std::collections::BTreeSet;
 pub use causes::SuspensionCause;
 pub(super) use definitions::DefinitionOrigin;
 pub use definitions::{CustomRoleOrigin, ImportedPermission, ImportedRole};
-use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
@@ -90,31 +89,22 @@ pub struct ImportedUser {
     pub suspends_once: bool,
     pub required_actions: Option<BTreeSet<RequiredAction>>,
     /// All causes of a suspension that the source has, except a ban.
-    #[serde(with = "Since::<2>")]
     pub causes: Option<BTreeSet<SuspensionCause>>,
     /// True if the loss of a second factor does not suspend the account.
-    #[serde(with = "Since::<2>")]
     pub allows_lost_factor: bool,
     /// True if a former server verifies the first password.
-    #[serde(with = "Since::<2>")]
     pub password_migration: Option<bool>,
     /// True if the source admits the user only by single sign-on.
-    #[serde(with = "Since::<2>")]
     pub is_sso_only: Option<bool>,
     /// All memberships that the source has, in distinct organizations.
-    #[serde(with = "Since::<2>")]
     pub memberships: Option<Vec<ImportedMembership>>,
     /// True if the user has a password in the source, also if the line lacks its hash.
-    #[serde(with = "Since::<2>")]
     pub has_password: Option<bool>,
     /// True if the source has no other identities than those of the line.
-    #[serde(with = "Since::<2>")]
     pub has_all_identities: bool,
     /// True if the source has no authenticator app that an import can carry.
-    #[serde(with = "Since::<2>")]
     pub lacks_app: bool,
     /// True if the source has a password hash that no node can verify. It has replaced that of an earlier import.
-    #[serde(with = "Since::<2>")]
     pub has_unusable_hash: bool,
 }
 
@@ -163,21 +153,15 @@ pub struct ImportOutcome {
     /// True if the account lacks one of the passkeys, and has changed since the import before.
     pub has_lost_passkey: bool,
     /// Fields of the line that are not applied, because their part of the account has changed in Janua.
-    #[serde(with = "Since::<2>")]
     pub kept: BTreeSet<String>,
     /// True if the account is suspended after the line.
-    #[serde(with = "Since::<2>")]
     pub is_suspended: bool,
     /// True if the account has an authenticator app after the line.
-    #[serde(with = "Since::<2>")]
     pub has_app: bool,
     /// Id of the line's permission, organization or role.
-    #[serde(with = "Since::<2>")]
     pub resource: Option<String>,
     /// The reason why the line of such a resource has failed. Nothing has changed then.
-    #[serde(with = "Since::<2>")]
     pub rejection: Option<Rejection>,
-    #[serde(with = "Since::<2>")]
     pub losses: Vec<ImportLoss>,
 }
 
