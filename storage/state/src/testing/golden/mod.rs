@@ -1,4 +1,4 @@
-//! Format of everything that is stored, in `golden/v1.txt`: a line for each sample of each registered type.
+//! Format of everything that is stored, in `golden/formats.txt`: a line for each sample of each registered type.
 
 #[cfg(test)]
 mod hostile;
@@ -10,7 +10,7 @@ use crate::frame::command::Command;
 use crate::frame::record::{self, Record};
 
 /// The golden file of the crate under test.
-const FILE: &str = "golden/v1.txt";
+const FILE: &str = "golden/formats.txt";
 
 /// The encoding of a record.
 pub const fn record_format<R: Record>() -> Format {

@@ -1,7 +1,7 @@
 //! Recording of a log. The test program runs each of its tests in a child process, in which `World` prints its proposals.
 
 use std::collections::BTreeMap;
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
 use std::process::{self, Command};
@@ -77,6 +77,7 @@ pub(super) fn record(file: &Path) {
     let mut log: Vec<_> = names.map(scenario).collect();
     shorten(&mut log);
     log.retain(|scenario| !scenario.entries.is_empty());
+    fs::create_dir_all("golden").expect("a directory for golden files");
     let mut file = GzEncoder::new(File::create(file).expect("a file"), Compression::best());
     file.write_all(&codec::encode(&log).expect("a log")).expect("a writable file");
     file.finish().expect("a writable file");
