@@ -2,6 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use janua_base::version::OLDEST;
 use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::backup::stream::{Decryptor, Encryptor};
 use janua_tests::command::{Backup, Janua};
@@ -341,8 +342,11 @@ async fn a_restore_with_unreadable_records_changes_nothing_and_keeps_no_name() {
         [&record[..], &[7; 32], &[7; 16]].map(|bytes| STANDARD.encode(bytes));
     let begin = json!({
         "target": "acme", "id": "acme", "slug": "acme", "name": "Acme", "replace": false,
-        "record": record, "key": key, "cluster": cluster, "dataVersion": 1,
+        "record": record, "key": key, "cluster": cluster, "dataVersion": OLDEST,
     });
+    let mut older = begin.clone();
+    older["dataVersion"] = (OLDEST - 1).into();
+    post("", older).await.expect_error(400, "validation_error");
     let ticket = post("", begin).await.expect_ok(200).text_of("ticket");
     // One record of a webhook's cursor, whose value has ended early.
     let records = STANDARD.encode([1, 1, 5, 0, 0, 0, 2, 92, 1, 1]);

@@ -6,6 +6,7 @@ use std::time::Duration;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantId, TenantNumber};
+use janua_base::version::{OLDER_DATA_HELP, OLDEST};
 use janua_state::cluster::moves::Advance;
 use janua_state::cluster::restores::{BeginRestore, Original, Present, RestoredCopy};
 use janua_state::cluster::tenant_registry::{
@@ -113,6 +114,10 @@ impl Restore {
     ) -> Result<Self, RequestError> {
         let RestoreRequest { source, key, id, slug, name, replace, .. } = request;
         let (cluster, data_version) = ClusterBackups::of(node).cluster_and_version().await?;
+        if request.data_version < u32::from(OLDEST) {
+            let problem = format!("is that of Janua 0.3.0 or earlier; {OLDER_DATA_HELP}");
+            return Err(RequestError::field("dataVersion", problem));
+        }
         if request.data_version > data_version {
             let problem = "is newer than this cluster; upgrade all nodes first, and set \
                            cluster.max_data_version if that version is unreleased";

@@ -105,7 +105,7 @@ fn decode<T>(
     "target": "acme", "id": "acme", "slug": "acme", "name": "Acme", "replace": true,
     "record": "AQRhY21lAgRBY21lBGFjbWUAAnt9AAAAAAAAAAAAAAAAAAAB",
     "key": "n4bQgYhMfWWaL+qgxVrQFaO/TxsrC4Is0V1sFbDwCgg=",
-    "cluster": "Wz8PbpodTHuK4vEGxNk3UQ==", "dataVersion": 1,
+    "cluster": "Wz8PbpodTHuK4vEGxNk3UQ==", "dataVersion": 3,
 })))]
 pub struct BeginRestoreRequest {
     /// Id or slug of the tenant that the restore replaces, if one exists.
