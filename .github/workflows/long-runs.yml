@@ -22,8 +22,7 @@ jobs:
             # Each night has new seeds.
             command: tests/peers/provide namespaces && tests/long/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
           - name: upgrade
-            # Another user owns the checkout.
-            command: git config --global --add safe.directory "$PWD" && tests/long/upgrade
+            command: tests/long/upgrade
           - name: fuzzing
             command: tests/long/fuzz
           - name: mutations
@@ -33,6 +32,7 @@ jobs:
           - name: certificates
             command: tests/peers/provide pebble && tests/long/certificates
           - name: packages
+            # Another user owns the checkout.
             command: git config --global --add safe.directory "$PWD" && tests/long/packages
             # Its machines have the release of the container, and docs/install.md names that release.
             debian: bookworm
@@ -58,8 +58,6 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          # These two build the last release from the history.
-          fetch-depth: ${{ (matrix.name == 'upgrade' || matrix.name == 'packages') && '0' || '1' }}
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -15,6 +15,7 @@ mod generated_pages;
 mod layers;
 mod layout;
 mod links;
+mod long_runs;
 mod members;
 mod openapi;
 mod readme;

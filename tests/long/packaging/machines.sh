@@ -14,7 +14,7 @@ on() {
 append() { on "$1" tee --append "$2" >/dev/null; }
 service_property() { on "$1" systemctl show --value --property "$2" janua; }
 
-# Boots a new machine $1 with the address 10.0.0.$2, and installs the package, or the file $3.
+# Boots a new machine $1 with the address 10.0.0.$2, and installs the package.
 create_machine() {
   local disk=$work/$1 root=$work/$1/root
   # The alerts about disks must not depend on the disk of this machine.
@@ -25,12 +25,12 @@ create_machine() {
   echo "$1" >"$root/etc/hostname"
   echo 'admin ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/admin"
   useradd --root "$root" --create-home --shell /bin/bash admin
-  if [ -n "$checkout$old_checkout" ]; then
-    add_to_unit "$1" checkout ProtectHome=tmpfs "BindReadOnlyPaths=$checkout $old_checkout"
+  if [ -n "$checkout$next_checkout" ]; then
+    add_to_unit "$1" checkout ProtectHome=tmpfs "BindReadOnlyPaths=$checkout $next_checkout"
   fi
   create_network "$1" "$2"
   boot "$1"
-  on "$1" apt-get install --yes "${3:-/srv/janua.deb}" &>"$work/$1-install.log"
+  on "$1" apt-get install --yes /srv/janua.deb &>"$work/$1-install.log"
 }
 
 # Adds a drop-in named $2 with further lines to the service of the machine $1.
@@ -47,7 +47,7 @@ boot() {
     exec systemd-nspawn --boot --register=no --keep-unit --machine "$1" --directory "$work/$1/root" \
       --network-namespace-path "/run/netns/$1" --resolv-conf=off --link-journal=no --console=read-only \
       --bind-ro "$work/srv:/srv" --bind "$work/file-server:/mnt/backups" \
-      ${checkout:+--bind-ro "$checkout"} ${old_checkout:+--bind-ro "$old_checkout"}
+      ${checkout:+--bind-ro "$checkout"} ${next_checkout:+--bind-ro "$next_checkout"}
   ) &>>"$work/$1-boot.log" &
   disown
   eventually pgrep --parent $! --exact systemd

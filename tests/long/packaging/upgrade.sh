@@ -1,20 +1,14 @@
-# An operator upgrades a single node from the last release by the guide, and goes back once.
+# An operator upgrades a single node from the present program to the next one by the guide, and goes back once.
 
-# Packages the release with its own packaging files.
-build_old_package() {
-  local source
-  step "Debian package of the last release"
-  source=$(tests/long/old-release source)
-  if [ -z "$old_program" ]; then
-    old_program=$(tests/long/old-release program)
-    old_checkout=$source
-  fi
-  strip -o "$work/old-janua" "$old_program"
-  # Until the next release, both programs have the same version number.
-  "$source/$packaging/debian/build" "$work/old-janua" --output "$work/srv/janua_OLD.deb" --deb-revision 0 --fast
+build_next_package() {
+  local next
+  step "Debian package of the next program"
+  next=$(tests/long/next-program)
+  strip -o "$work/next-janua" "$next"
+  # Both programs have the same version number.
+  "$packaging/debian/build" "$work/next-janua" --output "$work/srv/janua_NEW.deb" --deb-revision 2 --fast
 }
 
-data_version() { sed -nE "s/^pub const $1: u16 = ([0-9]+);/\1/p" storage/base/src/version.rs; }
 agreed_version() { on upgrade janua cluster status --json | jq .agreedVersion; }
 has_agreed_version() { [ "$(agreed_version)" = "$1" ]; }
 
@@ -35,13 +29,12 @@ as_session() { request --oauth2-bearer "$(jq --raw-output .accessToken <<<"$sess
 
 check_upgrade() {
   local page=operations/upgrade.md file=/etc/janua/janua.toml url=https://id.example.com
-  local old=$work/old-janua old_version new_version session user users=(ada)
-  new_version=$(data_version NEWEST)
+  local old=$program new=$work/next-janua old_version new_version session user users=(ada)
 
-  step "the last release has a user, a session, an organization and a backup"
-  create_public_machine upgrade 31 /srv/janua_OLD.deb
-  bring upgrade "$work/srv/janua_OLD.deb"
-  install --mode 644 "$work/srv/janua.deb" "$work/upgrade/root/home/admin/janua_NEW.deb"
+  step "the old program has a user, a session, an organization and a backup"
+  create_public_machine upgrade 31
+  bring upgrade "$work/srv/janua_NEW.deb"
+  install --mode 644 "$work/srv/janua.deb" "$work/upgrade/root/home/admin/janua_OLD.deb"
   # The operator confirms the question of apt before a downgrade.
   echo 'APT::Get::Assume-Yes "true";' | append upgrade /etc/apt/apt.conf.d/yes
   # The logins of this test exceed the default limit.
@@ -54,34 +47,31 @@ check_upgrade() {
   enter upgrade 'sudo janua backup before.backup' &>"$work/output"
   keep_recovery_key
   old_version=$(agreed_version)
+  new_version=$((old_version + 1))
 
   step "the limit keeps the data version, and the way back open"
   documented "$page" max_data_version | grep --quiet --line-regexp "max_data_version = $old_version"
   documented "$page" max_data_version | sed 1d | configure upgrade cluster
   on upgrade cat "$file" >"$work/limited.toml"
   follow upgrade "$page" janua_NEW.deb
-  expect_service "$program" "$old_version"
+  expect_service "$new" "$old_version"
   follow upgrade "$page" janua_OLD.deb
   expect_service "$old" "$old_version"
   follow upgrade "$page" janua_NEW.deb
-  expect_service "$program" "$old_version"
+  expect_service "$new" "$old_version"
   on upgrade cat "$file" | cmp - "$work/limited.toml"
 
   step "the upgrade finishes"
   on upgrade sed --in-place /^max_data_version/d "$file"
-  if [ "$new_version" != "$(data_version RELEASED)" ]; then
-    echo "max_data_version = $new_version" | configure upgrade cluster
-  fi
   follow upgrade "$page" 'systemctl restart'
-  expect_service "$program" "$new_version"
+  expect_service "$new" "$new_version"
 
   step "the old program refuses the data, and leaves it intact"
-  on upgrade sed --in-place /^max_data_version/d "$file"
   enter upgrade 'sudo apt install --allow-downgrades ./janua_OLD.deb' || true
   eventually grep 'start a newer version' "$work/upgrade-journal.log"
   not request "$url/health/ready"
   follow upgrade "$page" janua_NEW.deb
-  expect_service "$program" "$new_version"
+  expect_service "$new" "$new_version"
 
   step "the new program restores the backup of the old one"
   bring upgrade "$work/recovery.key"

@@ -111,7 +111,6 @@ impl Credentials {
         login.finish(&assertion.signed_by(&provider.key)).await.expect("a session");
     }
 
-    /// A directory has always sent `title`, which the later program stores in its new field.
     async fn check_directory(&self, node: &Node) {
         let request = |method, path: &str| {
             node.api.request(method, &format!("/scim/v2/Users{path}")).bearer_auth(&self.scim_token)
@@ -119,7 +118,6 @@ impl Credentials {
         let user = json!({
             "schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"],
             "userName": "grace@acme.example",
-            "title": "Pilot",
         });
         let created = answer(request(Method::POST, "").json(&user)).await.expect_http(201);
         let path = format!("/{}", created.member("id"));

@@ -2,11 +2,10 @@
 //!
 //! Clients send requests all the time. None may fail, except that a cut connection is retried once at another node.
 
-mod applications;
 mod backups;
 mod credentials;
-mod features;
 mod nodes;
+mod planted;
 mod tenants;
 
 use std::path::{Path, PathBuf};
@@ -17,11 +16,10 @@ use janua_tests::issuer::Issuer;
 use janua_tests::write_budget::WriteBudget;
 use janua_tests::{SeededRandom, program};
 
-use self::applications::Applications;
 use self::backups::Backups;
 use self::credentials::Credentials;
-use self::features::Features;
 use self::nodes::{Nodes, Program};
+use self::planted::PlantedChanges;
 use self::tenants::Tenants;
 
 /// Number of writes during each step between two exchanges.
@@ -31,9 +29,12 @@ const WRITES_PER_STEP: isize = 150;
 
 #[derive(Debug, clap::Args)]
 pub struct Options {
-    /// The program of the last release
+    /// The old program [default: the one beside this executable]
     #[arg(long, value_name = "PROGRAM")]
-    from: PathBuf,
+    from: Option<PathBuf>,
+    /// The new program, which tests/long/next-program builds
+    #[arg(long, value_name = "PROGRAM")]
+    to: PathBuf,
     /// Seed of the first run; it selects the order of the nodes and the requests
     #[arg(long, default_value_t = 1)]
     seed: u64,
@@ -44,11 +45,8 @@ pub struct Options {
 
 /// Runs the upgrades, and panics at the first violated guarantee.
 pub async fn run(options: &Options) {
-    let found = options.from.canonicalize();
-    let found = found.unwrap_or_else(|error| panic!("{}: {error}", options.from.display()));
-    let old: &'static Path = Box::leak(found.into_boxed_path());
-    let new = program::janua();
-    let sdk = applications::install_old_sdk();
+    let old = options.from.as_deref().map_or_else(program::janua, find_program);
+    let new = find_program(&options.to);
     for seed in options.seed..options.seed.saturating_add(options.runs) {
         let (started, issuer) = (Instant::now(), Issuer::start().await);
         let store = tempfile::tempdir().expect("a directory");
@@ -57,8 +55,7 @@ pub async fn run(options: &Options) {
         let upgrade = Upgrade {
             tenants: Tenants::create(first).await,
             credentials: Credentials::issue(first, issuer).await,
-            features: Features::create(first).await,
-            applications: Applications::create(first, &sdk).await,
+            planted: PlantedChanges::create(first).await,
             backups: Backups::create(first, store).await,
             budget: WriteBudget::unlimited(),
             random: SeededRandom::from_seed(seed),
@@ -69,12 +66,16 @@ pub async fn run(options: &Options) {
     }
 }
 
+fn find_program(path: &Path) -> &'static Path {
+    let found = path.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    Box::leak(found.into_boxed_path())
+}
+
 struct Upgrade {
     nodes: Nodes,
     tenants: Tenants,
     credentials: Credentials,
-    features: Features,
-    applications: Applications,
+    planted: PlantedChanges,
     backups: Backups,
     budget: WriteBudget,
     random: SeededRandom,
@@ -112,13 +113,11 @@ impl Upgrade {
     /// Exchanges the program of one node under full load, and uses the cluster in its new mix.
     async fn exchange(&mut self, number: usize, program: Program) {
         eprintln!("node-{number} receives the program {program:?}");
-        let login = self.features.logins.begin(self.nodes.cluster.node(number)).await;
         self.budget.remove_limit();
         self.tenants.start_load(&self.nodes.cluster, &self.budget, &mut self.random).await;
         assert_eq!(self.nodes.cluster.node(number).stop().await, Some(0));
         self.nodes.restart(number, program).await;
         self.nodes.expect_agreed_version().await;
-        self.features.logins.finish(self.nodes.cluster.node(number), login).await;
         self.tenants.revoke_sessions(&self.nodes.cluster, &mut self.random).await;
         match self.nodes.with_other_program(number) {
             Some(other) => {
@@ -138,6 +137,7 @@ impl Upgrade {
         nodes.purge_log(leader).await;
         nodes.lead_at(leader).await;
         nodes.expect_agreed_version().await;
+        self.planted.check(nodes, leader).await;
         self.budget.set(WRITES_PER_STEP);
         self.tenants.move_next(nodes.cluster.node(follower)).await;
         self.credentials.check(nodes.cluster.node(follower)).await;
@@ -145,7 +145,5 @@ impl Upgrade {
         self.backups.back_up_and_restore(nodes, follower, leader).await;
         self.budget.set(WRITES_PER_STEP);
         nodes.send_snapshots(leader, follower).await;
-        self.features.check(nodes, leader, follower).await;
-        self.applications.check(nodes.cluster.node(follower)).await;
     }
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use janua_base::version::{NEWEST, RELEASED};
+use janua_base::version::{NEWEST, OLDEST, RELEASED};
 use janua_tests::cluster::{Cluster, Status};
 use janua_tests::issuer::Issuer;
 use janua_tests::{Node, damage, program, wait};
@@ -14,6 +14,8 @@ use super::backups::Backups;
 
 /// Number of shards.
 pub const SHARDS: u64 = 4;
+/// Data version of the new program, in which it counts as released.
+const NEXT: u16 = NEWEST + 1;
 
 /// The program of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,7 +24,7 @@ pub enum Program {
     Old,
     /// The new program with the same setting.
     Limited,
-    /// The new program without the setting. For an unreleased data version, the setting names that version.
+    /// The new program without the setting.
     Finished,
 }
 
@@ -54,7 +56,7 @@ impl Nodes {
         let cluster = Cluster::with_setup(3, SHARDS, Box::new(setup)).await;
         let status = cluster.status().await.expect("a status");
         let old_version = status.0["agreedVersion"].as_u64().expect("a version");
-        assert!(old_version < NEWEST.into(), "the old program must have an older data version");
+        assert!(old_version < NEXT.into(), "the old program must have an older data version");
         Self { cluster, programs: [Program::Old; 3], old, new, old_version }
     }
 
@@ -78,12 +80,8 @@ impl Nodes {
 
     /// Returns the argument for a node's `cluster.max_data_version`.
     fn limit(&self, number: usize) -> Option<String> {
-        let version = match self.programs[number - 1] {
-            Program::Old | Program::Limited => self.old_version,
-            Program::Finished if NEWEST == RELEASED => return None,
-            Program::Finished => NEWEST.into(),
-        };
-        Some(format!("--set=cluster.max_data_version={version}"))
+        let is_limited = self.programs[number - 1] != Program::Finished;
+        is_limited.then(|| format!("--set=cluster.max_data_version={}", self.old_version))
     }
 
     /// Starts a stopped node, and waits until the cluster is healthy.
@@ -135,12 +133,13 @@ impl Nodes {
 
     /// Checks the agreed version in the status of each node, with its advice and warnings.
     pub async fn expect_agreed_version(&self) {
-        let version = if self.is_upgraded() { NEWEST.into() } else { self.old_version };
-        let is_unreleased = version > RELEASED.into();
+        let version = if self.is_upgraded() { NEXT.into() } else { self.old_version };
+        // An old program between two releases may have an unreleased version.
+        let is_released = self.is_upgraded() || version <= u64::from(RELEASED.max(OLDEST));
         for number in 1..=3 {
             let is_expected = |status: &Status| {
                 status.0["agreedVersion"] == version
-                    && status.0["advice"].to_string().contains("unreleased") == is_unreleased
+                    && !(is_released && status.0["advice"].to_string().contains("unreleased"))
                     && !(self.is_upgraded() && status.warns("data version"))
             };
             self.cluster.status_when(number, "it has the expected version", is_expected).await;
@@ -148,7 +147,7 @@ impl Nodes {
     }
 
     pub async fn expect_agreement_waits_for(&self, number: usize) {
-        let warning = format!("data version {NEWEST} waits for node-{number}");
+        let warning = format!("data version {NEXT} waits for node-{number}");
         self.cluster.status_when(number % 3 + 1, &warning, |status| status.warns(&warning)).await;
     }
 
