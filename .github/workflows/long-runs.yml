@@ -16,6 +16,12 @@ jobs:
       fail-fast: false
       matrix:
         include:
+          - name: short forms
+            command: >-
+              git config --global --add safe.directory "$PWD" && apt-get update &&
+              apt-get install --yes iproute2 jq linux-perf npm python3-venv valgrind && tests/long/all
+            # The runs with packages, applications and directories need this release.
+            debian: bookworm
           - name: simulation
             command: tests/long/simulate
           - name: chaos
@@ -71,5 +77,6 @@ jobs:
           path: |
             actors/saml/fuzz/artifacts
             target/chart/work/*.log
+            target/long/*.log
             target/packages/work/*.log
           if-no-files-found: ignore

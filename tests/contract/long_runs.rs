@@ -22,3 +22,9 @@ fn every_patch_in_the_fixtures_applies() {
         expect_success(Command::new("git").args(["apply", "--check"]).arg(patch));
     }
 }
+
+/// The script compares its entries with the directory before it reads its arguments.
+#[test]
+fn every_long_run_has_a_short_form() {
+    expect_success(Command::new(workspace().join("tests/long/all")).arg("--help"));
+}

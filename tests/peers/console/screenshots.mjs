@@ -12,7 +12,7 @@ const IMAGES = join(DOCS, 'images');
 const MAX_BYTES = 3_000_000;
 
 const { values: options, positionals: names } = parseArgs({
-  options: { program: { type: 'string' }, pages: { type: 'string' }, help: { type: 'boolean' } },
+  options: { program: { type: 'string' }, output: { type: 'string' }, pages: { type: 'string' }, help: { type: 'boolean' } },
   allowPositionals: true,
 });
 // `server.mjs` reads the variable when it loads, so the imports follow.
@@ -34,7 +34,9 @@ async function renew(browser, name) {
     const picture = await SHOTS[name](scene);
     // A palette needs a third of the bytes.
     const small = execFileSync('pngquant', ['--nofs', '--strip', '--speed', '1', '-'], { input: picture });
-    writeFileSync(join(IMAGES, `${name}.png`), small);
+    const directory = options.output ?? IMAGES;
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(join(directory, `${name}.png`), small);
     console.log(`${name}.png: ${Math.round(small.length / 1000)} kB`);
   } catch (error) {
     fail(`${name}.png: ${error.stack}`);
@@ -79,7 +81,7 @@ async function saveAllPages(browser, directory) {
 const unknown = names.find((name) => !Object.hasOwn(SHOTS, name));
 if (options.help || unknown) {
   if (unknown) fail(`Unknown screenshot: ${unknown}`);
-  console.log('Usage: tests/long/screenshots [--program PATH] [--pages DIRECTORY | NAME...]');
+  console.log('Usage: tests/long/screenshots [--program PATH] [--pages DIRECTORY | [--output DIRECTORY] NAME...]');
   console.log(`Names: ${Object.keys(SHOTS).join(' ')}`);
 } else {
   // Each node adds a listener that removes its directory.

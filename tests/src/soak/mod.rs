@@ -43,6 +43,9 @@ pub struct Options {
     /// Logins on each day, by three times as many users
     #[arg(long, default_value_t = 400)]
     logins: u32,
+    /// Only print the sizes; a short run has too few records for their limits
+    #[arg(long)]
+    no_limits: bool,
     /// Another build of janua
     #[arg(long)]
     program: Option<PathBuf>,
@@ -104,7 +107,7 @@ pub async fn run(options: &Options) -> bool {
     let is_shown =
         |line: &&str| line.starts_with("janua_cache_") || line.starts_with("janua_storage_");
     metrics.lines().filter(is_shown).for_each(|line| println!("{line}"));
-    let has_passed = report(&samples[PLATEAU..]);
+    let has_passed = report(&samples[PLATEAU..]) || options.no_limits;
     fs::write(&options.plot, plot::render(&samples)).expect("a file for the plot");
     println!("{}", if has_passed { "passed" } else { "FAILED" });
     has_passed
