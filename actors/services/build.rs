@@ -8,7 +8,8 @@ use std::{env, fs};
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed=texts/en.json");
     let english = fs::read_to_string("texts/en.json")?;
-    let (mut own, mut keys) = (String::new(), String::new());
+    let mut own = String::new();
+    let mut keys = String::new();
     let mut sections = BTreeMap::<&str, String>::new();
     // Each text has one line.
     for key in english.lines().filter_map(|line| line.split('"').nth(1)) {
@@ -22,7 +23,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         *fields += &format!("r#{field} ");
         keys += &format!("{key:?} => {prefix}r#{field},\n");
     }
-    let (mut code, mut nested) = (String::new(), String::new());
+    let mut code = String::new();
+    let mut nested = String::new();
     for (section, fields) in sections {
         let name = format!("{}{}Texts", section[..1].to_uppercase(), &section[1..]);
         code += &format!("section! {{ {name} {{ {fields} }} }}\n");

@@ -69,7 +69,8 @@ impl Detail {
     /// Creates the error of a field with the wrong type. serde's own message may quote the value,
     /// which may be a secret, so only the expected type is kept.
     pub fn of_type<E: fmt::Display>(error: &serde_path_to_error::Error<E>) -> Self {
-        let (path, text) = (error.path().to_string(), error.inner().to_string());
+        let path = error.path().to_string();
+        let text = error.inner().to_string();
         let text = text.split(" at line ").next().unwrap_or_default();
         let named = |prefix| {
             let name = text.strip_prefix(prefix)?.strip_suffix('`')?;

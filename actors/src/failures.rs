@@ -47,7 +47,8 @@ async fn record(tenant: &TenantRef, result: RecordResult) -> Result<(), RequestE
 }
 
 fn is_change(tenant: &TenantRef, result: &RecordResult) -> Result<bool, RequestError> {
-    let (records, now) = (tenant.shard().follow()?, tenant.node().clock.now());
+    let records = tenant.shard().follow()?;
+    let now = tenant.node().clock.now();
     let known = tenant.view(&records).failure_of(result.dependency, &result.id)?;
     let failed_at = known.and_then(|known| known.at);
     Ok(match result.cause {

@@ -90,7 +90,8 @@ impl ShardHandle {
     }
 
     fn report_changes<F: Fn(bool) -> bool>(&self, restart: F) -> impl Future<Output = ()> + use<F> {
-        let (leadership, mut tenants) = (self.leadership(), self.1.tenants.subscribe());
+        let leadership = self.leadership();
+        let mut tenants = self.1.tenants.subscribe();
         async move {
             let moves = async {
                 while tenants.changed().await.is_ok() {
@@ -316,7 +317,8 @@ pub struct ShardHandles {
 impl ShardHandles {
     pub(crate) fn new(shards: Arc<Shards>, backlog: Duration) -> Self {
         let handles = shards.iter().map(|shard| {
-            let (all, own) = (Arc::downgrade(&shards), shard.clone());
+            let all = Arc::downgrade(&shards);
+            let own = shard.clone();
             let commit_time =
                 move || all.upgrade().map_or(Duration::ZERO, |all| all.commit_time(&own));
             let capacity = Capacity::new(backlog, commit_time);

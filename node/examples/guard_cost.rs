@@ -20,8 +20,11 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         .route("/guard", get(async || "ok").layer(janua.require("billing:read")))
         .route("/extractor", get(async |_: Session| "ok").layer(janua.require("billing:read")));
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
-    let (node, application) = (janua.http_address(), listener.local_addr()?);
-    let (token, email, password) = (&ada.access_token, &ada.email, &ada.password);
+    let node = janua.http_address();
+    let application = listener.local_addr()?;
+    let token = &ada.access_token;
+    let email = &ada.email;
+    let password = &ada.password;
     println!(
         "{}",
         json!({ "node": node, "application": application, "token": token, "email": email, "password": password })

@@ -68,7 +68,8 @@ impl Node {
         inputs: Vec<Input>,
         wrapping: WrappingKeys,
     ) -> Self {
-        let (stop, mount) = (CancellationToken::new(), running.server.mount());
+        let stop = CancellationToken::new();
+        let mount = running.server.mount();
         Self {
             app: Arc::downgrade(&running.app),
             runtime: running.runtime.clone(),

@@ -157,7 +157,8 @@ impl TemporaryNode {
     ///
     /// The email address is invalid, or the user is suspended. The tenant allows no login with a password alone.
     pub async fn sign_in(&self, email: &str) -> Result<TestUser, Error> {
-        let (sessions, password) = (self.sessions(), hex(&SecretHash::of(email).0[..16]));
+        let sessions = self.sessions();
+        let password = hex(&SecretHash::of(email).0[..16]);
         let tenant = Tenant::new(sessions.client());
         let users = tenant.users();
         let token = match users.list().email(email).next().await? {

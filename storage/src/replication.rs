@@ -51,7 +51,8 @@ impl Logic for StateMachine {
     }
 
     fn next_expiry(&self, records: &dyn Records) -> Result<Option<Timestamp>, StorageError> {
-        let (expiry, job) = (expiry::earliest(records)?, job::queued(records, 1)?.pop());
+        let expiry = expiry::earliest(records)?;
+        let job = job::queued(records, 1)?.pop();
         Ok(expiry.into_iter().chain(job.map(|job| job.since)).min())
     }
 

@@ -12,7 +12,8 @@ const OWN: &str = "/users/me/access-keys";
 /// Allows keys. Returns the owner and an administrator of an organization, and its id.
 async fn prepare(node: &Node) -> (User, User, String) {
     node.configure(json!({ "accessKeys": { "enabled": true } })).await;
-    let (owner, admin) = (node.register_verified("owner").await, node.register("admin").await);
+    let owner = node.register_verified("owner").await;
+    let admin = node.register("admin").await;
     let organization = owner.session.creates_organization("Acme").await;
     node.adds_member(&organization, &admin, "admin").await;
     (owner, admin, organization)
@@ -37,7 +38,8 @@ async fn a_personal_access_key_is_created_verified_rotated_and_revoked() {
     };
     let created = create().await.expect_ok(201);
     assert_eq!(create().await.data(), created.data());
-    let (id, key) = (created.text_of("id"), created.text_of("key"));
+    let id = created.text_of("id");
+    let key = created.text_of("key");
     let expected = json!({ "valid": true, "keyId": id, "userId": admin.id, "organizationId": organization, "permissions": ["content:read"] });
     assert_eq!(verify(&node, &key, None).await.data(), &expected);
     janua_tests::wait::until("the user has a mail", async || {
@@ -82,10 +84,11 @@ async fn the_rules_of_an_organization_judge_the_login_and_the_sender_of_an_acces
     let node = Node::start().await;
     let (owner, admin, organization) = prepare(&node).await;
     let path = format!("/organizations/{organization}");
-    let (shared, service) =
-        (format!("{path}/access-keys"), json!({ "name": "CI", "role": "viewer" }));
+    let shared = format!("{path}/access-keys");
+    let service = json!({ "name": "CI", "role": "viewer" });
     let personal = json!({ "name": "Laptop", "organizationId": organization });
-    let (codes, token) = (owner.enrol_app().await.backup_codes, owner.enter_password().await);
+    let codes = owner.enrol_app().await.backup_codes;
+    let token = owner.enter_password().await;
     let strong = Session::of(&node.api, node.api.send_backup_code(&token, &codes[0]).await.data());
     let keys = [
         admin.session.post(OWN, personal.clone()).await,

@@ -150,8 +150,8 @@ async fn a_key_does_what_its_scopes_say_and_grants_no_more() {
         let made = create(&node, json!({ "name": "s", "type": "secret", "scopes": scopes })).await;
         made.expect_ok(201).text_of("key")
     };
-    let (reads, writes) =
-        (scoped(json!(["api_keys:read"])).await, scoped(json!(["api_keys:*"])).await);
+    let reads = scoped(json!(["api_keys:read"])).await;
+    let writes = scoped(json!(["api_keys:*"])).await;
     let new = |scopes: Value| json!({ "name": "n", "type": "secret", "scopes": scopes });
     let post = async |key: &str, scopes: Value| {
         by_key(&node, key, Method::POST, "/api-keys", new(scopes)).await
@@ -218,7 +218,8 @@ async fn the_latest_representable_expiry_is_accepted() {
 async fn a_revoked_key_is_rejected_immediately() {
     let node = Node::start().await;
     let made = create(&node, json!({ "name": "s", "type": "secret", "scopes": ["*"] })).await;
-    let (key, id) = (made.text_of("key"), made.text_of("id"));
+    let key = made.text_of("key");
+    let id = made.text_of("id");
     let path = format!("/api-keys/{id}");
     let secret = node.keys().secret;
     let rotate = format!("{path}/rotate");
@@ -290,7 +291,8 @@ async fn a_request_in_flight_fails_when_its_key_loses_the_scope() {
 async fn reduced_scopes_apply_to_the_previous_secret() {
     let node = Node::start().await;
     let made = create(&node, json!({ "name": "s", "type": "secret", "scopes": ["*"] })).await;
-    let (key, id) = (made.text_of("key"), made.text_of("id"));
+    let key = made.text_of("key");
+    let id = made.text_of("id");
     let path = format!("/api-keys/{id}");
     let secret = node.keys().secret;
     by_key(&node, &secret, Method::POST, &format!("{path}/rotate"), Value::Null)

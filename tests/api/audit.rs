@@ -41,7 +41,8 @@ async fn an_export_verifies_offline_until_it_is_changed() {
     let lines: Vec<_> = export.text.lines().collect();
     assert_eq!(lines.len() as u64, verified.data()["checked"].as_u64().expect("a number") + 2);
 
-    let (file, keys) = (node.directory().join("export"), node.directory().join("keys"));
+    let file = node.directory().join("export");
+    let keys = node.directory().join("keys");
     std::fs::write(&file, &export.text).expect("a file");
     std::fs::write(&keys, node.api.get("/.well-known/audit-keys.json").await.text).expect("a file");
     let report = verify(&file, &["--json", "--keys", keys.to_str().expect("a path")]);
@@ -111,8 +112,8 @@ async fn heads_are_signed_and_proofs_follow_rfc_9162() {
     let proof = get(&node, &format!("/audit/consistency?from={}", earlier["sequence"])).await;
     let proof = proof.expect_ok(200).data().clone();
     assert_eq!(proof["fromRootHash"], earlier["rootHash"]);
-    let (old, new) =
-        (root(&earlier["rootHash"], &proof["from"]), root(&proof["toRootHash"], &proof["to"]));
+    let old = root(&earlier["rootHash"], &proof["from"]);
+    let new = root(&proof["toRootHash"], &proof["to"]);
     let path = ConsistencyProof::try_from_bytes(hashes(&proof["hashes"])).expect("hashes");
     new.verify_consistency(&old, &path).expect("a valid proof");
     get(&node, "/audit/consistency?from=0").await.expect_error(400, "validation_error");

@@ -122,7 +122,8 @@ async fn a_missing_mount_and_a_failure_are_reported_and_mailed_to_operators() {
 #[tokio::test]
 #[ignore = "needs root"]
 async fn a_backup_beside_the_data_leaves_the_reserve_and_room_for_registrations() {
-    let (disk, other) = (SmallDisk::of(64), tempfile::tempdir().unwrap());
+    let disk = SmallDisk::of(64);
+    let other = tempfile::tempdir().unwrap();
     let store = disk.path().join("backups");
     let node = with_store(&store).with_data_in(disk.path().join("data")).start().await;
     first_backup(&node).await;

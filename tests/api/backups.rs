@@ -85,7 +85,8 @@ async fn a_backup_is_a_stream_for_the_operator_alone() {
 #[tokio::test]
 async fn a_piped_backup_starts_the_schedule_which_survives_a_failure() {
     let directory = tempfile::tempdir().unwrap();
-    let (backups, piped) = (directory.path().join("backups"), directory.path().join("piped"));
+    let backups = directory.path().join("backups");
+    let piped = directory.path().join("piped");
     std::fs::write(&backups, "a file in place of the directory").unwrap();
     let node = Node::with("backup.directory", backups.display())
         .with("backup.interval", "1s")
@@ -126,7 +127,8 @@ async fn a_piped_backup_starts_the_schedule_which_survives_a_failure() {
 
 #[tokio::test]
 async fn the_content_and_not_the_name_makes_a_backup_the_latest() {
-    let (node, directory) = (Node::start().await, tempfile::tempdir().unwrap());
+    let node = Node::start().await;
+    let directory = tempfile::tempdir().unwrap();
     let file =
         |year: u16| directory.path().join(format!("janua-{year}0101T000000.000Z-{:032}.backup", 0));
     let back_up = async |year| {
@@ -157,8 +159,8 @@ async fn the_content_and_not_the_name_makes_a_backup_the_latest() {
 #[tokio::test]
 #[ignore = "needs Python"]
 async fn a_restored_copy_sends_nothing_until_it_is_resumed_and_has_a_new_epoch() {
-    let (receiver, server) =
-        (WebhookReceiver::start().await, MailServer::start(&smtp::Setup::default()).await);
+    let receiver = WebhookReceiver::start().await;
+    let server = MailServer::start(&smtp::Setup::default()).await;
     let setup = || {
         Node::with("outbound.allow_private_addresses", true).with("mail.smtp_url", server.url(""))
     };

@@ -76,7 +76,8 @@ impl Scene {
             .await
             .expect_ok(200);
         user.session.post("/users/me/verify-phone/send", json!({})).await.expect_ok(200);
-        let (mail, sms) = (self.call("/mail", &user.email).await, self.call("/sms", "").await);
+        let mail = self.call("/mail", &user.email).await;
+        let sms = self.call("/sms", "").await;
         send(&self.node, tenant, Method::POST, "/hooks/login/test", json!({})).await.expect_ok(200);
         let deletion = json!({ "password": user.password, "confirmation": "DELETE" });
         user.session.delete_with("/users/me", deletion).await.expect_ok(200);
@@ -155,7 +156,8 @@ async fn a_copy_sends_nothing_of_its_original_and_signs_with_none_of_its_secrets
     backup.restore_tenant(node, "default").and("--as=staging").run().await.expect_success();
     let own_keys = node.api.for_tenant("staging").get("/.well-known/audit-keys.json").await;
     assert_ne!(own_keys.expect_http(200).body["keys"][0]["x"], audit_keys["keys"][0]["x"]);
-    let (earlier, binds) = (receiver.received().len(), directory.binds(BIND_DN));
+    let earlier = receiver.received().len();
+    let binds = directory.binds(BIND_DN);
     let login = json!({ "username": "ada", "password": ldap::PASSWORD });
     for (path, body) in [
         ("/tenant/mail/test", json!({ "to": "test@example.com" })),
@@ -287,7 +289,8 @@ async fn an_earlier_backup_brings_no_replaced_key_back() {
         let metadata = node.api.get(&saml.path_of("spMetadataUrl")).await.expect_http(200).text;
         (keys_of(&node, "default").await, metadata)
     };
-    let ((stolen, _), backup) = (keys().await, Backup::of_tenant(&node, "default").await);
+    let (stolen, _) = keys().await;
+    let backup = Backup::of_tenant(&node, "default").await;
     let replace = || backup.restore_tenant(&node, "default").and("--replace");
     replace().and("--new-key").run().await.expect_success();
     let renewed = keys().await;

@@ -45,7 +45,8 @@ async fn exhaust(bucket: &str, request: impl AsyncFn(usize) -> Response) -> usiz
 }
 
 fn large_registration(number: usize) -> Value {
-    let (email, metadata) = (format!("{number}@example.com"), json!({ "a": "x".repeat(16_000) }));
+    let email = format!("{number}@example.com");
+    let metadata = json!({ "a": "x".repeat(16_000) });
     json!({ "email": email, "password": PASSWORD, "metadata": metadata })
 }
 
@@ -191,7 +192,8 @@ async fn in_a_full_tenant_the_logins_of_the_backend_have_one_budget_for_all_visi
 #[tokio::test]
 async fn the_logins_of_a_signed_in_user_have_a_small_budget_of_their_own() {
     let node = start("100/day").await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let acme = alice.session.creates_organization("Acme").await;
     node.adds_member(&acme, &bob, "member").await;
     let path = format!("/organizations/{acme}/switch");
@@ -233,8 +235,10 @@ async fn an_office_meets_no_budget_in_a_working_day() {
 #[tokio::test]
 async fn a_used_budget_blocks_a_demotion_and_no_removal() {
     let node = start("1/day").await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
-    let (owner, acme) = (&alice.session, alice.session.creates_organization("Acme").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
+    let owner = &alice.session;
+    let acme = alice.session.creates_organization("Acme").await;
     node.adds_member(&acme, &bob, "admin").await;
     let path = format!("/organizations/{acme}/members/{}", bob.id);
     owner.post(&format!("{path}/role"), json!({ "role": "viewer" })).await.expect_http(429);
@@ -277,8 +281,8 @@ async fn the_organizations_of_one_creator_divide_a_budget_which_ends_no_deactiva
     let ids =
         [owner.creates_organization("Acme").await, owner.creates_organization("Globex").await];
     node.verifies_domain(&ids[0], "acme.example").await;
-    let (acme, globex) =
-        (Directory::of(&node, &owner, &ids[0]).await, Directory::of(&node, &owner, &ids[1]).await);
+    let acme = Directory::of(&node, &owner, &ids[0]).await;
+    let globex = Directory::of(&node, &owner, &ids[1]).await;
     let mut user = json!({ "userName": "bob@acme.example" });
     let path =
         format!("/Users/{}", acme.send(Method::POST, "/Users", user.clone()).await.member("id"));

@@ -62,7 +62,8 @@ async fn a_tenant_is_listed_shown_and_changed_by_its_slug() {
         has_row(&list, &["acme", &id, "active", "0"]) && has_row(&list, &["default"]),
         "{list}"
     );
-    let (found, mut expected) = (object(&node, "tenant list --search acm").await, reset);
+    let found = object(&node, "tenant list --search acm").await;
+    let mut expected = reset;
     for rate in ["requestsPerSecond", "writesPerSecond"] {
         expected[rate] = found["tenants"][0][rate].clone();
     }
@@ -200,7 +201,8 @@ async fn the_list_of_webhooks_shows_their_status_and_no_secret() {
     assert!(text(&node, "webhook list").await.contains("no webhooks"));
     let created =
         object(&node, "webhook create http://127.0.0.1:9/hook --event user.deleted").await;
-    let (id, list) = (created["id"].as_str().unwrap(), text(&node, "webhook list").await);
+    let id = created["id"].as_str().unwrap();
+    let list = text(&node, "webhook list").await;
     let row = [id, "active", "0", "-", "http://127.0.0.1:9/hook", "user.deleted"];
     assert!(has_row(&list, &row), "{list}");
     let list = object(&node, "webhook list").await;

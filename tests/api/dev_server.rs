@@ -44,7 +44,8 @@ impl DevServer {
 
     /// Signs the printed employee in through the provider.
     async fn sign_in_employee(&self) {
-        let (email, base) = (self.printed("ssoEmail"), self.api.base());
+        let email = self.printed("ssoEmail");
+        let base = self.api.base();
         let mut visitor = Visitor::of(&self.api, "/ui/sign-in").await;
         for (password, next_page) in
             [("", "Globex identity provider"), (self.printed("ssoPassword"), "Your account")]

@@ -6,7 +6,8 @@ use serde_json::json;
 #[tokio::test]
 async fn a_device_is_listed_once_and_only_its_user_removes_it() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let list = async |session: &Session| {
         let listed = session.get("/users/me/devices").await.expect_ok(200);
         listed.data()["devices"].as_array().expect("a list").clone()

@@ -122,7 +122,8 @@ async fn an_absent_secret_stays_and_a_changed_one_ends_the_former_at_once() {
     apply(&node, "", &without).await.expect_ok(200);
     without["apiKeys"]["ci"].as_object_mut().expect("a key").remove("key");
     let webhook = managed_path(&node, "/webhooks", "webhooks").await;
-    let (mut document, secret) = (without.clone(), format!("{KEY}-second"));
+    let mut document = without.clone();
+    let secret = format!("{KEY}-second");
     document["apiKeys"]["ci"]["key"] = json!(secret);
     document["hooks"]["login"]["secret"] = json!(secret);
     document["webhooks"]["crm"]["secret"] = json!(secret);
@@ -161,7 +162,8 @@ async fn a_given_key_reaches_its_tenant_and_takes_no_other_key() {
         answer(request.header("X-Tenant-ID", tenant).json(&keys)).await
     };
     give("acme", KEY).await.expect_ok(200);
-    let (initial, foreign) = (node.keys().secret, format!("jsk_1_{}", "A".repeat(43)));
+    let initial = node.keys().secret;
+    let foreign = format!("jsk_1_{}", "A".repeat(43));
     for (tenant, key) in [
         ("default", KEY),
         ("default", initial.as_str()),

@@ -50,7 +50,8 @@ async fn another_mail_can_be_asked_for_until_the_address_is_verified() {
 #[tokio::test]
 async fn a_verification_token_is_bound_to_its_user() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let body = json!({ "token": node.mail_to(&alice.email).await.token() });
     let foreign = bob.session.post("/users/me/verify-email/confirm", body.clone()).await;
     foreign.expect_error(401, "invalid_token");
@@ -75,7 +76,8 @@ async fn of_many_at_once_one_verifies() {
     let alice = node.register("alice").await;
     let token = node.mail_to(&alice.email).await.token();
     let answers = concurrently(64, |_| {
-        let (session, body) = (alice.session.clone(), json!({ "token": token }));
+        let session = alice.session.clone();
+        let body = json!({ "token": token });
         async move { session.post("/auth/verify-email", body).await }
     });
     let (yes, no): (Vec<_>, Vec<_>) =

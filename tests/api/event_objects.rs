@@ -109,8 +109,8 @@ async fn only_the_owner_of_a_directory_receives_its_id_as_the_external_id() {
         call(&node, org, Method::PUT, &format!("/scim/v2/Users/{}", id(&user)), resource).await;
         assert_eq!(last_object(&node, "user.updated").await["externalId"], shown("", "okta-2"));
 
-        let (path, scope) =
-            (format!("{deletion}/{}", id(&user)), if deletion == "/users" { "" } else { org });
+        let path = format!("{deletion}/{}", id(&user));
+        let scope = if deletion == "/users" { "" } else { org };
         call(&node, scope, Method::DELETE, &path, Value::Null).await;
         for reader in ["", org] {
             let page = get(&node, reader, "/events?types=user.deleted").await;
@@ -164,7 +164,8 @@ async fn a_response_that_quotes_an_erased_event_is_not_shown() {
 async fn the_events_of_an_organization_contain_its_resources() {
     let node = Node::start().await;
     let created = call(&node, "", Method::POST, "/organizations", json!({ "name": "Acme" })).await;
-    let (org, base) = (id(&created), format!("/organizations/{}", id(&created)));
+    let org = id(&created);
+    let base = format!("/organizations/{}", id(&created));
     let post = async |path: &str, body: Value| call(&node, org, Method::POST, path, body).await;
     let first =
         async |list: &str| get(&node, org, &format!("{base}/{list}")).await[list][0].clone();
@@ -286,7 +287,8 @@ async fn lists_streams_and_the_audit_log_accept_the_patterns_of_webhooks() {
         call(&node, "", Method::POST, "/audit/events", json!({ "eventType": "user.*" })).await;
     assert_eq!(found["events"][0]["eventType"], "user.login");
     let stream = node.server(Method::GET, "/events/stream?after=0&types=user.*").send().await;
-    let (mut stream, mut text) = (stream.expect("a response"), String::new());
+    let mut stream = stream.expect("a response");
+    let mut text = String::new();
     while !text.contains("alice@") {
         text += &String::from_utf8_lossy(&stream.chunk().await.expect("a body").expect("a chunk"));
     }

@@ -47,7 +47,8 @@ async fn a_stopping_node_ends_its_event_streams() {
 
 /// Reads from a connection until the text contains `wanted`.
 async fn read_until(connection: &mut TcpStream, wanted: &str) -> String {
-    let (mut received, mut buffer) = (Vec::new(), vec![0; 1 << 20]);
+    let mut received = Vec::new();
+    let mut buffer = vec![0; 1 << 20];
     while !String::from_utf8_lossy(&received).contains(wanted) {
         let length = connection.read(&mut buffer).await.expect("an open connection");
         assert!(length > 0, "the connection has ended");

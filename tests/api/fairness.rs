@@ -21,7 +21,8 @@ async fn passwords_of_a_directory_cause_no_rejection_of_logins() {
     let dns = DnsServer::start().await;
     let costly = prepare(&dns).with("passwords.memory_kib", 19456).with("passwords.iterations", 8);
     let node = costly.start().await;
-    let (hostile, alice) = (Customer::create(&node, "hostile").await, node.register("alice").await);
+    let hostile = Customer::create(&node, "hostile").await;
+    let alice = node.register("alice").await;
     hostile.publish_and_verify_domain(&dns).await;
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let flood = Flood::of_passwords(&hostile, 32 * cores).await;
@@ -34,10 +35,12 @@ async fn passwords_of_a_directory_cause_no_rejection_of_logins() {
 
 #[tokio::test]
 async fn silent_issuers_of_many_organizations_leave_calls_for_others() {
-    let (dns, silent) = (DnsServer::start().await, SilentServer::start().await);
-    let (node, issuer) = (prepare(&dns).start().await, Issuer::start().await);
-    let (hostile, honest) =
-        (node.register_verified("hostile").await, Customer::create(&node, "acme").await);
+    let dns = DnsServer::start().await;
+    let silent = SilentServer::start().await;
+    let node = prepare(&dns).start().await;
+    let issuer = Issuer::start().await;
+    let hostile = node.register_verified("hostile").await;
+    let honest = Customer::create(&node, "acme").await;
     let mut organizations = Vec::new();
     for number in 0..10 {
         organizations.push(hostile.session.creates_organization(&format!("Silent {number}")).await);
@@ -50,9 +53,12 @@ async fn silent_issuers_of_many_organizations_leave_calls_for_others() {
 
 #[tokio::test]
 async fn silent_webhooks_of_many_organizations_delay_no_other_delivery() {
-    let (dns, silent) = (DnsServer::start().await, SilentServer::start().await);
-    let (node, receiver) = (prepare(&dns).start().await, WebhookReceiver::start().await);
-    let (hostile, honest) = (node.register("hostile").await, Customer::create(&node, "acme").await);
+    let dns = DnsServer::start().await;
+    let silent = SilentServer::start().await;
+    let node = prepare(&dns).start().await;
+    let receiver = WebhookReceiver::start().await;
+    let hostile = node.register("hostile").await;
+    let honest = Customer::create(&node, "acme").await;
     honest.owner.session.creates_webhook(&honest.id, &receiver.url()).await.expect_ok(201);
     for organization in hostile.session.creates_webhooks(&silent.base, 530).await {
         hostile.session.renames(&organization, "Renamed").await;
@@ -66,7 +72,8 @@ async fn silent_webhooks_of_many_organizations_delay_no_other_delivery() {
 #[tokio::test]
 async fn an_organization_has_a_limited_number_of_webhooks() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
-    let (owner, url) = (node.register("alice").await.session, "http://127.0.0.1:9/");
+    let owner = node.register("alice").await.session;
+    let url = "http://127.0.0.1:9/";
     let full = owner.creates_webhooks(url, WEBHOOKS_PER_ORGANIZATION).await.remove(0);
     let rejected = owner.creates_webhook(&full, url).await.expect_error(400, "validation_error");
     assert!(rejected.body.to_string().contains("webhooks (20)"), "{}", rejected.body);

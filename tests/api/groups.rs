@@ -31,7 +31,8 @@ async fn rest_and_scim_share_the_groups_and_their_rules() {
     let sales = read(&node, "/groups?search=ALE").await["groups"][0].take();
     assert_eq!((&sales["source"], &sales["memberCount"]), (&json!("scim"), &json!(1)));
 
-    let (path, scim) = (format!("/groups/{id}"), format!("/scim/v2/Groups/{id}"));
+    let path = format!("/groups/{id}");
+    let scim = format!("/scim/v2/Groups/{id}");
     let replaced = json!({ "displayName": "Crew", "members": [{ "value": alice.id }] });
     assert_eq!(answer(node.server(Method::PUT, &scim).json(&replaced)).await.status, 200);
     let mut group = read(&node, &path).await;

@@ -19,7 +19,8 @@ struct Scene {
 
 impl Scene {
     async fn start() -> Self {
-        let (issuer, backend) = (Issuer::start().await, WebhookReceiver::start().await);
+        let issuer = Issuer::start().await;
+        let backend = WebhookReceiver::start().await;
         let setup = Node::with("outbound.allow_private_addresses", true);
         let node = issuer.known_as("acme", setup).start().await;
         node.configure(json!({ "redirectUrls": [PAGE], "magicLinkSignup": true })).await;
@@ -55,7 +56,8 @@ impl Scene {
 async fn no_method_passes_a_denial_and_a_failure_uses_up_no_token() {
     let scene = Scene::start().await;
     let Scene { node, issuer, backend } = &scene;
-    let (api, corp) = (&node.api, Customer::create(node, "corp").await);
+    let api = &node.api;
+    let corp = Customer::create(node, "corp").await;
     node.verifies_domain(&corp.id, &corp.domain).await;
     let connection = corp.connect(issuer, json!({})).await.text_of("id");
     let (mut passkey, _) = corp.owner.session.register_passkey().await;
@@ -138,7 +140,8 @@ async fn no_method_passes_a_denial_and_a_failure_uses_up_no_token() {
 #[tokio::test]
 async fn hosted_pages_show_the_message_and_name_the_client() {
     let scene = Scene::start().await;
-    let (node, client) = (&scene.node, OAuthClient::create(&scene.node, json!({})).await);
+    let node = &scene.node;
+    let client = OAuthClient::create(&scene.node, json!({})).await;
     let start = format!(
         "{}?response_type=code&client_id={}&redirect_uri={CALLBACK}",
         path("authorize"),
@@ -170,10 +173,12 @@ async fn hosted_pages_show_the_message_and_name_the_client() {
 #[tokio::test]
 async fn only_a_valid_response_in_time_decides() {
     let scene = Scene::start().await;
-    let (alice, allow) = (scene.node.register("alice").await, json!({ "decision": "allow" }));
+    let alice = scene.node.register("alice").await;
+    let allow = json!({ "decision": "allow" });
     let patch = |patch: Value| json!({ "decision": "allow", "appMetadata": patch });
     let log_in = async |status: u16, body: &Value| {
-        let (body, calls) = (body.clone(), scene.backend.received().len());
+        let body = body.clone();
+        let calls = scene.backend.received().len();
         scene.backend.will_answer(&[status]);
         scene.backend.respond_with(move |_| body.clone());
         let response = alice.guess(PASSWORD).await;
@@ -216,7 +221,8 @@ async fn only_a_valid_response_in_time_decides() {
 #[ignore = "needs Node.js and Python"]
 async fn a_hook_is_validated_signed_rotated_and_deleted() {
     let scene = Scene::start().await;
-    let (node, created) = (&scene.node, scene.set("login", json!({})).await.expect_ok(200));
+    let node = &scene.node;
+    let created = scene.set("login", json!({})).await.expect_ok(200);
     let listed = node.manage(Method::GET, "/hooks", Value::Null).await.expect_ok(200);
     let saved = scene.set("login", listed.data()["hooks"][0].clone()).await.expect_ok(200);
     assert!(!listed.text.contains("whsec_") && !saved.text.contains("whsec_"));
@@ -243,7 +249,8 @@ async fn a_hook_is_validated_signed_rotated_and_deleted() {
 async fn users_move_in_from_a_former_server_without_a_reset() {
     let scene = Scene::start().await;
     let Scene { node, backend, .. } = &scene;
-    let (api, local) = (&node.api, node.register("local").await);
+    let api = &node.api;
+    let local = node.register("local").await;
     node.configure(
         json!({ "registration": "closed", "registrationDomains": { "allow": ["new.example"] } }),
     )
@@ -256,7 +263,9 @@ async fn users_move_in_from_a_former_server_without_a_reset() {
         });
         json!({ "decision": if body["password"] == "old" { "allow" } else { "deny" }, "user": user })
     });
-    let (ada, bob, eve) = ("ada@example.com", "bob@example.com", "eve@example.com");
+    let ada = "ada@example.com";
+    let bob = "bob@example.com";
+    let eve = "eve@example.com";
     backend.will_answer(&[500]);
     api.login(ada, "old").await.expect_error(503, "hook_failed");
     let login = json!({ "email": ada, "password": "old" });
@@ -305,8 +314,8 @@ async fn users_move_in_from_a_former_server_without_a_reset() {
 #[tokio::test]
 async fn an_unverified_account_cannot_move_to_a_denied_address() {
     let scene = Scene::start().await;
-    let (stranger, owner) =
-        (scene.node.register("stranger").await, scene.node.register_verified("owner").await);
+    let stranger = scene.node.register("stranger").await;
+    let owner = scene.node.register_verified("owner").await;
     scene.set("registration", json!({})).await.expect_ok(200);
     scene.deny("registration");
     let change = json!({ "email": "eve@evil.example" });
@@ -317,8 +326,8 @@ async fn an_unverified_account_cannot_move_to_a_denied_address() {
 #[tokio::test]
 async fn a_hook_can_tell_the_owner_of_an_address_from_a_stranger() {
     let scene = Scene::start().await;
-    let (stranger, owner) =
-        (scene.node.register("stranger").await, scene.node.register_verified("owner").await);
+    let stranger = scene.node.register("stranger").await;
+    let owner = scene.node.register_verified("owner").await;
     scene.set("login", json!({})).await.expect_ok(200);
     scene.deny("none");
     for (user, is_verified) in [(stranger, false), (owner, true)] {
@@ -343,8 +352,10 @@ async fn a_client_error_denies_although_failures_are_allowed() {
 #[tokio::test]
 async fn each_password_that_reaches_the_hook_counts_unless_it_is_allowed() {
     let scene = Scene::start().await;
-    let (node, api) = (&scene.node, &scene.node.api);
-    let (ada, eve) = ("ada@example.com", "eve@example.com");
+    let node = &scene.node;
+    let api = &scene.node.api;
+    let ada = "ada@example.com";
+    let eve = "eve@example.com";
     let closed = json!({ "url": "http://127.0.0.1:1/" });
     node.manage(Method::PUT, "/hooks/password", closed).await.expect_ok(200);
     for _ in 0..6 {

@@ -47,10 +47,12 @@ async fn every_endpoint_treats_an_impersonated_session_as_the_allow_list_says() 
     let events = async || {
         node.manage(Method::POST, "/audit/events", json!({})).await.data()["events"].clone()
     };
-    let (before, parameter) = (events().await, Regex::new(r"\{[^}]+\}").unwrap());
+    let before = events().await;
+    let parameter = Regex::new(r"\{[^}]+\}").unwrap();
     let cookie = format!("janua-session={}", browser.cookie("janua-session").unwrap());
     for endpoint in endpoints::all().into_iter().filter(|endpoint| !endpoint.is_internal) {
-        let (method, name) = (&endpoint.method, format!("{} {}", endpoint.method, endpoint.path));
+        let method = &endpoint.method;
+        let name = format!("{} {}", endpoint.method, endpoint.path);
         let is_allowed = endpoint.changes() == EXCEPTIONS.contains(&name.as_str());
         assert_eq!(endpoint.allows_impersonation, is_allowed, "{name}");
         if name == "POST /auth/logout" {
@@ -120,7 +122,8 @@ async fn every_endpoint_treats_an_impersonated_session_as_the_allow_list_says() 
 async fn link_and_session_end_with_the_authority_of_the_acting_party() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
-    let (links, reason) = (links_of(&alice), json!({ "reason": "Ticket" }));
+    let links = links_of(&alice);
+    let reason = json!({ "reason": "Ticket" });
     node.manage(Method::POST, &links, reason.clone()).await.expect_error(403, DENIED);
     node.impersonation_link(&alice).await;
     for (field, value) in [
@@ -168,7 +171,8 @@ async fn link_and_session_end_with_the_authority_of_the_acting_party() {
 #[tokio::test]
 async fn an_organization_refuses_an_impersonation_or_learns_of_it() {
     let node = Node::start().await;
-    let (alice, owner) = (node.register("alice").await, node.register("owner").await);
+    let alice = node.register("alice").await;
+    let owner = node.register("owner").await;
     let acme = owner.session.creates_organization("Acme").await;
     node.adds_member(&acme, &alice, "member").await;
     node.configure(json!({ "login": { "mfa": "required" } })).await;
@@ -214,7 +218,8 @@ async fn a_client_accepts_an_impersonation_only_by_its_rule_and_gains_nothing_la
     let first = client.tokens(&mut browser, "openid offline_access").await;
     let tokens = client.refresh(first.member("refresh_token")).await;
     assert_eq!(tokens.member("scope"), "openid");
-    let (own, token) = (part(&session.access_token, 1), tokens.member("access_token"));
+    let own = part(&session.access_token, 1);
+    let token = tokens.member("access_token");
     let described = client.post("introspect", &[("token", token)]).await.body;
     for claims in [part(token, 1), part(first.member("id_token"), 1), described] {
         assert_eq!(claims["act"], own["act"]);

@@ -27,7 +27,8 @@ async fn apply(node: &Node, document: &Value) -> Response {
 
 async fn member(node: &Node, group: &str) -> User {
     let user = node.register("alice").await;
-    let (id, proof) = (&user.id, json!({ "emailVerified": true }));
+    let id = &user.id;
+    let proof = json!({ "emailVerified": true });
     node.manage(Method::PATCH, &format!("/users/{id}"), proof).await.expect_ok(200);
     node.manage(Method::PUT, &format!("/groups/{group}/members/{id}"), Value::Null)
         .await
@@ -207,7 +208,8 @@ async fn a_document_has_chains_in_any_order_and_can_reverse_them() {
 
 #[tokio::test]
 async fn a_document_gives_groups_to_an_ldap_group_before_and_after_the_first_run() {
-    let (node, directory) = (ldap::start_node().await, ldap::ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ldap::ScriptedDirectory::start().await;
     directory.add_user("ada");
     directory.add_group("staff", &[ldap::user_dn("ada")]);
     let entry = json!({ "name": "staff", "ldapConnection": "corp", "memberOf": ["role"] });

@@ -5,7 +5,8 @@ use janua_tests::ldap::{self, BIND_DN, BIND_PASSWORD, PASSWORD, ScriptedDirector
 
 #[tokio::test]
 async fn the_commands_of_the_guide_lead_to_a_login_and_confirm_a_held_run() {
-    let (node, directory) = (ldap::start_node().await, ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ScriptedDirectory::start().await;
     let leavers: Vec<_> = (0..11).map(|number| format!("user{number}")).collect();
     leavers.iter().for_each(|name| directory.add_user(name));
     directory.add_user("ada");

@@ -83,7 +83,8 @@ async fn parallel_requests_are_counted_exactly() {
 #[tokio::test]
 async fn every_session_has_a_bucket_within_the_limit_of_its_user() {
     let node = Node::with("limits.api", "3/day").with("limits.api_per_user", 2).start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     for _ in 0..3 {
         alice.session.me().await.expect_ok(200);
     }
@@ -190,7 +191,8 @@ async fn the_response_and_one_warning_name_the_rate_limit_of_an_exhausted_secret
 #[tokio::test]
 async fn a_user_causes_twenty_mails_in_an_hour_with_all_sessions() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let change = async |session: &Session, email: &str| {
         answer(session.request(Method::PUT, "/users/me").json(&json!({ "email": email }))).await
     };

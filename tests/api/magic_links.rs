@@ -197,7 +197,8 @@ async fn of_many_at_once_one_logs_in() {
     let alice = node.register("alice").await;
     let token = link_to(&node, &alice.email).await;
     let answers = concurrently(64, |number| {
-        let (api, token) = (node.api.clone(), token.clone());
+        let api = node.api.clone();
+        let token = token.clone();
         async move {
             match number % 2 {
                 0 => api.get(&format!("/auth/magic-link/verify?token={token}")).await,
@@ -272,7 +273,8 @@ async fn the_same_request_twice_is_answered_the_same() {
             let request = node.api.request(Method::POST, path).header("Idempotency-Key", key);
             answer(request.json(&body)).await.expect_ok(200)
         };
-        let (first, mut second) = (send().await, send().await);
+        let first = send().await;
+        let mut second = send().await;
         // Two signatures of the same data differ (FIPS 186-5 §6.3).
         if let Some(token) = second.body.pointer_mut("/data/session/accessToken") {
             *token = first.data()["session"]["accessToken"].clone();
@@ -380,9 +382,11 @@ async fn a_code_from_a_link_requires_its_verifier() {
 async fn a_stranger_who_uses_up_the_limit_of_an_address_does_not_stop_its_devices() {
     let node = Node::with("limits.magic_link", "2/hour").with("limits.password_reset", "1/hour");
     let node = node.start().await;
-    let (alice, stranger) = (node.register("alice").await, node.register("mallory").await);
+    let alice = node.register("alice").await;
+    let stranger = node.register("mallory").await;
     let token_of = async |email| node.api.login(email, PASSWORD).await.text_of("deviceToken");
-    let (own, foreign) = (token_of(&alice.email).await, token_of(&stranger.email).await);
+    let own = token_of(&alice.email).await;
+    let foreign = token_of(&stranger.email).await;
     let paths = ["/auth/magic-link/send", "/auth/email-code/send", "/auth/password/forgot"];
     for (token, status) in [(&foreign, 200), (&foreign, 429), (&own, 200), (&own, 429)] {
         for path in paths {

@@ -47,7 +47,8 @@ fn by_name(url: &str, name: &str) -> String {
 
 #[tokio::test]
 async fn an_allowed_network_opens_its_receivers_and_no_others() {
-    let (receiver, node) = (WebhookReceiver::start().await, with_loopback().start().await);
+    let receiver = WebhookReceiver::start().await;
+    let node = with_loopback().start().await;
     for url in [receiver.url(), by_name(&receiver.url(), "localhost")] {
         assert_eq!(deliver(&node, &url, json!({})).await["status"], "delivered", "{url}");
     }
@@ -72,7 +73,8 @@ async fn an_allowed_network_opens_its_receivers_and_no_others() {
 
 #[tokio::test]
 async fn no_webhook_of_a_member_reaches_an_allowed_network() {
-    let (receiver, node) = (WebhookReceiver::start().await, with_loopback().start().await);
+    let receiver = WebhookReceiver::start().await;
+    let node = with_loopback().start().await;
     let owner = node.register("alice").await.session;
     let acme = owner.creates_organization("Acme").await;
     let body = |url: &str| json!({ "url": url, "events": ["role.created"] });
@@ -92,7 +94,8 @@ async fn no_webhook_of_a_member_reaches_an_allowed_network() {
 
 #[tokio::test]
 async fn only_connections_and_clients_of_servers_reach_an_allowed_network() {
-    let (receiver, issuer) = (WebhookReceiver::start().await, Issuer::start().await);
+    let receiver = WebhookReceiver::start().await;
+    let issuer = Issuer::start().await;
     let node = with_loopback().start().await;
     node.configure(json!({
         "openidProvider": { "dynamicRegistration": true },
@@ -198,7 +201,8 @@ async fn a_header_cannot_redirect_split_or_sign_a_delivery() {
 
 #[tokio::test]
 async fn the_proxy_carries_webhooks_and_opens_no_internal_address() {
-    let (receiver, proxy) = (WebhookReceiver::start().await, ForwardProxy::start().await);
+    let receiver = WebhookReceiver::start().await;
+    let proxy = ForwardProxy::start().await;
     let encrypted = TlsProxy::start(receiver.url_of("").trim_end_matches('/')).await;
     let setup = with_loopback().with("outbound.proxy", proxy.url()).with("log.level", "debug");
     let setup = setup.with_variable("SSL_CERT_FILE", encrypted.authority().to_str().unwrap());
@@ -237,7 +241,8 @@ async fn the_proxy_carries_webhooks_and_opens_no_internal_address() {
 
 #[tokio::test]
 async fn only_the_exceptions_of_the_proxy_are_called_directly() {
-    let (receiver, proxy) = (WebhookReceiver::start().await, ForwardProxy::start().await);
+    let receiver = WebhookReceiver::start().await;
+    let proxy = ForwardProxy::start().await;
     let breaches = BreachService::start().await;
     let node = with_loopback()
         .with("outbound.proxy", proxy.url())
@@ -256,9 +261,10 @@ async fn only_the_exceptions_of_the_proxy_are_called_directly() {
 
 #[tokio::test]
 async fn the_proxy_carries_all_other_calls() {
-    let (issuer, proxy) = (Issuer::start().await, ForwardProxy::start().await);
-    let (encrypted, breaches) =
-        (TlsProxy::start(issuer.base()).await, BreachService::start().await);
+    let issuer = Issuer::start().await;
+    let proxy = ForwardProxy::start().await;
+    let encrypted = TlsProxy::start(issuer.base()).await;
+    let breaches = BreachService::start().await;
     issuer.set_public_base(encrypted.base());
     let setup =
         Issuer::known_at(encrypted.base(), "acme", Node::with("outbound.proxy", proxy.url()));
@@ -273,7 +279,8 @@ async fn the_proxy_carries_all_other_calls() {
     let back = issuer.approve_unchecked(&authorization_url, &claims);
     let body = json!({ "code": parameter(&back, "code"), "state": parameter(&back, "state") });
     node.api.post("/auth/oauth/acme/callback", body).await.expect_ok(200);
-    let (requests, tunnel) = (proxy.requests(), encrypted.base().replace("https://", "CONNECT "));
+    let requests = proxy.requests();
+    let tunnel = encrypted.base().replace("https://", "CONNECT ");
     assert!(requests.len() >= 3, "discovery, keys and token: {requests:?}");
     assert!(requests.iter().all(|request| *request == tunnel), "{requests:?}");
 

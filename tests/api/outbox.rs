@@ -202,7 +202,8 @@ async fn a_password_is_not_shown_to_a_server_without_tls_or_with_a_foreign_certi
 async fn a_mail_to_a_deleted_user_is_not_sent() {
     let port = janua_tests::ports::free_port();
     let node = Node::with("mail.smtp_url", format!("smtp://127.0.0.1:{port}")).start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     for email in [&alice.email, &bob.email] {
         let body = json!({ "email": email });
         node.api.post("/auth/password/forgot", body.clone()).await.expect_ok(200);
@@ -220,7 +221,8 @@ async fn a_mail_to_a_deleted_user_is_not_sent() {
     server.mail_to(&carol.email).await;
     node.register("dave").await;
     server.mail_to("dave@example.com").await;
-    let (last, address) = (node.register("alice").await, "alice@example.com");
+    let last = node.register("alice").await;
+    let address = "alice@example.com";
     server.mail_to(address).await;
     let mails = server.mails();
     let to =
@@ -231,7 +233,8 @@ async fn a_mail_to_a_deleted_user_is_not_sent() {
 #[tokio::test]
 async fn stored_mails_of_a_deleted_user_are_deleted() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     node.api.post("/auth/password/forgot", json!({ "email": alice.email })).await.expect_ok(200);
     assert_eq!(node.mails_to(&alice.email).await.len(), 2);
     let delete = json!({ "password": alice.password, "confirmation": "DELETE" });

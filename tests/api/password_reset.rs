@@ -78,7 +78,8 @@ async fn three_of_many_at_once_get_a_mail() {
     let node = Node::with("limits.password_reset", "3/hour").start().await;
     let alice = node.register("alice").await;
     let answers = concurrently(32, |_| {
-        let (api, body) = (node.api.clone(), json!({ "email": alice.email }));
+        let api = node.api.clone();
+        let body = json!({ "email": alice.email });
         async move { api.post("/auth/password/forgot", body).await.status }
     });
     let answers = answers.await;

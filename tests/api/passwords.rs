@@ -77,7 +77,8 @@ async fn a_weak_password_is_rejected() {
 #[tokio::test]
 async fn a_password_may_hold_any_unicode_in_either_normal_form() {
     let node = Node::start().await;
-    let (composed, decomposed) = ("Caf\u{e9} sous la pluie 39", "Cafe\u{301} sous la pluie 39");
+    let composed = "Caf\u{e9} sous la pluie 39";
+    let decomposed = "Cafe\u{301} sous la pluie 39";
     node.api.registration("zoe@example.com", composed).await.expect_ok(201);
     node.api.login("zoe@example.com", decomposed).await.expect_ok(200);
 }
@@ -87,7 +88,8 @@ async fn a_long_password_of_small_letters_is_verified_in_full() {
     let node = Node::start().await;
     let password = format!("{:x<256}", "velvetotterquarrylantern");
     node.api.registration("zoe@example.com", &password).await.expect_ok(201);
-    let (shorter, other_end) = (password[..255].to_owned(), format!("{}y", &password[..255]));
+    let shorter = password[..255].to_owned();
+    let other_end = format!("{}y", &password[..255]);
     for similar in [shorter, other_end, password.to_uppercase()] {
         node.api.login("zoe@example.com", &similar).await.expect_error(401, "invalid_credentials");
     }
@@ -200,7 +202,8 @@ async fn a_successful_login_resets_the_count() {
 async fn a_changed_password_replaces_the_old_one_and_ends_other_sessions() {
     let node = Node::start().await;
     let mut alice = node.register("alice").await;
-    let (phone, tablet) = (alice.log_in().await, alice.log_in().await);
+    let phone = alice.log_in().await;
+    let tablet = alice.log_in().await;
     let old = alice.password.clone();
     let answer = alice.change_password("A-second-river-41!").await;
     assert_eq!(answer.body["message"], "Password changed successfully");

@@ -96,8 +96,8 @@ async fn five_wrong_codes_invalidate_the_right_one() {
 async fn a_number_gets_five_codes_an_hour_from_all_users() {
     let receiver = WebhookReceiver::start().await;
     let node = start_with_webhook(&receiver).await;
-    let (alice, bob) =
-        (with_number(&node, "alice", NUMBER).await, with_number(&node, "bob", NUMBER).await);
+    let alice = with_number(&node, "alice", NUMBER).await;
+    let bob = with_number(&node, "bob", NUMBER).await;
     for user in [&alice, &bob, &alice, &bob, &alice] {
         asks(user).await;
     }
@@ -140,7 +140,8 @@ async fn a_rejected_message_is_sent_again() {
     let node = start_with_webhook(&receiver).await;
     let alice = with_number(&node, "alice", NUMBER).await;
     asks(&alice).await;
-    let (first, last) = (receiver.call(0).await, receiver.call(2).await);
+    let first = receiver.call(0).await;
+    let last = receiver.call(2).await;
     assert_eq!((&first.body["id"], &first.body["code"]), (&last.body["id"], &last.body["code"]));
     enter_code(&alice, &last.body["code"]).await.expect_ok(200);
 }

@@ -17,7 +17,8 @@ struct Team {
 impl Team {
     async fn new(role: &str) -> Self {
         let node = Node::start().await;
-        let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+        let alice = node.register("alice").await;
+        let bob = node.register("bob").await;
         let organization = alice.session.creates_organization("Acme").await;
         node.adds_member(&organization, &bob, role).await;
         Self { node, alice, bob, organization }
@@ -64,7 +65,8 @@ async fn system_roles_come_first_and_cannot_be_changed() {
 #[tokio::test]
 async fn a_changed_role_applies_to_tokens_that_were_issued_before() {
     let team = Team::new("viewer").await;
-    let (alice, bob) = (&team.alice.session, &team.bob.session);
+    let alice = &team.alice.session;
+    let bob = &team.bob.session;
     let role = team.creates_role(json!(["invites:read"])).await;
     let invites = format!("/organizations/{}/invites", team.organization);
     let refused = bob.get(&invites).await.expect_error(403, "insufficient_permissions");
@@ -136,7 +138,8 @@ async fn only_members_read_permissions_in_an_organization() {
 #[tokio::test]
 async fn a_check_names_the_source_or_the_reason() {
     let team = Team::new("member").await;
-    let (alice, bob) = (&team.alice, &team.bob);
+    let alice = &team.alice;
+    let bob = &team.bob;
     let role = team.creates_role(json!(["billing:*"])).await;
     let members = format!("/roles/{role}/members");
     alice.session.post(&members, json!({ "userId": bob.id })).await.expect_ok(200);
@@ -176,7 +179,8 @@ async fn a_check_names_the_source_or_the_reason() {
 /// Returns an organization in which Bob holds every permission, directly and by a role.
 async fn team_with_wildcard() -> Team {
     let team = Team::new("admin").await;
-    let (alice, bob) = (&team.alice.session, &team.bob.id);
+    let alice = &team.alice.session;
+    let bob = &team.bob.id;
     let role = team.creates_role(json!(["*"])).await;
     alice.post(&format!("/roles/{role}/members"), json!({ "userId": bob })).await.expect_ok(200);
     let direct = format!("/organizations/{}/members/{bob}/role", team.organization);
@@ -254,10 +258,13 @@ async fn a_member_with_every_permission_manages_no_domain_connection_or_director
 #[tokio::test]
 async fn a_member_with_every_permission_neither_makes_nor_removes_an_owner() {
     let team = team_with_wildcard().await;
-    let (node, alice, bob) = (&team.node, &team.alice.session, &team.bob.id);
+    let node = &team.node;
+    let alice = &team.alice.session;
+    let bob = &team.bob.id;
     let at = |path: &str| format!("/organizations/{}/{path}", team.organization);
     node.configure(json!({ "accessKeys": { "enabled": true } })).await;
-    let (carol, dave) = (node.register("carol").await, node.register("dave").await);
+    let carol = node.register("carol").await;
+    let dave = node.register("dave").await;
     node.adds_member(&team.organization, &carol, "owner").await;
     node.adds_member(&team.organization, &dave, "owner").await;
     let invitation = |email: &str| json!({ "email": email, "role": "owner" });
@@ -284,7 +291,8 @@ async fn a_member_with_every_permission_neither_makes_nor_removes_an_owner() {
 async fn the_hosted_pages_give_a_member_with_every_permission_no_more_than_the_api() {
     let team = team_with_wildcard().await;
     let mut browser = team.node.signed_in(&team.bob).await;
-    let (member, settings) = ("/ui/organization/member", "/ui/organization/settings");
+    let member = "/ui/organization/member";
+    let settings = "/ui/organization/settings";
     let own = format!("{member}?user={}", team.bob.id);
     for (page, form, action) in [
         (own.as_str(), member, "save"),

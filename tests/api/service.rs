@@ -80,7 +80,8 @@ async fn the_listener_of_a_scraper_serves_only_metrics_and_health() {
 
 #[tokio::test]
 async fn the_warnings_of_the_readiness_are_hidden_with_the_metrics() {
-    let (address, store) = (janua_tests::cluster::free_address(), tempfile::tempdir().unwrap());
+    let address = janua_tests::cluster::free_address();
+    let store = tempfile::tempdir().unwrap();
     let setup = Node::with("http.metrics_listen", &address).with("backup.interval", "1h");
     let node = setup.with("backup.directory", store.path().display()).start().await;
     let private = answer(client().get(format!("http://{address}/health/ready"))).await;

@@ -135,7 +135,8 @@ async fn a_session_can_be_revoked_from_another() {
 #[tokio::test]
 async fn a_session_that_is_not_the_callers_does_not_exist() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let foreign = alice.session.id().await;
     for id in [foreign.as_str(), "sess_00000000000000000000000000", "sess_x", "nonsense"] {
         let answer = bob.session.delete(&format!("/sessions/{id}")).await;

@@ -46,8 +46,8 @@ impl Scene {
             "provider" => return issuer.callback(&node.api, "acme", &claims).await,
             "connection" => return issuer.callback(&node.api, connection, &claims).await,
             inviter => {
-                let (path, body) =
-                    (format!("/organizations/{}/invites", corp.id), json!({ "email": email }));
+                let path = format!("/organizations/{}/invites", corp.id);
+                let body = json!({ "email": email });
                 if inviter == "member" {
                     corp.owner.session.post(&path, body).await;
                 } else {
@@ -67,7 +67,8 @@ impl Scene {
 
     /// Starts each way, changes the settings, and completes each way.
     async fn enter_all(&self, settings: Value) -> Vec<(&'static str, Response)> {
-        let (mut prepared, mut responses) = (Vec::new(), Vec::new());
+        let mut prepared = Vec::new();
+        let mut responses = Vec::new();
         for way in METHODS.into_iter().chain(OTHERS) {
             prepared.push((way, self.prepare(way, &address(way)).await));
         }
@@ -95,7 +96,8 @@ fn only(method: &str) -> Value {
 #[tokio::test]
 async fn a_disabled_method_has_no_login_registration_reset_or_setup() {
     let scene = Scene::start().await;
-    let (node, owner) = (&scene.node, &scene.corp.owner);
+    let node = &scene.node;
+    let owner = &scene.corp.owner;
     let disabled = |response: Response| drop(response.expect_error(403, "login_method_disabled"));
     let (mut passkey, _) = owner.session.register_passkey().await;
     node.api.post("/auth/password/forgot", json!({ "email": owner.email })).await.expect_ok(200);

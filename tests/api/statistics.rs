@@ -8,7 +8,8 @@ use serde_json::json;
 #[tokio::test]
 async fn the_statistics_count_sign_ups_logins_and_failures() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     alice.log_in().await.creates_organization("Acme").await;
     for _ in 0..3 {
         bob.guess("wrong-password").await.expect_error(401, "invalid_credentials");

@@ -49,7 +49,8 @@ async fn request_address(node: &Node, user: &User, email: &str) -> String {
 #[tokio::test]
 async fn a_removed_administrator_does_not_return_by_an_earlier_credential() {
     let node = Node::start().await;
-    let (alice, mallory) = (node.register("alice").await, node.register_verified("mallory").await);
+    let alice = node.register("alice").await;
+    let mallory = node.register_verified("mallory").await;
     let id = alice.session.creates_organization("Acme").await;
     node.adds_member(&id, &mallory, "owner").await;
     let double = node.register("double").await;
@@ -78,7 +79,8 @@ async fn a_removed_administrator_does_not_return_by_an_earlier_credential() {
 #[tokio::test]
 async fn the_organization_of_a_stranger_learns_nothing_about_the_owner_of_an_address() {
     let node = Node::start().await;
-    let (stranger, mallory) = (node.register("alice").await, node.register("mallory").await);
+    let stranger = node.register("alice").await;
+    let mallory = node.register("mallory").await;
     let id = stranger.session.creates_organization("Trap").await;
     let joined = invite(&node, &stranger, &id, &mallory.email, "owner").await;
     accept(&mallory, &joined).await.expect_ok(200);
@@ -111,7 +113,8 @@ async fn the_organization_of_a_stranger_learns_nothing_about_the_owner_of_an_add
 async fn the_webhook_of_an_organization_receives_only_listed_changes_of_a_guest() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let receiver = WebhookReceiver::start().await;
-    let (mallory, alice) = (node.register("mallory").await, node.register("alice").await);
+    let mallory = node.register("mallory").await;
+    let alice = node.register("alice").await;
     let id = mallory.session.creates_organization("Acme").await;
     node.adds_member(&id, &alice, "member").await;
     let webhook = json!({ "url": receiver.url(), "events": ["user.*", "auth.*", "session.*"] });
@@ -139,7 +142,8 @@ async fn the_webhook_of_an_organization_receives_only_listed_changes_of_a_guest(
 #[tokio::test]
 async fn a_stranger_cannot_push_an_account_onto_the_reader_of_an_address() {
     let node = Node::start().await;
-    let (mallory, other) = (node.register("mallory").await, node.register("other").await);
+    let mallory = node.register("mallory").await;
+    let other = node.register("other").await;
     let page = request_address(&node, &mallory, "alice@example.com").await;
     let body = json!({ "token": janua_tests::mails::token_in(&page) });
     let anonymous = node.api.post("/auth/verify-email", body.clone()).await;
@@ -207,7 +211,8 @@ async fn an_undo_link_does_not_take_back_an_account_that_a_directory_has_given_t
 #[tokio::test]
 async fn a_retried_request_reveals_no_former_member_and_grants_no_later_role() {
     let node = Node::start().await;
-    let (owner, guest) = (node.register("owner").await, node.register("guest").await);
+    let owner = node.register("owner").await;
+    let guest = node.register("guest").await;
     let id = owner.session.creates_organization("Acme").await;
     node.adds_member(&id, &guest, "viewer").await;
     let log_in = async || {

@@ -20,8 +20,8 @@ async fn without_resets_only_a_link_of_the_backend_sets_a_password() {
     forget(&alice.email).await.expect_ok(200);
     let mailed = node.mail_to(&alice.email).await.token();
     node.configure(json!({ "passwords": { "reset": false } })).await;
-    let (mails, link) =
-        (format!("/users/{}/mails", alice.id), format!("/users/{}/password-link", alice.id));
+    let mails = format!("/users/{}/mails", alice.id);
+    let link = format!("/users/{}/password-link", alice.id);
     for refused in [
         forget(&alice.email).await,
         forget("nobody@example.com").await,

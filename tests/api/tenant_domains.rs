@@ -71,7 +71,8 @@ async fn only_the_operator_sets_an_origin_whose_host_is_free() {
 async fn the_host_selects_its_tenant_and_serves_nothing_else() {
     let node = Node::start().await;
     let (api, key) = acme(&node).await;
-    let (alice, bob) = (User::register(api.clone(), "alice").await, node.register("bob").await);
+    let alice = User::register(api.clone(), "alice").await;
+    let bob = node.register("bob").await;
     assert_eq!(part(&alice.session.access_token, 1)["iss"], api.base());
     node.api.for_tenant("acme").login(&alice.email, PASSWORD).await.expect_ok(200);
     api.for_tenant("acme-inc").me(&alice.session.access_token).await.expect_ok(200);
@@ -381,8 +382,8 @@ async fn a_saml_application_keeps_its_provider_through_a_move_a_copy_and_a_resto
 #[tokio::test]
 async fn a_restored_cluster_finds_a_host_that_its_registry_lacks() {
     let node = Node::with("cluster.shards", 2).start().await;
-    let (backup, setup) =
-        (Backup::of(&node, node.directory()).await, Node::with("cluster.shards", 2));
+    let backup = Backup::of(&node, node.directory()).await;
+    let setup = Node::with("cluster.shards", 2);
     let checked = backup.restore(&setup.data_dir()).and("--check").run().await.event("checked");
     change(&node, "default", json!({ "publicUrl": "https://former.example" })).await.expect_ok(200);
     node.give_domain("default").await;

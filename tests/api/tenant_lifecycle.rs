@@ -136,7 +136,8 @@ async fn a_deleted_tenant_is_erased_after_the_waiting_time_also_in_another_shard
 #[tokio::test]
 async fn a_moved_tenant_keeps_its_sessions_lockouts_and_webhooks() {
     let (node, receiver) = with_webhook().await;
-    let (alice, locked) = (node.register("alice").await, node.register("locked").await);
+    let alice = node.register("alice").await;
+    let locked = node.register("locked").await;
     while locked.guess("wrong").await.status == 401 {}
     alice.session.expect_active().await;
     for shard in [0, 4] {

@@ -93,7 +93,8 @@ async fn a_low_tenant_accepts_the_changes_of_its_backend_within_the_budget_of_a_
 #[tokio::test]
 async fn a_full_tenant_accepts_logins_refreshes_and_removals() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let acme = alice.session.creates_organization("Acme").await;
     node.adds_member(&acme, &bob, "admin").await;
     let group =
@@ -166,7 +167,8 @@ async fn a_denial_by_an_application_stores_nothing_beyond_the_quota() {
     let node = Node::start().await;
     let browser = node.signed_in(&node.register("alice").await).await;
     let client = OAuthClient::create(&node, json!({ "access": { "allow": {} } })).await;
-    let (endpoint, id) = (oauth_client::path("authorize"), &client.id);
+    let endpoint = oauth_client::path("authorize");
+    let id = &client.id;
     let url = format!(
         "{endpoint}?client_id={id}&redirect_uri={CALLBACK}&response_type=code&scope=openid"
     );

@@ -42,7 +42,8 @@ async fn users_by(node: &Node, key: &Value) -> Response {
 async fn an_erased_tenant_returns_from_the_backup_of_its_cluster_with_its_keys() {
     let node = start(4).await;
     let key = run(&node, "tenant create acme").await["secretKey"].take();
-    let (acme, other) = (node.api.for_tenant("acme"), node.register("other").await);
+    let acme = node.api.for_tenant("acme");
+    let other = node.register("other").await;
     let mut customer = Customer::of(&acme).await;
     run(&node, "tenant move acme --shard 3").await;
     let backup = Backup::of(&node, node.directory()).await;
@@ -65,7 +66,8 @@ async fn an_erased_tenant_returns_from_the_backup_of_its_cluster_with_its_keys()
 
 #[tokio::test]
 async fn a_copy_runs_beside_its_original_and_calls_no_receiver_until_it_is_resumed() {
-    let (node, receiver) = (start(4).await, WebhookReceiver::start().await);
+    let node = start(4).await;
+    let receiver = WebhookReceiver::start().await;
     let mut customer = Customer::of(&node.api).await;
     let organization = customer.user.session.creates_organization("Acme").await;
     node.invites(&organization, "guest@example.com", "member").await;
@@ -132,7 +134,8 @@ async fn a_tenant_goes_to_another_cluster_in_a_file_that_restores_no_cluster() {
 #[tokio::test]
 async fn a_replaced_tenant_keeps_its_present_keys_and_status_with_or_without_a_second_shard() {
     for shards in [4, 1] {
-        let (node, receiver) = (start(shards).await, WebhookReceiver::start().await);
+        let node = start(shards).await;
+        let receiver = WebhookReceiver::start().await;
         let webhook = json!({ "url": receiver.url(), "events": ["user.created"] });
         answer(node.server(Method::POST, "/webhooks").json(&webhook)).await.expect_ok(201);
         let revoked = run(&node, "key create --type secret --name old --scope users:read").await;
@@ -248,7 +251,8 @@ fn edit(backup: &Backup, text: &str) {
     let key: RecoveryKey = backup.key.parse().expect("a key");
     let file = std::fs::read(&backup.file).expect("a file");
     let mut decryptor = Decryptor::new(file.as_slice(), &key).expect("a backup");
-    let (mut content, mut byte) = (Vec::new(), [0_u8]);
+    let mut content = Vec::new();
+    let mut byte = [0_u8];
     while decryptor.take(&mut byte).is_ok() {
         content.push(byte[0]);
     }
@@ -266,8 +270,8 @@ fn edit(backup: &Backup, text: &str) {
 async fn both_restores_refuse_an_edited_file() {
     let node = start(4).await;
     let user = node.register("brigitte").await;
-    let (whole, own) =
-        (Backup::of(&node, node.directory()).await, Backup::of_tenant(&node, "default").await);
+    let whole = Backup::of(&node, node.directory()).await;
+    let own = Backup::of_tenant(&node, "default").await;
     for backup in [&whole, &own] {
         edit(backup, "brigitte");
         backup
@@ -322,7 +326,8 @@ async fn a_stream_does_not_continue_across_a_restore() {
     }
     let epoch = answer(node.server(Method::GET, "/events")).await.data()["epoch"].clone();
     for last in [format!("{epoch}-1"), "1".into()] {
-        let (mut response, mut text) = (stream(&last).send().await.unwrap(), String::new());
+        let mut response = stream(&last).send().await.unwrap();
+        let mut text = String::new();
         while !text.contains("tenant.restored") {
             text += &String::from_utf8_lossy(&response.chunk().await.unwrap().unwrap());
         }
@@ -361,7 +366,8 @@ async fn a_restore_with_unreadable_records_changes_nothing_and_keeps_no_name() {
 async fn a_replacement_says_if_it_takes_the_keys_of_the_backup() {
     let node = start(1).await;
     run(&node, "tenant create acme").await;
-    let (backup, key) = (Backup::of(&node, node.directory()).await, node.directory().join("key"));
+    let backup = Backup::of(&node, node.directory()).await;
+    let key = node.directory().join("key");
     std::fs::write(&key, &backup.key).unwrap();
     run(&node, "tenant delete acme --purge").await;
     for is_absent in [true, false] {

@@ -139,7 +139,8 @@ async fn a_new_tenants_settings_are_a_merge_patch_too() {
 async fn tenant_ids_are_unique() {
     let node = Node::start().await;
     let answers = janua_tests::concurrently(8, |number| {
-        let (api, token) = (node.api.over_new_connections(), node.keys().operator);
+        let api = node.api.over_new_connections();
+        let token = node.keys().operator;
         async move {
             let request = api.request(Method::POST, "/admin/tenants").bearer_auth(token);
             answer(request.json(&json!({ "id": "acme", "slug": format!("acme-{number}") }))).await
@@ -298,7 +299,8 @@ async fn tenants_are_listed_in_pages() {
 async fn slugs_are_unique_under_concurrency() {
     let node = Node::start().await;
     let answers = janua_tests::concurrently(8, |_| {
-        let (api, token) = (node.api.over_new_connections(), node.keys().operator);
+        let api = node.api.over_new_connections();
+        let token = node.keys().operator;
         async move {
             let request = api.request(Method::POST, "/admin/tenants").bearer_auth(token);
             answer(request.json(&json!({ "name": "Acme", "slug": "acme" }))).await
@@ -336,7 +338,8 @@ async fn a_repeated_creation_happens_once_and_shows_the_same_keys() {
 async fn a_purged_tenant_loses_all_its_data() {
     let node = Node::start().await;
     let acme = make(&node, "acme").await.expect_ok(201);
-    let (id, key) = (acme.text_of("id"), acme.text_of("publishableKey"));
+    let id = acme.text_of("id");
+    let key = acme.text_of("publishableKey");
     let alice = register_at(&node, &key, "alice@example.com").await.expect_ok(201);
     let token = alice.text_of("session.accessToken");
     node.api.me(&token).await.expect_ok(200);

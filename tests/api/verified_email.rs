@@ -50,7 +50,8 @@ async fn the_owner_of_an_address_replaces_the_password_of_a_stranger() {
 #[tokio::test]
 async fn no_login_method_admits_an_unverified_address() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let (mut key, _) = alice.session.register_passkey().await;
     bob.enrol_app().await;
     require(&node).await;

@@ -61,7 +61,8 @@ async fn a_key_reads_past_events_with_the_scopes_of_webhooks() {
 #[tokio::test]
 async fn a_member_reads_past_events_only_with_audit_read() {
     let (node, receiver) = start().await;
-    let (owner, member) = (node.register("alice").await.session, node.register("bob").await);
+    let owner = node.register("alice").await.session;
+    let member = node.register("bob").await;
     let acme = owner.creates_organization("Acme").await;
     let body = json!({ "url": receiver.url(), "events": ["role.created"] });
     let webhook = owner.post("/webhooks", body).await.expect_ok(201).text_of("id");
@@ -80,7 +81,8 @@ async fn a_member_reads_past_events_only_with_audit_read() {
 async fn a_member_without_audit_read_cannot_redirect_a_replay() {
     let (node, receiver) = start().await;
     let stranger = WebhookReceiver::start().await;
-    let (owner, member) = (node.register("alice").await.session, node.register("bob").await);
+    let owner = node.register("alice").await.session;
+    let member = node.register("bob").await;
     let acme = owner.creates_organization("Acme").await;
     let create_role = async |name: &str| {
         let role = json!({ "name": name, "permissions": WEBHOOKS });

@@ -69,7 +69,8 @@ async fn an_event_arrives_with_signatures_that_all_libraries_accept() {
     let receiver = WebhookReceiver::start().await;
     let node = local().start().await;
     let created = node.create_webhook(receiver.url(), json!({})).await;
-    let (id, secret) = (created.text_of("id"), created.text_of("secret"));
+    let id = created.text_of("id");
+    let secret = created.text_of("secret");
     assert!(id.starts_with("wh_") && secret.starts_with("whsec_"), "{}", created.text);
     let alice = node.register("alice").await;
 
@@ -126,9 +127,11 @@ async fn later_events_wait_until_a_failed_one_has_arrived() {
     receiver.will_answer(&[500, 302, 200]);
     let node = local().start().await;
     let webhook = node.create_webhook(receiver.url(), json!({})).await.text_of("id");
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let calls = received(&receiver, 4).await;
-    let (alice, bob) = (alice.email.as_str(), bob.email.as_str());
+    let alice = alice.email.as_str();
+    let bob = bob.email.as_str();
     assert_eq!(addresses(&calls), [alice, alice, alice, bob]);
     let ids: Vec<_> = calls.iter().map(|call| call.headers["webhook-id"].clone()).collect();
     assert!(ids[0] == ids[1] && ids[1] == ids[2] && ids[2] != ids[3], "{ids:?}");
@@ -197,7 +200,8 @@ async fn a_replay_sends_the_events_of_a_time_span_again() {
 
 #[tokio::test]
 async fn an_endpoint_that_never_responds_delays_no_other() {
-    let (silent, prompt) = (WebhookReceiver::start().await, WebhookReceiver::start().await);
+    let silent = WebhookReceiver::start().await;
+    let prompt = WebhookReceiver::start().await;
     silent.will_answer(&[NO_RESPONSE; 5]);
     let node = local().start().await;
     node.create_webhook(silent.url(), json!({})).await;
@@ -233,7 +237,8 @@ async fn waiting_events_survive_a_crash_of_the_node() {
     receiver.will_answer(&[500]);
     let node = local().with("webhooks.retries", "2s").start().await;
     node.create_webhook(receiver.url(), json!({})).await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     receiver.call(0).await;
     node.restart().await;
     wait::until("both have arrived in order", async || {
@@ -275,7 +280,8 @@ async fn a_test_event_returns_the_response_and_counts_for_the_limit() {
 async fn a_member_manages_the_webhooks_of_their_organization_only() {
     let receiver = WebhookReceiver::start().await;
     let node = local().start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let acme = alice.session.creates_organization("Acme").await;
     let of_tenant = node.create_webhook(receiver.url_of("tenant"), json!({})).await.text_of("id");
     let body = json!({ "url": receiver.url_of("acme"), "events": ["organization.*"] });

@@ -25,7 +25,8 @@ pub async fn serve(text: String, headers: &[String]) {
     loop {
         let (stream, _) = listener.accept().await.expect("a connection");
         stream.set_nodelay(true).expect("a socket option");
-        let (body, headers) = (body.clone(), headers.clone());
+        let body = body.clone();
+        let headers = headers.clone();
         connections.spawn(async move {
             let service = service_fn(move |_| {
                 let mut response = Response::new(Full::new(body.clone()));

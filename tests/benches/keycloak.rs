@@ -46,7 +46,8 @@ impl Keycloak {
     /// Installs Keycloak if necessary, and starts its database.
     pub async fn prepare(hash: Argon2) -> Self {
         let mut command = script(&install());
-        let (database, port) = (Database::start().await, free_port());
+        let database = Database::start().await;
+        let port = free_port();
         command.arg("start").args(OPTIONS.split(' ')).arg(format!("--http-port={port}"));
         command.arg(format!("--db-url=jdbc:postgresql://127.0.0.1:{}/postgres", database.port));
         command.arg(format!("--spi-password-hashing--argon2--memory={}", hash.memory_kib));
@@ -118,7 +119,8 @@ pub fn login_form(user: &str) -> String {
 fn install() -> PathBuf {
     require(Requirement::Keycloak);
     let home = workspace().join("target/peers/keycloak");
-    let (archive, marker) = (home.with_extension("tar.gz"), home.join("built"));
+    let archive = home.with_extension("tar.gz");
+    let marker = home.join("built");
     let modified = |file: &Path| file.metadata().and_then(|metadata| metadata.modified()).ok();
     if modified(&marker) < modified(&archive) {
         eprintln!("  installing Keycloak");

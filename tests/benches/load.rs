@@ -165,7 +165,8 @@ pub async fn run_on<C: Client>(
     for (client, address) in clients.into_iter().zip(target.addresses.iter().cycle()) {
         connected.push((connect(address).await, client));
     }
-    let (before, begun) = (target.cpu(), Instant::now());
+    let before = target.cpu();
+    let begun = Instant::now();
     let mut tasks = JoinSet::new();
     let count = connected.len() as u32;
     for (number, (connection, client)) in connected.into_iter().enumerate() {

@@ -67,7 +67,8 @@ impl Table {
 
 /// Separates the thousands of numbers with five or more digits.
 fn separate_thousands(text: &str) -> String {
-    let (mut separated, mut before) = (String::new(), 0);
+    let mut separated = String::new();
+    let mut before = 0;
     for (index, character) in text.char_indices() {
         let after = text[index..].bytes().take_while(u8::is_ascii_digit).count();
         if before > 0 && after > 0 && after.is_multiple_of(3) && before + after > 4 {

@@ -45,7 +45,8 @@ async fn pages_and_mails_have_the_branding_and_providers_come_first() {
 async fn an_invitation_names_its_sender_and_leads_to_the_application() {
     let node = Node::start().await;
     node.configure(json!({ "applicationUrl": "https://app.example/home" })).await;
-    let (alice, mallory) = (node.register_verified("alice").await, node.register("mallory").await);
+    let alice = node.register_verified("alice").await;
+    let mallory = node.register("mallory").await;
     for (user, name, lead) in [
         (&mallory, "evil.example", "You have been invited"),
         (&alice, "Alice", "Alice Smith (alice@example.com) has invited you"),

@@ -50,7 +50,8 @@ const OF_CLUSTER: [Row; 3] = [
 #[ignore = "needs Chromium, Node.js, Pebble and Python"]
 async fn each_failure_is_shown_with_its_cause_until_it_is_repaired() {
     require(Requirement::Chromium);
-    let (tenant, cluster) = (TenantScene::start().await, ClusterScene::start_broken().await);
+    let tenant = TenantScene::start().await;
+    let cluster = ClusterScene::start_broken().await;
     assert_eq!(failures(&tenant.node).await, json!([]));
     for [kind, _, cause, _, next_step] in OF_TENANT {
         tenant.set_working(kind, false).await;
@@ -146,8 +147,10 @@ struct TenantScene {
 
 impl TenantScene {
     async fn start() -> Self {
-        let (issuer, directory) = (Issuer::start().await, ScriptedDirectory::start().await);
-        let (receiver, port) = (WebhookReceiver::start().await, free_port());
+        let issuer = Issuer::start().await;
+        let directory = ScriptedDirectory::start().await;
+        let receiver = WebhookReceiver::start().await;
+        let port = free_port();
         receiver.respond_with(|_| json!({ "decision": "allow" }));
         let node = Node::with("outbound.allow_private_addresses", true)
             .with("http.listen", format!("127.0.0.1:{port}"))
@@ -218,7 +221,8 @@ impl TenantScene {
 
     /// Uses a dependency, and returns the text that the person reads.
     async fn attempt(&self, kind: &str) -> String {
-        let (node, mut owner) = (&self.node, self.owner.clone());
+        let node = &self.node;
+        let mut owner = self.owner.clone();
         let through_issuer = async |path: String, email: &'static str| {
             let mut visitor = open(node, &path).await;
             let claims = json!({ "sub": email, "email": email, "email_verified": true });
@@ -266,7 +270,8 @@ impl ClusterScene {
     async fn start_broken() -> Self {
         let pebble = Pebble::start(Options::default()).await;
         pebble.resolve(HOST, "127.0.0.9").await;
-        let (store, mail_port) = (tempfile::tempdir().expect("a directory"), free_port());
+        let store = tempfile::tempdir().expect("a directory");
+        let mail_port = free_port();
         let backups = store.path().join("backups");
         let node = Node::with("acme.enabled", true)
             .with("acme.email", "operator@example.com")

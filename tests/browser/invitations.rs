@@ -22,7 +22,8 @@ fn next_page(visitor: &Visitor) -> Option<String> {
 #[ignore = "needs Chromium and Node.js"]
 async fn a_user_accepts_invitations_on_the_account_page() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register_verified("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register_verified("bob").await;
     let acme = alice.session.creates_organization("Acme <Corp>").await;
     node.invites(&acme, &bob.email, "admin").await;
 
@@ -59,7 +60,8 @@ async fn a_user_accepts_invitations_on_the_account_page() {
 #[tokio::test]
 async fn both_lists_of_invitations_have_further_pages() {
     let node = Node::with("limits.email_verification", 0).start().await;
-    let (alice, bob) = (node.register("alice").await, node.register_verified("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register_verified("bob").await;
     let acme = alice.session.creates_organization("Acme").await;
     for number in 0..51 {
         let body = json!({ "email": format!("guest-{number}@example.com") });

@@ -25,7 +25,8 @@ fn expect_full(visitor: &Visitor) {
 async fn nobody_joins_a_full_organization() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
     node.configure(json!({ "redirectUrls": [BACK] })).await;
-    let (acme, bob) = (Customer::create(&node, "acme").await, node.register("bob").await);
+    let acme = Customer::create(&node, "acme").await;
+    let bob = node.register("bob").await;
     node.verifies_domain(&acme.id, &acme.domain).await;
     let issuer = Issuer::start().await;
     let connection = acme.connect(&issuer, json!({})).await.text_of("id");

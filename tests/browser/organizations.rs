@@ -68,7 +68,8 @@ async fn a_new_person_registers_on_the_page_of_an_invitation() {
 #[ignore = "needs Chromium and Node.js"]
 async fn a_user_signs_in_and_returns_to_the_invitation() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let acme = alice.session.creates_organization("Acme").await;
     node.invites(&acme, &bob.email, "viewer").await;
 
@@ -92,8 +93,9 @@ async fn a_user_signs_in_and_returns_to_the_invitation() {
 #[tokio::test]
 async fn only_the_invited_address_accepts_an_invitation() {
     let node = Node::start().await;
-    let (alice, bob, carol) =
-        (node.register("alice").await, node.register("bob").await, node.register("carol").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
+    let carol = node.register("carol").await;
     let acme = alice.session.creates_organization("Acme").await;
     node.invites(&acme, &bob.email, "member").await;
 
@@ -116,7 +118,8 @@ async fn only_the_invited_address_accepts_an_invitation() {
 #[tokio::test]
 async fn a_user_selects_and_leaves_organizations() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let acme = alice.session.creates_organization("Acme").await;
     let bank = bob.session.creates_organization("Bank").await;
     node.adds_member(&acme, &bob, "viewer").await;
@@ -141,7 +144,8 @@ async fn a_user_selects_and_leaves_organizations() {
 #[tokio::test]
 async fn an_owner_manages_members_and_invitations() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let acme = alice.session.creates_organization("Acme").await;
     node.adds_member(&acme, &bob, "viewer").await;
 
@@ -170,7 +174,8 @@ async fn an_owner_manages_members_and_invitations() {
 #[tokio::test]
 async fn an_owner_changes_roles_and_permissions_of_a_member() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let mut visitor = sign_in(&node, &alice.email).await;
     visitor.go_to(ORGANIZATIONS).await;
     visitor.submit(ORGANIZATIONS, &[("action", "create"), ("name", " ")]).await;
@@ -214,7 +219,8 @@ async fn an_owner_changes_roles_and_permissions_of_a_member() {
 async fn forms_show_the_permissions_of_the_product() {
     let node = Node::start().await;
     node.configure(json!({ "organizations": { "selfService": ["webhooks"] } })).await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let acme = alice.session.creates_organization("Acme").await;
     let own = json!({ "id": "content:publish", "name": "Publish", "description": "Go live" });
     answer(node.server(Method::POST, "/permissions").json(&own)).await.expect_ok(201);
@@ -251,7 +257,8 @@ async fn forms_show_the_permissions_of_the_product() {
 #[tokio::test]
 async fn an_owner_transfers_and_deletes_an_organization() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let acme = alice.session.creates_organization("Acme").await;
     node.adds_member(&acme, &bob, "viewer").await;
     let mut visitor = sign_in(&node, &alice.email).await;
@@ -320,7 +327,8 @@ async fn an_owner_changes_roles_and_settings() {
 #[ignore = "needs Chromium and Node.js"]
 async fn the_pages_of_an_organization_have_no_accessibility_violations() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let acme = alice.session.creates_organization("Acme").await;
     alice.session.creates_organization("Bank").await;
     node.adds_member(&acme, &bob, "viewer").await;

@@ -62,7 +62,8 @@ async fn an_unverified_user_signs_in_by_link_in_another_browser_and_sets_a_new_p
 
 #[tokio::test]
 async fn a_link_in_the_registering_browser_keeps_the_password() {
-    let (node, email) = (Node::start().await, "alice@example.com");
+    let node = Node::start().await;
+    let email = "alice@example.com";
     let mut alice = Visitor::open(&node, "/ui/sign-up").await;
     alice.submit("/ui/sign-up", &[("email", email), ("password", PASSWORD)]).await;
     alice.submit("/ui/account", &[("action", "sign-out")]).await;

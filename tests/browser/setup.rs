@@ -229,7 +229,8 @@ async fn a_guest_links_the_connection_and_signs_in_with_it_on_the_pages() {
     let guest = node.register("guest").await;
     node.adds_member(&acme.id, &guest, "member").await;
     acme.configure(json!({ "ssoRequired": true })).await;
-    let (members, claims) = ("/ui/organization/members", json!({ "sub": "guest" }));
+    let members = "/ui/organization/members";
+    let claims = json!({ "sub": "guest" });
     let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
     visitor.submit("/ui/sign-in", &[("email", &guest.email), ("password", &guest.password)]).await;
     visitor.go_to(members).await;

@@ -36,7 +36,8 @@ const STEPS: [&str; 7] = [
 ];
 
 fn setup(pebble: &Pebble) -> impl Fn() -> Setup + Send + Sync + use<> {
-    let (directory, ca_file) = (pebble.directory_url.clone(), pebble.ca_file.clone());
+    let directory = pebble.directory_url.clone();
+    let ca_file = pebble.ca_file.clone();
     move || {
         Node::with("acme.enabled", true)
             .with("acme.email", "operator@example.com")
@@ -148,8 +149,8 @@ async fn an_early_window_renews_even_if_the_authority_rejects_the_replacement() 
 #[tokio::test]
 #[ignore = "needs Pebble"]
 async fn a_host_of_a_tenant_that_the_file_does_not_cover_is_validated_without_tls() {
-    let (host, key) =
-        ("login.acme.com", "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wG44nMEtx3MUAsUDkMTQ12W");
+    let host = "login.acme.com";
+    let key = "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wG44nMEtx3MUAsUDkMTQ12W";
     let pebble =
         Pebble::start(Options { external_account: Some(("janua", key)), ..Options::default() })
             .await;
@@ -219,7 +220,8 @@ async fn probe(pebble: &Pebble, cluster: &Cluster, killed: &Cell<usize>, count: 
 /// Kills the leader of shard 0 at the next such step of an order.
 async fn kill_leader_at(step: &str, pebble: &Pebble, cluster: &Cluster, killed: &Cell<usize>) {
     let count = || pebble.log.text().matches(step).count();
-    let (before, began) = (count(), Instant::now());
+    let before = count();
+    let began = Instant::now();
     let leader = Cell::new(1);
     let watch = async {
         loop {
@@ -248,11 +250,13 @@ async fn three_nodes_finish_one_order_for_each_renewal_although_the_leader_is_ki
     let pebble = Pebble::start(Options { lifetime, ..Options::default() }).await;
     // A kill can cut the authority's connection. The next order then needs the port of HTTP-01.
     let http = [(); 3].map(|()| free_address());
-    let (base, unused) = (setup(&pebble), Mutex::new(http.clone().into_iter()));
+    let base = setup(&pebble);
+    let unused = Mutex::new(http.clone().into_iter());
     let next = move || base().with("http.redirect_listen", unused.lock().unwrap().next().unwrap());
     let cluster = Cluster::with_setup(3, 2, Box::new(next)).await;
     let https = [1, 2, 3].map(|number| cluster.node(number).api.address());
-    let (killed, handshakes) = (Cell::new(0), Cell::new(0));
+    let killed = Cell::new(0);
+    let handshakes = Cell::new(0);
     let path = format!("/admin/certificates/{HOST}/renew");
     let renew = async || cluster.node(2).operator(Method::POST, &path, None).await.expect_ok(200);
     let everywhere = async |former: &[u8]| {

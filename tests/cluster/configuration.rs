@@ -41,7 +41,8 @@ async fn revision_at(node: &Node, tenant: &str) -> u64 {
 async fn three_nodes_with_files_of_two_revisions_end_with_the_newer_one() {
     let started = AtomicU64::new(0);
     let setup = move || {
-        let (setup, revision) = (Node::prepare(), 1 + started.fetch_add(1, Ordering::Relaxed) % 2);
+        let setup = Node::prepare();
+        let revision = 1 + started.fetch_add(1, Ordering::Relaxed) % 2;
         let file = setup.directory.path().join("acme.json");
         std::fs::write(&file, document("acme", revision).to_string()).unwrap();
         setup.with("bootstrap.configuration", file.display())
@@ -60,7 +61,8 @@ async fn three_nodes_with_files_of_two_revisions_end_with_the_newer_one() {
 async fn a_leader_that_is_killed_during_an_apply_leaves_the_old_or_the_new_configuration() {
     let cluster = Cluster::of(3).await;
     let number = cluster.leader_of_the_default_tenant().await;
-    let (leader, acknowledged) = (cluster.node(number), AtomicU64::new(0));
+    let leader = cluster.node(number);
+    let acknowledged = AtomicU64::new(0);
     let applying = async {
         loop {
             let next = acknowledged.load(Ordering::Relaxed) + 1;

@@ -19,7 +19,8 @@ async fn open(node: &Node, after: u64) -> Response {
 
 /// The addresses of the next new users.
 async fn read(stream: &mut Response, count: usize) -> Vec<String> {
-    let (mut text, mut found) = (String::new(), Vec::new());
+    let mut text = String::new();
+    let mut found = Vec::new();
     while found.len() < count {
         let chunk = stream.chunk().await.expect("a body").expect("an open stream");
         text += std::str::from_utf8(&chunk).expect("text");
@@ -89,7 +90,8 @@ async fn a_stream_ends_at_once_when_its_replica_moves() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
     let follower = cluster.other_than(&[leader]);
-    let (mut kept, mut moved) = (open(cluster.node(leader), 0).await, open(follower, 0).await);
+    let mut kept = open(cluster.node(leader), 0).await;
+    let mut moved = open(follower, 0).await;
     cluster.set_replicas(leader, 1).await.expect_ok(200);
     expect_end(&mut moved).await;
     let mut again = open(follower, 0).await;

@@ -116,7 +116,9 @@ async fn a_cluster_starts_again_after_all_its_nodes_were_killed() {
     for number in 1..=3 {
         cluster.node(number).kill_9();
     }
-    let (first, second, third) = (cluster.node(1), cluster.node(2), cluster.node(3));
+    let first = cluster.node(1);
+    let second = cluster.node(2);
+    let third = cluster.node(3);
     tokio::join!(first.restart(), second.restart(), third.restart());
     alice.session.at(cluster.node(3)).expect_active().await;
 }

@@ -136,7 +136,8 @@ async fn a_returning_node_counts_when_it_has_caught_up_and_leads_after_its_proba
     let mut nodes = RelayedCluster::start(3, LinkQuality::default()).await;
     let RelayedCluster { relay, cluster, .. } = &mut nodes;
     let number = cluster.leader_of_the_default_tenant().await;
-    let (lost, other) = (cluster.node(number), cluster.other_than(&[number]));
+    let lost = cluster.node(number);
+    let other = cluster.other_than(&[number]);
     let listen = format!("http.listen={}", lost.api.address());
     let alice = other.register("alice").await;
     lost.kill_9();

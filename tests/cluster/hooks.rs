@@ -11,7 +11,8 @@ use serde_json::json;
 async fn a_new_leader_repeats_the_call_of_a_hook_with_its_id() {
     let cluster = Cluster::with(3, &[("outbound.allow_private_addresses", "true")]).await;
     let leader = cluster.leader_of_the_default_tenant().await;
-    let (node, backend) = (cluster.other_than(&[leader]), WebhookReceiver::start().await);
+    let node = cluster.other_than(&[leader]);
+    let backend = WebhookReceiver::start().await;
     backend.will_answer(&[NO_RESPONSE]);
     backend.respond_with(|_| json!({ "decision": "allow" }));
     let hook = json!({ "url": backend.url(), "timeoutMs": 5000 });

@@ -45,8 +45,8 @@ async fn a_tenant_moves_through_all_shards_without_a_failed_request() {
     let cluster = Cluster::of(4).await;
     let nodes: Vec<Api> = cluster.nodes().iter().map(|node| node.api.clone()).collect();
     import_users(cluster.node(1), 500).await;
-    let (clients, work) =
-        (Clients::of(cluster.nodes(), 3).await, Workload::start(&nodes, 1, 2).await);
+    let clients = Clients::of(cluster.nodes(), 3).await;
+    let work = Workload::start(&nodes, 1, 2).await;
     for (number, shard) in [(1, 2), (2, 3), (4, 1), (3, 2)] {
         cluster.move_default_tenant(number, shard).await;
     }
@@ -75,20 +75,23 @@ async fn a_move_ends_although_a_leader_is_killed_at_each_step() {
     let nodes: Vec<Api> = cluster.nodes().iter().map(|node| node.api.clone()).collect();
     import_users(cluster.node(1), 200).await;
     let work = Workload::start(&nodes, 2, 1).await;
-    let (mut from, mut to) = (1, 2);
+    let mut from = 1;
+    let mut to = 2;
     for step in ["is being copied", "is frozen", "is handed over"] {
         for victim in 0..3 {
             let status = cluster.status_when(1, "the cluster is healthy", Status::is_healthy).await;
             // Each node has the id of its number.
             let leader = |shard| status.leader_of(shard).unwrap() as usize;
-            let (victim, count) = (leader([from, to, 0][victim]), || {
+            let victim = leader([from, to, 0][victim]);
+            let count = || {
                 cluster
                     .nodes()
                     .iter()
                     .map(|node| node.log.text().matches(step).count())
                     .sum::<usize>()
-            });
-            let (before, other) = (count(), cluster.other_than(&[victim]));
+            };
+            let before = count();
+            let other = cluster.other_than(&[victim]);
             let kill = async {
                 wait::until(step, async || (count() > before).then_some(())).await;
                 cluster.node(victim).kill_9();
@@ -108,7 +111,8 @@ async fn a_move_waits_for_the_quorum_of_its_target_and_can_be_cancelled() {
     let cluster = Cluster::of(4).await;
     let alice = cluster.node(1).register("alice").await;
     let status = cluster.status_when(1, "the cluster is healthy", Status::is_healthy).await;
-    let (voters, others) = (status.voters_of(1), status.voters_of(2));
+    let voters = status.voters_of(1);
+    let others = status.voters_of(2);
     let outsider = *others.difference(&voters).next().unwrap();
     let lost = [outsider, *others.intersection(&voters).next().unwrap()].map(|id| id as usize);
     lost.iter().for_each(|number| cluster.node(*number).kill_9());
@@ -130,7 +134,8 @@ async fn a_move_waits_for_the_quorum_of_its_target_and_can_be_cancelled() {
 #[ignore = "needs `tests/run all`"]
 async fn a_moved_tenant_is_there_once_after_a_recovery_and_after_a_restore() {
     let cluster = Cluster::of(3).await;
-    let (first, third) = (cluster.node(1), cluster.node(3));
+    let first = cluster.node(1);
+    let third = cluster.node(3);
     let alice = first.register("alice").await;
     cluster.status_when(1, "the cluster is healthy", Status::is_healthy).await;
     cluster.move_default_tenant(1, 3).await;

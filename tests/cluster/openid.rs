@@ -60,7 +60,8 @@ async fn a_code_is_accepted_once_and_a_revocation_is_true_at_every_node() {
 
     for revoking in cluster.nodes() {
         let tokens = client.at(revoking).tokens(&mut browser, "openid").await;
-        let (access, refresh) = (tokens.member("access_token"), tokens.member("refresh_token"));
+        let access = tokens.member("access_token");
+        let refresh = tokens.member("refresh_token");
         for (is_active, status) in [(true, 200), (false, 401)] {
             for client in cluster.nodes().iter().map(|node| client.at(node)) {
                 assert_eq!(client.is_active(access).await, is_active);
@@ -83,7 +84,8 @@ async fn a_code_is_accepted_once_and_a_revocation_is_true_at_every_node() {
 async fn a_logout_token_arrives_although_the_leader_dies() {
     let cluster = Cluster::with(3, &[("outbound.allow_private_addresses", "true")]).await;
     let leader = cluster.leader_of_the_default_tenant().await;
-    let (node, receiver) = (cluster.other_than(&[leader]), WebhookReceiver::start().await);
+    let node = cluster.other_than(&[leader]);
+    let receiver = WebhookReceiver::start().await;
     receiver.will_answer(&[NO_RESPONSE]);
     let client = OAuthClient::create(node, json!({ "backchannelLogoutUri": receiver.url() })).await;
     let alice = node.register("alice").await;
@@ -101,10 +103,12 @@ async fn a_logout_token_arrives_although_the_leader_dies() {
 async fn a_replica_answers_forward_authentication_while_it_has_a_quorum() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
-    let (replica, other) = (cluster.node(leader % 3 + 1), cluster.node((leader + 1) % 3 + 1));
+    let replica = cluster.node(leader % 3 + 1);
+    let other = cluster.node((leader + 1) % 3 + 1);
     let site = ProxiedSite::create(replica, json!({})).await;
     let mut browser = replica.signed_in(&replica.register("alice").await).await;
-    let (ended, kept) = (site.log_in(&mut browser).await, site.log_in(&mut browser).await);
+    let ended = site.log_in(&mut browser).await;
+    let kept = site.log_in(&mut browser).await;
     let before = replica.metric("janua_replica_reads_total").await;
     wait::until("the replica answers", async || {
         site.check("/", &ended, &[]).await.expect_http(200);

@@ -21,7 +21,8 @@ async fn the_examples_of_the_reference_hold_at_a_node_that_does_not_lead_the_ten
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
     let node = cluster.other_than(&[leader]);
-    let (sections, mut wrong) = (sections(), Vec::new());
+    let sections = sections();
+    let mut wrong = Vec::new();
     assert!(sections.len() >= 12, "only {} examples", sections.len());
     for (number, section) in sections.into_iter().enumerate() {
         let title = format!("{} {}", section.method, section.path);

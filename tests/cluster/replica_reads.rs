@@ -63,8 +63,10 @@ impl<'a> ApiKey<'a> {
 async fn a_follower_answers_session_checks_and_sees_every_change_at_once() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
-    let (first, follower) = (cluster.node(1), cluster.other_than(&[leader]));
-    let (alice, bob) = (first.register("alice").await, first.register("bob").await);
+    let first = cluster.node(1);
+    let follower = cluster.other_than(&[leader]);
+    let alice = first.register("alice").await;
+    let bob = first.register("bob").await;
     let session = bob.session.at(follower);
 
     let me = from_replica(follower, async || session.me().await).await.expect_ok(200);
@@ -145,7 +147,9 @@ async fn a_lagging_follower_returns_nothing_stale_and_counts_each_request_once()
     let key = ApiKey::with_rate(&cluster, "500/day").await;
     from_replica(follower, async || session.me().await).await.expect_ok(200);
 
-    let (served, mut turn, started) = (metric(follower, READS).await, 0, Instant::now());
+    let served = metric(follower, READS).await;
+    let mut turn = 0;
+    let started = Instant::now();
     wait::until("the follower has forwarded several requests", async || {
         // The leader sends a limited number of messages without an acknowledgement. A busy machine needs longer to
         // reach that number.
@@ -223,11 +227,13 @@ async fn a_limit_is_exact_across_the_leader_followers_and_a_node_without_a_repli
 async fn activity_at_a_follower_keeps_a_session_alive_and_revives_none() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
-    let (first, follower) = (cluster.node(1), cluster.other_than(&[leader]));
+    let first = cluster.node(1);
+    let follower = cluster.other_than(&[leader]);
     let alice = first.register("alice").await;
     let organization = alice.session.creates_organization("Acme").await;
     first.verifies_domain(&organization, "example.com").await;
-    let (active, idle) = (alice.session.at(follower), alice.log_in().await.at(follower));
+    let active = alice.session.at(follower);
+    let idle = alice.log_in().await.at(follower);
     from_replica(follower, async || idle.me().await).await.expect_ok(200);
     alice.session.sets_rules(&organization, json!({ "sessionTimeout": 1 })).await.expect_ok(200);
 

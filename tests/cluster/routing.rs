@@ -203,7 +203,9 @@ async fn requests_in_flight_during_a_failover_take_effect_once() {
         send(request).await.expect("a node that lives answers")
     };
     let registrations = (0..60).map(|number| {
-        let (register, others, cluster) = (&register, &others, &cluster);
+        let register = &register;
+        let others = &others;
+        let cluster = &cluster;
         async move {
             if number == 20 {
                 cluster.node(leader).kill_9();

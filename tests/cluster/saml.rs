@@ -58,7 +58,8 @@ impl Attempt {
 #[ignore = "needs xmlsec1"]
 async fn an_assertion_posted_64_times_gives_one_session_even_across_a_failover() {
     let cluster = Cluster::with(3, &[("outbound.allow_private_addresses", "true")]).await;
-    let (first, provider) = (cluster.node(1), Provider::start().await);
+    let first = cluster.node(1);
+    let provider = Provider::start().await;
     first.configure(json!({ "redirectUrls": [APPLICATION] })).await;
     let acme = Customer::create(first, "acme").await;
     first.verifies_domain(&acme.id, &acme.domain).await;
@@ -68,7 +69,9 @@ async fn an_assertion_posted_64_times_gives_one_session_even_across_a_failover()
     let leader = cluster.leader_of_the_default_tenant().await;
     let survivor = cluster.other_than(&[leader]);
     let attempts = async || Attempt::both(cluster.node(leader), &provider, &connection).await;
-    let (mut spent, mut open, racing) = (attempts().await, attempts().await, attempts().await);
+    let mut spent = attempts().await;
+    let mut open = attempts().await;
+    let racing = attempts().await;
     let mut sessions = 0;
     let mut expect_one_session = async |attempts: &mut [Attempt; 2]| {
         for attempt in attempts {

@@ -50,7 +50,8 @@ async fn upload_in_three_parts(server: &SeaweedFs) -> BackupName {
     let chunks = || stream::iter((0..21).map(chunk).map(Ok)).boxed();
     let rejected = store(server, "wrong").put(&name, chunks()).await.unwrap_err().to_string();
     assert!(rejected.contains("403") && !rejected.contains("X-Amz"), "{rejected}");
-    let (store, scratch) = (store(server, SECRET), tempfile::tempdir().unwrap());
+    let store = store(server, SECRET);
+    let scratch = tempfile::tempdir().unwrap();
     store.put(&name, chunks()).await.unwrap();
     let content = fs::read(store.fetch(&name, scratch.path()).await.unwrap()).unwrap();
     assert!(content == (0..21).map(chunk).collect::<Vec<_>>().concat());
@@ -109,7 +110,8 @@ async fn scheduled(node: &Node) -> Vec<Value> {
 #[tokio::test]
 #[ignore = "needs SeaweedFS"]
 async fn a_destroyed_cluster_is_restored_from_its_bucket_as_the_guide_says() {
-    let (server, receiver) = (SeaweedFs::start().await, WebhookReceiver::start().await);
+    let server = SeaweedFs::start().await;
+    let receiver = WebhookReceiver::start().await;
     let foreign = upload_in_three_parts(&server).await;
     let [operator, first_backup, recovery_key, verify, restore, serve, status, resume] =
         &blocks("sh")[..]
@@ -128,7 +130,8 @@ async fn a_destroyed_cluster_is_restored_from_its_bucket_as_the_guide_says() {
     ]);
     settings.push(("outbound.allow_private_addresses", "true"));
     let cluster = Cluster::with(3, &settings).await;
-    let (first, second) = (cluster.node(1), cluster.node(2));
+    let first = cluster.node(1);
+    let second = cluster.node(2);
     let operator_at = |address: &str| {
         operator.replace("localhost:3000", address).replace("jop_…", OPERATOR_TOKEN)
     };

@@ -23,7 +23,8 @@ async fn every_node_follows_a_change_of_a_host_at_once() {
             let start = format!("/auth/oauth/google?tenant_id={id}");
             assert_eq!(node.api.get(&start).await.header("location"), format!("{base}{start}"));
         }
-        let (path, removal) = (format!("/admin/tenants/{id}"), json!({ "publicUrl": null }));
+        let path = format!("/admin/tenants/{id}");
+        let removal = json!({ "publicUrl": null });
         first.operator(Method::PATCH, &path, Some(removal)).await.expect_ok(200);
     }
 }

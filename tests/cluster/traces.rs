@@ -42,8 +42,8 @@ async fn a_trace_is_logged_and_passed_on_without_a_collector() {
     let breaches = WebhookReceiver::start().await;
     let cluster = Cluster::with(3, &[PRIVATE, ("passwords.breach_url", &breaches.url())]).await;
     let leader = cluster.leader_of_the_default_tenant().await;
-    let (follower, receiver) =
-        (cluster.other_than(&[leader]), subscribe(&cluster.nodes()[0]).await);
+    let follower = cluster.other_than(&[leader]);
+    let receiver = subscribe(&cluster.nodes()[0]).await;
     cluster.nodes()[0].configure(json!({ "passwords": { "breachCheck": true } })).await;
     let sent = format!("00-{TRACE}-{PARENT}-01");
     assert_eq!(register(follower, &receiver, &sent).await.as_ref(), Some(&sent));
@@ -67,8 +67,8 @@ async fn a_collector_receives_the_spans_of_both_nodes_and_of_the_delivery() {
         Cluster::with(3, &[PRIVATE, ("log.otlp_endpoint", listening["url"].as_str().unwrap())])
             .await;
     let leader = cluster.leader_of_the_default_tenant().await;
-    let (follower, receiver) =
-        (cluster.other_than(&[leader]), subscribe(&cluster.nodes()[0]).await);
+    let follower = cluster.other_than(&[leader]);
+    let receiver = subscribe(&cluster.nodes()[0]).await;
     let delivered = register(follower, &receiver, &format!("00-{TRACE}-{PARENT}-01")).await;
     // A node sends its remaining spans when it stops.
     follower.stop().await;

@@ -14,7 +14,8 @@ async fn watchers_survive_a_failover_also_at_a_node_without_a_replica() {
     let leader = cluster.leader_of_the_default_tenant().await;
     let follower = cluster.other_than(&[leader]);
     let alice = follower.register("alice").await;
-    let (early, late) = (alice.log_in().await, alice.log_in().await);
+    let early = alice.log_in().await;
+    let late = alice.log_in().await;
     let mut streams = Vec::new();
     for session in [&early, &late] {
         for number in (1..=4).filter(|number| *number != leader) {

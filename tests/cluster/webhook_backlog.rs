@@ -22,7 +22,8 @@ async fn the_backlog_is_counted_once_across_a_change_of_leader_until_its_webhook
     }
     let until_backlog = async |expected: f64, paused: u32| {
         wait::until("the nodes report the backlog", async || {
-            let (mut events, mut age) = (0.0, 0.0);
+            let mut events = 0.0;
+            let mut age = 0.0;
             for node in cluster.nodes().iter().filter(|node| node.process_id() != paused) {
                 events += node.metric("janua_webhook_backlog_events{owner=\"tenant\"}").await?;
                 age += node.metric("janua_webhook_backlog_age_seconds{owner=\"tenant\"}").await?;

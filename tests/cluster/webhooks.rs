@@ -52,7 +52,8 @@ async fn each_endpoint_receives_every_event_in_order_across_fail_over() {
     for number in 0..ENDPOINTS {
         let path = format!("/{number}");
         wait::until("every event has arrived", async || {
-            let (mut seen, mut order) = (BTreeSet::new(), Vec::new());
+            let mut seen = BTreeSet::new();
+            let mut order = Vec::new();
             for call in receiver.received().into_iter().filter(|call| call.path == path) {
                 if seen.insert(call.headers["webhook-id"].clone()) {
                     let email = call.body["data"]["object"]["email"].as_str();

@@ -151,7 +151,8 @@ async fn each_party_reaches_exactly_what_the_declarations_say() {
                 Party::Operator => call(&node, &endpoint, Some(&keys.operator)).await,
             };
             let is_refused = matches!(answer.status, 401 | 403);
-            let (method, path) = (&endpoint.method, &endpoint.path);
+            let method = &endpoint.method;
+            let path = &endpoint.path;
             assert_ne!(is_refused, is_admitted, "{party:?} {method} {path}: {}", answer.text);
         }
     }

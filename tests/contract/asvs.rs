@@ -42,7 +42,8 @@ fn test_names() -> BTreeSet<String> {
 
 #[test]
 fn each_test_in_the_asvs_table_exists() {
-    let (document, existing) = (document(), test_names());
+    let document = document();
+    let existing = test_names();
     for [number, .., tests] in rows(&document) {
         for name in tests.split('`').skip(1).step_by(2) {
             assert!(existing.contains(name), "{number} names the missing test {name}");

@@ -62,7 +62,8 @@ async fn an_array_is_not_accepted_as_an_object() {
         Some(reference) => document.pointer(&reference[1..]).expect("a schema").clone(),
         None => schema.clone(),
     };
-    let (mut bodies, mut inner) = (0, 0);
+    let mut bodies = 0;
+    let mut inner = 0;
     let endpoints = endpoints::with_api_credentials();
     let of_json =
         |endpoint: &&Endpoint| endpoint.takes_body && endpoint.media_types.contains(&JSON);

@@ -16,7 +16,8 @@ const STRING_INDEX: &str =
 
 #[test]
 fn the_command_line_has_few_string_indexes() {
-    let (index, mut found) = (Regex::new(STRING_INDEX).unwrap(), Vec::new());
+    let index = Regex::new(STRING_INDEX).unwrap();
+    let mut found = Vec::new();
     for path in sources(&workspace().join("node/src/bin/janua")) {
         let text = fs::read_to_string(&path).unwrap();
         let product = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();

@@ -29,7 +29,8 @@ async fn code(
 async fn common_request_errors_are_documented() {
     let node = Node::with("tenancy.default_tenant", "").start().await;
     let keys = node.keys();
-    let (mut met, mut undocumented) = (0, Vec::new());
+    let mut met = 0;
+    let mut undocumented = Vec::new();
     for endpoint in endpoints::with_api_credentials()
         .into_iter()
         .filter(|one| one.is_documented && !endpoints::is_scim(one))

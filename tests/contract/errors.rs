@@ -168,7 +168,8 @@ async fn of_disputes() -> Vec<(u16, String)> {
     damage::change_replicas(cluster.node(2), 2, cluster.shards()).await;
     cluster.node(2).restart().await;
     cluster.status_when(1, "the replicas differ", |status| status.warns("differ in shard 1")).await;
-    let (path, body) = ("/admin/tenants/default/move", json!({ "shard": 2 }));
+    let path = "/admin/tenants/default/move";
+    let body = json!({ "shard": 2 });
     vec![met(cluster.node(1).operator(Method::POST, path, Some(body)).await)]
 }
 
@@ -219,7 +220,8 @@ async fn of_second_factors() -> Vec<(u16, String)> {
 
 async fn of_organizations() -> Vec<(u16, String)> {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let organization = alice.session.creates_organization("Acme").await;
     let path = format!("/organizations/{organization}");
     let invites = format!("{path}/invites");
@@ -276,7 +278,8 @@ async fn of_hooks() -> Vec<(u16, String)> {
 
 async fn of_ldap() -> Vec<(u16, String)> {
     use janua_tests::ldap;
-    let (node, directory) = (ldap::start_node().await, ldap::ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ldap::ScriptedDirectory::start().await;
     directory.add_user("ada");
     directory.add_group("staff", &[ldap::user_dn("ada")]);
     let id = ldap::connect(&node, directory.connection()).await;
@@ -375,8 +378,8 @@ async fn of_domains() -> Vec<(u16, String)> {
     let user = session.me().await.text_of("id");
     let add = node.server(Method::POST, &format!("/organizations/{}/members", acme.id));
     answer(add.json(&json!({ "userId": user }))).await.expect_ok(201);
-    let (path, resource) =
-        (format!("/scim/v2/Users/{user}"), json!({ "userName": "bob@acme.example" }));
+    let path = format!("/scim/v2/Users/{user}");
+    let resource = json!({ "userName": "bob@acme.example" });
     assert_eq!(node.server_within(&acme.id, Method::PUT, &path, resource).await.status, 200);
     let leave = session.post(&format!("/organizations/{}/leave", acme.id), json!({})).await;
     vec![not_verified, met(rival.verify_domain().await), met(leave)]
@@ -386,7 +389,8 @@ async fn open_callback(node: &Node, issuer: &Issuer, page: &str, claims: Value) 
     let path = format!("/auth/oauth/acme?redirect_uri={page}");
     let authorization_url = location(&Browser::new(&node.api).visit(&path).await);
     let back = issuer.approve(&authorization_url, &claims);
-    let (code, state) = (parameter(&back, "code"), parameter(&back, "state"));
+    let code = parameter(&back, "code");
+    let state = parameter(&back, "state");
     let body = json!({ "code": code, "state": state });
     node.api.post("/auth/oauth/acme/callback", body).await
 }

@@ -58,7 +58,8 @@ async fn each_system_role_reaches_what_its_permissions_cover() {
         node.adds_member(&organization, &user, role.name()).await;
         members.push((role, user));
     }
-    let (mut granted, mut refused) = (BTreeSet::new(), BTreeSet::new());
+    let mut granted = BTreeSet::new();
+    let mut refused = BTreeSet::new();
     for (endpoint, permission) in endpoints() {
         assert!(
             Permission::predefined().any(|known| known.as_str() == permission.as_str()),
@@ -92,7 +93,8 @@ async fn each_system_role_reaches_what_its_permissions_cover() {
 #[tokio::test]
 async fn a_custom_role_without_exactly_the_needed_permission_is_refused() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let organization = alice.session.creates_organization("Acme").await;
     node.adds_member(&organization, &bob, "viewer").await;
     let mut roles = BTreeMap::new();
@@ -118,7 +120,8 @@ async fn a_custom_role_without_exactly_the_needed_permission_is_refused() {
 #[tokio::test]
 async fn strangers_learn_nothing_about_an_organization() {
     let node = Node::start().await;
-    let (alice, mallory) = (node.register("alice").await, node.register("mallory").await);
+    let alice = node.register("alice").await;
+    let mallory = node.register("mallory").await;
     let organization = alice.session.creates_organization("Acme").await;
     mallory.session.creates_organization("Other").await;
     let suspended = node.register("suspended").await;

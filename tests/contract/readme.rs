@@ -13,7 +13,8 @@ fn read(file: &str) -> String {
 
 #[test]
 fn the_code_that_embeds_a_node_is_that_of_the_compiled_example() {
-    let (text, example) = (read("README.md"), read("node/examples/axum_login.rs"));
+    let text = read("README.md");
+    let example = read("node/examples/axum_login.rs");
     let code = text.split("```").find_map(|block| block.strip_prefix("rust\n")).unwrap();
     assert!(code.lines().count() <= 10);
     assert!(

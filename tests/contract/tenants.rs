@@ -68,7 +68,8 @@ impl Two {
 
     /// Returns true if a response contains data of the default tenant.
     fn reveals_data(&self, answer: &Response) -> bool {
-        let (alice, own) = (&self.alice, [&self.alices_session, &self.key, &self.organization]);
+        let alice = &self.alice;
+        let own = [&self.alices_session, &self.key, &self.organization];
         let own = own.into_iter().chain([&alice.id, &alice.email]);
         own.into_iter().any(|text: &String| answer.text.contains(text.as_str()))
     }
@@ -87,7 +88,8 @@ fn endpoints() -> impl Iterator<Item = Endpoint> {
 #[tokio::test]
 async fn another_tenants_credentials_reach_nothing() {
     let two = Two::new().await;
-    let (mut named, mut listed) = (0, 0);
+    let mut named = 0;
+    let mut listed = 0;
     for endpoint in endpoints() {
         let request = two.request(&endpoint);
         let answer = answer(match endpoint.access {
@@ -125,7 +127,8 @@ async fn a_request_with_two_tenants_is_rejected() {
     let two = Two::new().await;
     for endpoint in endpoints() {
         let request = || two.request(&endpoint);
-        let (secret, token) = (&two.node.keys().secret, &two.alice.session.access_token);
+        let secret = &two.node.keys().secret;
+        let token = &two.alice.session.access_token;
         let mixed = [
             request().bearer_auth(token).header("X-API-Key", two.other("secretKey")),
             request().bearer_auth(token).header("X-Tenant-ID", two.other("id")),

@@ -31,7 +31,8 @@ pub fn stored_user(server: &TestServer) -> User {
 
 /// The records that name the only user in their key or value. This omits those of background jobs.
 fn records_of_user(server: &TestServer) -> BTreeSet<Vec<u8>> {
-    let (user, mut found) = (stored_sessions(server)[0].user, BTreeSet::new());
+    let user = stored_sessions(server)[0].user;
+    let mut found = BTreeSet::new();
     let id = user.as_bytes().as_slice();
     let mut collect = |key: &[u8], value: &[u8]| {
         found.insert([key, value].concat());
@@ -62,7 +63,8 @@ async fn an_active_hour_writes_at_most_four_records() {
     let server = machine.server().await;
     let mut tokens = server.register(EMAIL).await["session"].clone();
     let start = stored_user(&server).profile.last_active;
-    let (mut before, mut written) = (records_of_user(&server), 0);
+    let mut before = records_of_user(&server);
+    let mut written = 0;
     for minute in 1..=60 {
         machine.pass(MINUTE);
         if minute == 52 {
@@ -99,7 +101,8 @@ async fn activity_is_accurate_to_five_minutes_only_under_an_idle_timeout() {
 async fn a_timeout_that_is_set_later_ends_no_session_early() {
     let machine = Machine::default();
     let server = machine.server().await;
-    let (used, unused) = (token(&server.register(EMAIL).await), token(&server.log_in(EMAIL).await));
+    let used = token(&server.register(EMAIL).await);
+    let unused = token(&server.log_in(EMAIL).await);
     machine.pass(55 * MINUTE);
     check(&server, &used).await;
     for seconds in [60, 120] {

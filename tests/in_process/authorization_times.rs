@@ -82,7 +82,8 @@ async fn a_login_older_than_max_age_is_repeated_within_an_hour() {
 async fn a_pushed_request_starts_within_a_minute() {
     let machine = Machine::default();
     let scene = Scene::new(&machine).await;
-    let (early, late) = (scene.push().await, scene.push().await);
+    let early = scene.push().await;
+    let late = scene.push().await;
     machine.pass(59_000);
     assert!(scene.open(&early).await.header("location").contains("?code="));
     machine.pass(2_000);
@@ -93,7 +94,8 @@ async fn a_pushed_request_starts_within_a_minute() {
 async fn an_opened_pushed_request_continues_but_does_not_start_again() {
     let machine = Machine::default();
     let mut scene = Scene::new(&machine).await;
-    let (address, cookies) = (scene.push().await, std::mem::take(&mut scene.cookies));
+    let address = scene.push().await;
+    let cookies = std::mem::take(&mut scene.cookies);
     machine.pass(30_000);
     let login = scene.open(&address).await;
     let pending = login.header("location").replace("/ui/sign-in?", "/ui/authorize?");
@@ -129,7 +131,9 @@ async fn the_idle_timeout_of_a_tenant_ends_unused_sessions_for_good_but_no_offli
         ));
     }
     let log_in = async || token(&server.log_in("alice@example.com").await);
-    let (used, unused, unnoticed) = (log_in().await, log_in().await, log_in().await);
+    let used = log_in().await;
+    let unused = log_in().await;
+    let unnoticed = log_in().await;
     for _ in 0..2 {
         machine.pass(590_000);
         assert_eq!(server.get("/users/me", &used).await.status, 200);

@@ -27,7 +27,8 @@ pub struct Machine {
 
 impl Machine {
     pub async fn server(&self) -> TestServer {
-        let (system, uptime) = (self.clone(), self.clone());
+        let system = self.clone();
+        let uptime = self.clone();
         let system = move || {
             Timestamp::from_unix_ms(
                 START + system.uptime() + system.ahead_ms.load(Ordering::Relaxed),

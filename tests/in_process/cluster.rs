@@ -307,7 +307,8 @@ async fn an_import_continues_when_leadership_moves() {
             .header("host", "id.example")
             .header("content-type", "application/x-ndjson")
             .header("x-api-key", &cluster.secret_key);
-        let (app, peer) = (&cluster.members[receiver].app, IpAddr::from([192, 0, 2, 1]));
+        let app = &cluster.members[receiver].app;
+        let peer = IpAddr::from([192, 0, 2, 1]);
         let request = import.body(body).unwrap();
         let answer =
             TestResponse::of(pipeline::answer(app, Entrance::Public, peer, request).await).await;

@@ -39,7 +39,9 @@ fn invented(number: &str) -> Vec<(Builder, Value)> {
         let request = Request::get(address).header("cookie", "janua-form=a-browser");
         (request.header("accept", "text/html"), Value::Null)
     };
-    let (link, state, code) = (secret("ml"), secret("state"), secret("code"));
+    let link = secret("ml");
+    let state = secret("state");
+    let code = secret("code");
     let elsewhere = "https://elsewhere.example";
     vec![
         post("/auth/refresh", json!({ "refreshToken": secret("rt") })),

@@ -141,7 +141,8 @@ impl Messages {
     async fn next(&mut self) -> Option<String> {
         loop {
             if let Some((message, rest)) = self.text.split_once("\n\n") {
-                let (message, rest) = (message.to_owned(), rest.to_owned());
+                let message = message.to_owned();
+                let rest = rest.to_owned();
                 self.text = rest;
                 return Some(message);
             }
@@ -197,10 +198,10 @@ async fn audit_filters_combine_and_accept_both_names_of_a_type() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_sees_only_events_of_the_selected_organization() {
     let server = TestServer::new().await;
-    let (john, jane) =
-        (server.register("john@example.com").await, server.register("jane@example.com").await);
-    let (first, second) =
-        (server.organization(1, &john).await, server.organization(2, &jane).await);
+    let john = server.register("john@example.com").await;
+    let jane = server.register("jane@example.com").await;
+    let first = server.organization(1, &john).await;
+    let second = server.organization(2, &jane).await;
     server.log_in("john@example.com").await;
     server.log_in("jane@example.com").await;
     let found = server.find_as(&token(&john), None).await;
@@ -300,7 +301,8 @@ async fn pages_of_the_audit_log_repeat_no_event_while_others_arrive() {
     let server = TestServer::new().await;
     server.register("john@example.com").await;
     let all = server.find(json!({})).await;
-    let (mut found, mut query) = (Vec::new(), json!({ "limit": 2 }));
+    let mut found = Vec::new();
+    let mut query = json!({ "limit": 2 });
     loop {
         let page = server.find(query.clone()).await;
         assert_eq!(page["totalCount"], all["totalCount"]);

@@ -20,7 +20,8 @@ fn evaluate(source: &str) -> Result<Json, EvaluationError> {
             _ => Json::Null,
         })))
     });
-    let (mut room, mut budget) = (4096, MAX_STEPS);
+    let mut room = 4096;
+    let mut budget = MAX_STEPS;
     let json = expression.evaluate(&variables.unwrap(), &mut budget)?.to_json(&mut room)?;
     assert_eq!(json.to_string().len(), 4096 - room, "{source}");
     Ok(json)

@@ -97,7 +97,8 @@ struct ForwardingNode {
 impl ForwardingNode {
     async fn start(name: &str, links: Arc<Pipe>, change: impl Fn(&mut Settings)) -> Self {
         let directory = tempfile::tempdir().unwrap();
-        let (node, founds) = (links.node, links.node == OWNER);
+        let node = links.node;
+        let founds = links.node == OWNER;
         let data = directory.path().join("data");
         let options =
             janua_engine::Options { node, founds, shards: 2, ..janua_engine::Options::new(data) };
@@ -110,7 +111,8 @@ impl ForwardingNode {
         let runtime = Runtime::start(shards, Key::new([1; 32]), clock, options).await.unwrap();
         if founds {
             let secret = |text: &str| Some(Secret::given(text));
-            let (secret_key, operator_token) = (secret(SECRET_KEY), secret(OPERATOR));
+            let secret_key = secret(SECRET_KEY);
+            let operator_token = secret(OPERATOR);
             let bootstrap = Bootstrap { secret_key, operator_token, ..Bootstrap::default() };
             runtime.create_cluster(bootstrap).await.unwrap();
         }

@@ -13,7 +13,8 @@ async fn read_by_cursor(
     credential: &str,
     name: &str,
 ) -> Vec<Value> {
-    let (mut items, mut cursor) = (Vec::new(), String::new());
+    let mut items = Vec::new();
+    let mut cursor = String::new();
     loop {
         let page = server.get(&format!("{path}?limit=1{cursor}"), credential).await.json();
         let data = &page["data"];

@@ -102,7 +102,8 @@ async fn only_a_small_image_is_accepted_and_no_file_becomes_a_page() {
 async fn every_response_has_the_url_at_the_present_host() {
     let server = TestServer::new().await;
     let registered = server.register("ada@example.com").await;
-    let (ada, user) = (token(&registered), registered["user"]["id"].as_str().unwrap());
+    let ada = token(&registered);
+    let user = registered["user"]["id"].as_str().unwrap();
     let created =
         server.data_of(Request::post("/organizations"), &ada, json!({ "name": "Acme" })).await;
     let organization = format!("/organizations/{}", created["id"].as_str().unwrap());
@@ -142,7 +143,8 @@ async fn a_picture_stays_if_its_url_is_sent_back_and_leaves_with_its_user() {
     let upload = async || {
         server.upload("/users/me/avatar", &ada, &jpeg(1)).await.json()["data"]["avatar"].take()
     };
-    let (first, second) = (upload().await, upload().await);
+    let first = upload().await;
+    let second = upload().await;
     let sent_back =
         server.data_of(Request::put("/users/me"), &ada, json!({ "avatar": second })).await;
     assert_eq!(sent_back["avatar"], second);
@@ -164,8 +166,8 @@ async fn a_picture_stays_if_its_url_is_sent_back_and_leaves_with_its_user() {
 #[tokio::test]
 async fn an_upload_needs_the_right_to_change_its_field() {
     let server = TestServer::new().await;
-    let (ada, bob) =
-        (server.register("ada@example.com").await, server.register("bob@example.com").await);
+    let ada = server.register("ada@example.com").await;
+    let bob = server.register("bob@example.com").await;
     let created = server
         .data_of(Request::post("/organizations"), &token(&ada), json!({ "name": "Acme" }))
         .await;

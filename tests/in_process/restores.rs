@@ -30,7 +30,8 @@ const TENANT: TenantNumber = TenantNumber::DEFAULT;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_restore_continues_after_a_failed_handover() {
     janua::register_extensions();
-    let (directory, key) = (tempfile::tempdir().unwrap(), Key::new([9; 32]));
+    let directory = tempfile::tempdir().unwrap();
+    let key = Key::new([9; 32]);
     let options = janua_engine::Options {
         shards: 3,
         agreed: NEWEST,
@@ -42,8 +43,10 @@ async fn a_restore_continues_after_a_failed_handover() {
             .await
             .unwrap();
     runtime.create_cluster(Bootstrap::default()).await.unwrap();
-    let (node, context) = (runtime.node(), Context::system());
-    let (home, mut records) = (node.shards.of(TENANT), Vec::new());
+    let node = runtime.node();
+    let context = Context::system();
+    let home = node.shards.of(TENANT);
+    let mut records = Vec::new();
     let mut collect = |key: &[u8], value: &[u8]| {
         records.push(CopiedRecord { key: key.to_vec(), value: value.to_vec() });
         ControlFlow::Continue(())

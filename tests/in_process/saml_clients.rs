@@ -47,7 +47,8 @@ fn expect_invalid(response: &TestResponse, field: &str) {
 async fn a_saml_client_shows_the_values_of_its_provider_and_a_change_keeps_omitted_fields() {
     let server = TestServer::new().await;
     let created = manage(&server, "POST", "/clients", wiki()).await;
-    let (saml, issuer) = (&created["saml"], created["saml"]["idpEntityId"].as_str().unwrap());
+    let saml = &created["saml"];
+    let issuer = created["saml"]["idpEntityId"].as_str().unwrap();
     assert!(issuer.ends_with("/tenants/default") && created["secret"].is_null());
     assert_eq!(saml["idpMetadataUrl"], format!("{issuer}/saml/metadata"));
     assert_eq!(saml["idpSsoUrl"], format!("{issuer}/saml"));
@@ -172,7 +173,8 @@ async fn only_an_activation_changes_the_certificate() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_force_changes_the_issuer_of_a_tenant_with_saml_clients() {
-    let (server, path) = (TestServer::new().await, "/admin/tenants/default");
+    let server = TestServer::new().await;
+    let path = "/admin/tenants/default";
     manage(&server, "POST", "/clients", wiki()).await;
     for change in [
         json!({ "issuerPath": "/realms/acme" }),

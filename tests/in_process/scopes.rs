@@ -34,7 +34,8 @@ impl Logic for Recorder {
         entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
         let proposal: Proposal = codec::decode(&entry.content)?;
-        let (name, principal) = (proposal.command.name.clone(), proposal.authorization.principal);
+        let name = proposal.command.name.clone();
+        let principal = proposal.authorization.principal;
         janua_state::frame::version::raise(transaction, entry.data_version)?;
         let outcome = state_machine::apply(transaction, proposal)?;
         if outcome.result.is_ok() && matches!(principal, Principal::ApiKey { .. }) {
@@ -100,7 +101,8 @@ impl Scene {
         let media =
             if target.ends_with("/import") { "application/x-ndjson" } else { "application/json" };
         let request = complete(request.header("content-type", media), body);
-        let (app, peer) = (&self.server.app, Ipv4Addr::LOCALHOST.into());
+        let app = &self.server.app;
+        let peer = Ipv4Addr::LOCALHOST.into();
         let mut response = pipeline::answer(app, Listener::Public, peer, request).await;
         // A stream of events has no end.
         if target == "/events/stream" {
@@ -194,7 +196,8 @@ impl Scene {
 fn endpoint_of(endpoints: &[Endpoint], line: &str) -> usize {
     let words: Vec<_> = line.split([' ', '@', '?']).collect();
     let is_match = |endpoint: &Endpoint| {
-        let (declared, given) = (endpoint.path.split('/'), words[1].split('/'));
+        let declared = endpoint.path.split('/');
+        let given = words[1].split('/');
         endpoint.method == words[0]
             && declared.clone().count() == given.clone().count()
             && declared.zip(given).all(|(one, other)| one == other || one.starts_with('{'))
@@ -217,7 +220,8 @@ async fn the_scope_of_a_row_is_enough_and_no_other_scope_replaces_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_endpoint_of_secret_keys_has_a_row() {
-    let (scene, endpoints) = (Scene::new().await, janua_tests::endpoints::all());
+    let scene = Scene::new().await;
+    let endpoints = janua_tests::endpoints::all();
     let rows = lines_with(" => ");
     let listed: BTreeSet<_> = rows.iter().map(|(line, _)| endpoint_of(&endpoints, line)).collect();
     let mut missing = Vec::new();

@@ -227,10 +227,12 @@ async fn the_connections_of_one_address_are_limited() {
 /// Creates an application with the endpoint `/gate`. It signals that a request has arrived, and
 /// then waits for permission to respond.
 fn gated(login_result: &Arc<Notify>, open: &Arc<Notify>) -> Arc<App> {
-    let (login_result, open) = (Arc::clone(login_result), Arc::clone(open));
+    let login_result = Arc::clone(login_result);
+    let open = Arc::clone(open);
     let login_result = Box::leak(Box::new(login_result));
     let open = Box::leak(Box::new(open));
-    let (login_result, open): (&'static Notify, &'static Notify) = (login_result, open);
+    let login_result: &'static Notify = login_result;
+    let open: &'static Notify = open;
     let wait = move |_: Call, _: input::Empty| async move {
         login_result.notify_one();
         open.notified().await;
@@ -243,7 +245,8 @@ fn gated(login_result: &Arc<Notify>, open: &Arc<Notify>) -> Arc<App> {
 
 #[tokio::test]
 async fn shutdown_completes_requests_in_flight() {
-    let (login_result, open) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
+    let login_result = Arc::new(Notify::new());
+    let open = Arc::new(Notify::new());
     let mut server = Running::of(gated(&login_result, &open)).await;
     let mut idle = server.connect().await;
     idle.write_all(LIVE).await.unwrap();
@@ -264,7 +267,8 @@ async fn shutdown_completes_requests_in_flight() {
 
 #[tokio::test]
 async fn shutdown_has_a_time_limit() {
-    let (login_result, open) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
+    let login_result = Arc::new(Notify::new());
+    let open = Arc::new(Notify::new());
     let mut server = Running::of(gated(&login_result, &open)).await;
     let mut busy = server.connect().await;
     busy.write_all(b"GET /gate HTTP/1.1\r\nhost: a\r\n\r\n").await.unwrap();
@@ -315,7 +319,8 @@ async fn shake_hands(server: &Running, trusted: &Issued) -> std::io::Result<TlsS
 async fn a_new_certificate_is_loaded_while_serving() {
     let directory = tempfile::tempdir().unwrap();
     let files = files(directory.path());
-    let (old, new) = (issue(), issue());
+    let old = issue();
+    let new = issue();
     write(&files, &old, &old);
     let server = Running::of(test_app(|settings| {
         settings.tls = Some(files.clone());

@@ -80,8 +80,10 @@ async fn a_changed_refresh_token_revokes_nothing() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_stream_of_a_session_reports_the_reason_of_its_end() {
     let server = TestServer::new().await;
-    let (first, second) = (server.register(EMAIL).await, server.log_in(EMAIL).await);
-    let (revoked, logged_out) = (watch(&server, &first).await, watch(&server, &second).await);
+    let first = server.register(EMAIL).await;
+    let second = server.log_in(EMAIL).await;
+    let revoked = watch(&server, &first).await;
+    let logged_out = watch(&server, &second).await;
     let act = async |request| {
         // The watchers register meanwhile; one that is late reads the same reason.
         assert_eq!(server.get("/users/me", &token(&second)).await.status, 200);
@@ -116,7 +118,8 @@ async fn the_stream_of_a_session_is_no_activity_and_their_number_is_limited() {
     let machine = Machine::default();
     let server = machine.server().await;
     set_tokens(&server, json!({ "accessTtl": 7200 })).await;
-    let (watched, used) = (server.register(EMAIL).await, server.log_in(EMAIL).await);
+    let watched = server.register(EMAIL).await;
+    let used = server.log_in(EMAIL).await;
     machine.pass(3_600_000);
     let mut streams = Vec::new();
     for _ in 0..10 {

@@ -28,7 +28,8 @@ async fn visit(server: &TestServer, host: &str, path: &str) -> TestResponse {
 
 #[tokio::test]
 async fn a_proxy_that_replaces_the_host_leads_to_a_page_with_the_cause() {
-    let (server, first) = (start().await, "/ui/sign-in?tenant=acme");
+    let server = start().await;
+    let first = "/ui/sign-in?tenant=acme";
     let mut path = first.to_owned();
     for _ in 0..4 {
         let redirect = visit(&server, "janua:3000", &path).await;

@@ -127,7 +127,8 @@ impl Scene {
             .send(bearing(Request::patch("/admin/tenants/default"), &server.operator), &settings)
             .await;
         let login = server.register("alice@example.com").await;
-        let (user, session) = (text(&login["user"]["id"]), format!("Bearer {}", token(&login)));
+        let user = text(&login["user"]["id"]);
+        let session = format!("Bearer {}", token(&login));
         let of_user = [("authorization", session.as_str()), JSON];
         let create = async |path: &str, body: Value| {
             let response = Check::new(path, &of_user, body).send(&server).await;
@@ -141,7 +142,8 @@ impl Scene {
 
         let client = json!({ "name": "Notes", "redirectUris": [BACK], "firstParty": true, "requireVerifiedEmail": false, "forwardAuth": { "origin": "https://app.example" } });
         let client = manage(&server, "POST", "/clients", client).await;
-        let (id, cookies) = (text(&client["id"]), server.sign_in("alice@example.com").await);
+        let id = text(&client["id"]);
+        let cookies = server.sign_in("alice@example.com").await;
         let query = |of: &TestResponse| of.header("location").split_once('?').unwrap().1.to_owned();
         let authorize = async |request: String| {
             let page =

@@ -30,7 +30,8 @@ pub struct Copy {
 impl Copy {
     /// Starts a copy with the configuration document in `home`, or else with that of the example.
     pub async fn start(number: usize, first: &str, home: Option<&Path>) -> Self {
-        let (directory, address) = (tempfile::tempdir().expect("a directory"), free_address());
+        let directory = tempfile::tempdir().expect("a directory");
+        let address = free_address();
         let data = directory.path().join("data");
         if number == 1 {
             janua::Node::builder().data_dir(&data).init_cluster().expect("a permission");
@@ -87,7 +88,8 @@ async fn open(browser: &mut Visitor, copy: &Copy, path: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_removal_at_one_copy_refuses_the_next_request_at_each_copy() {
-    let (first, mut copies) = (free_address(), Vec::new());
+    let first = free_address();
+    let mut copies = Vec::new();
     for number in 1..=3 {
         copies.push(Copy::start(number, &first, None).await);
     }

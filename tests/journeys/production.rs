@@ -149,7 +149,8 @@ async fn start(first: &Machine, authority: &Pebble) -> Process {
     let [init, serve] = block(GUIDE, "janua init");
     assert_eq!(block::<2>("README.md", "janua init"), [init.as_str(), serve.as_str()]);
     authority.resolve(CLUSTER_HOST, &first.ip_address.to_string()).await;
-    let (url, root) = (&authority.directory_url, authority.ca_file.display());
+    let url = &authority.directory_url;
+    let root = authority.ca_file.display();
     let flags =
         format!("--set acme.directory={url} --set acme.ca_file={root} --set cluster.shards=3");
     first.init(&format!("{init} {flags}"), ip_address(0)).await;

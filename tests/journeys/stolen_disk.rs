@@ -42,8 +42,8 @@ impl Disk {
         let key = Tenant::decrypt_key(&cluster_key, &tenant.key).expect("a key");
         let signing_key =
             view.get::<SigningKey>(tenant.signing_key).expect("no fault").expect("a signing key");
-        let (factors, head) =
-            (view.list(()).expect("no fault"), view.audit_head().expect("no fault"));
+        let factors = view.list(()).expect("no fault");
+        let head = view.audit_head().expect("no fault");
         let head = AuditKey::derive(&key).expect("a key").sign(
             &view,
             &tenant.id,
@@ -104,7 +104,8 @@ async fn a_stolen_disk_opens_nothing_in_the_new_cluster() {
     let mut customer = Customer::of(&old.api).await;
     let mut of_acme = Customer::of(&old.api.for_tenant("acme")).await;
     let mut administrator = Administrator::with_role(&old, "admin").await;
-    let (backup, old_key) = (Backup::of(&old, old.directory()).await, audit_key(&old).await);
+    let backup = Backup::of(&old, old.directory()).await;
+    let old_key = audit_key(&old).await;
     follow("> backup.sha256", &old, &backup).unwrap();
 
     // The thief reads everything, and signs tokens, audit heads and backups.

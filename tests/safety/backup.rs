@@ -325,7 +325,8 @@ async fn one_remaining_node_becomes_a_new_cluster() {
     alice.session.expect_active().await;
     assert_eq!(node.stop().await, Some(0));
     let recovered = recover().and("--yes").and("--json").run().await.expect_success();
-    let (done, survived) = (recovered.event("recovered"), recovered.event("survived"));
+    let done = recovered.event("recovered");
+    let survived = recovered.event("survived");
     assert_eq!((&done["tenants"], &done["removed"]), (&1.into(), &0.into()));
     assert!(done["ended"].as_u64() > Some(0), "{done}");
     let shards = survived["shards"].as_array().unwrap();

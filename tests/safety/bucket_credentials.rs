@@ -61,7 +61,8 @@ async fn a_restore_sends_the_session_token_of_its_access_key() {
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
 async fn a_web_identity_is_renewed_with_the_current_token() {
-    let (service, file) = (service().await, tempfile::NamedTempFile::new().unwrap());
+    let service = service().await;
+    let file = tempfile::NamedTempFile::new().unwrap();
     let variables = [
         ("JANUA_BACKUP__BUCKET", "backups"),
         ("AWS_ENDPOINT_URL", service.base.as_str()),

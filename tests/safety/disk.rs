@@ -86,7 +86,8 @@ async fn one_figure_drives_the_warning_and_the_rejection_also_beside_another_ten
     node.create_tenant("other").await;
     let status = async || as_operator(&node, "/admin/cluster").await.data().clone();
     let figure = |status: &Value, name: &str| status["nodes"][0][name].as_u64().expect("bytes");
-    let (empty, mut room_at_warning) = (status().await, None);
+    let empty = status().await;
+    let mut room_at_warning = None;
     assert_eq!(
         (&empty["warnings"].to_string().contains("disk"), &empty["nodes"][0]["diskState"]),
         (&false, &json!("normal"))
@@ -101,7 +102,8 @@ async fn one_figure_drives_the_warning_and_the_rejection_also_beside_another_ten
             room_at_warning.get_or_insert(figure(&present, "diskRoomBytes"));
         }
     }
-    let (low, usable) = (status().await, figure(&empty, "diskRoomBytes"));
+    let low = status().await;
+    let usable = figure(&empty, "diskRoomBytes");
     assert!(
         room_at_warning.is_some_and(|room| (usable / 3..usable * 2 / 3).contains(&room)),
         "{room_at_warning:?} of {usable}"
@@ -110,8 +112,8 @@ async fn one_figure_drives_the_warning_and_the_rejection_also_beside_another_ten
         (&low["health"], &low["nodes"][0]["diskState"]),
         (&json!("degraded"), &json!("low"))
     );
-    let (estimate, stored) =
-        (figure(&empty, "recordCapacityBytes"), figure(&low, "recordCapacityBytes"));
+    let estimate = figure(&empty, "recordCapacityBytes");
+    let stored = figure(&low, "recordCapacityBytes");
     assert!((estimate * 2 / 3..estimate * 3 / 2).contains(&stored), "{stored} of {estimate}");
 }
 
@@ -190,7 +192,8 @@ async fn leave_free(disk: &SmallDisk, node: &Node, user: &User, kilobytes: usize
 async fn a_reused_refresh_token_ends_its_session_when_refreshes_have_no_space() {
     let disk = SmallDisk::of(64);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let thief = alice.session.refresh_tokens().await.refresh_tokens().await;
     leave_free(&disk, &node, &bob, 1800, "is full").await;
     thief.refresh().await.expect_http(507);
@@ -254,7 +257,8 @@ async fn a_full_disk_gives_backups_and_exports_and_logs_them() {
         }
 
         let printed = || taken.event("recoveryKey")["recoveryKey"].as_str().unwrap().to_owned();
-        let (key, setup) = (first.map_or_else(printed, |first| first.key), Node::prepare());
+        let key = first.map_or_else(printed, |first| first.key);
+        let setup = Node::prepare();
         Backup { file, key }.restore(&setup.data_dir()).run().await.expect_success();
         setup.start().await.api.login(&alice.email, PASSWORD).await.expect_ok(200);
     }
@@ -264,12 +268,13 @@ async fn a_full_disk_gives_backups_and_exports_and_logs_them() {
 #[ignore = "needs root"]
 async fn the_full_disk_of_a_follower_stops_growth_while_it_runs() {
     let disks = [64; 3].map(SmallDisk::of);
-    let (paths, next) =
-        (disks.each_ref().map(|disk| disk.path().join("data")), AtomicUsize::new(0));
+    let paths = disks.each_ref().map(|disk| disk.path().join("data"));
+    let next = AtomicUsize::new(0);
     let base = move || Node::prepare().with_data_in(&paths[next.fetch_add(1, Ordering::Relaxed)]);
     let cluster = Cluster::with_setup(3, 4, Box::new(base)).await;
     let leader = cluster.leader_of_the_default_tenant().await;
-    let (node, follower) = (cluster.node(leader), leader % 3 + 1);
+    let node = cluster.node(leader);
+    let follower = leader % 3 + 1;
     let alice = node.register("alice").await;
     disks[follower - 1].fill();
     wait_for_registration(node, 507).await;

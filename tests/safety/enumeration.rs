@@ -107,7 +107,8 @@ async fn known_and_unknown_addresses_get_the_same_answer_in_the_same_time() {
             known.0, imported.0, fresh.0, unknown.0
         );
         for known in [known.1, imported.1, fresh.1] {
-            let (less, more) = (known.min(unknown.1), known.max(unknown.1));
+            let less = known.min(unknown.1);
+            let more = known.max(unknown.1);
             // Half of the measurements may be disturbed by other processes. A missing hash or write
             // would change the time several times as much.
             let bound = less * 2 + Duration::from_millis(5);

@@ -367,7 +367,8 @@ impl Customer {
         let member = node.api.request(Method::GET, &format!("/scim/v2/Users/{}", self.user));
         answer(member.bearer_auth(&self.scim_token)).await.expect_status(200);
 
-        let (id, secret) = (self.client.clone(), self.client_secret.clone());
+        let id = self.client.clone();
+        let secret = self.client_secret.clone();
         let client = OAuthClient { api: node.api.clone(), id, secret };
         client.post("token", &[("grant_type", "client_credentials")]).await.expect_http(200);
     }

@@ -46,7 +46,8 @@ async fn one_address_is_registered_once() {
     });
     let answers = answers.await;
     // If hashing is overloaded, some requests are repeated, and then rejected like the others.
-    let (refused, busy) = (count(&answers, 409), count(&answers, 503));
+    let refused = count(&answers, 409);
+    let busy = count(&answers, 503);
     assert_eq!((count(&answers, 201), refused + busy), (1, MANY - 1));
     let again = api.registration("alice@example.com", PASSWORD).await;
     again.expect_error(409, "email_already_exists");
@@ -62,7 +63,8 @@ async fn parallel_guesses_are_counted_exactly() {
     let alice = node.register("alice").await;
     for email in [alice.email.as_str(), "nobody@example.com"] {
         let answers = concurrently(MANY, |_| {
-            let (api, email) = (node.api.clone(), email.to_owned());
+            let api = node.api.clone();
+            let email = email.to_owned();
             async move { api.login(&email, "Wrong-river-11!").await }
         });
         let answers = answers.await;

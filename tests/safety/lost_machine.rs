@@ -136,7 +136,8 @@ async fn init_stores_the_variables_with_which_it_has_listed_the_bucket() {
 #[ignore = "needs root"]
 async fn root_prepares_the_store_and_checks_the_key_for_the_user_of_the_node() {
     require(Requirement::Chown);
-    let (home, store) = (tempdir().unwrap(), tempdir().unwrap());
+    let home = tempdir().unwrap();
+    let store = tempdir().unwrap();
     chown(home.path(), Some(USER), Some(USER)).unwrap();
     fs::write(store.path().join("notes"), "of root").unwrap();
     let shared = janua(home.path(), "init a.example --backup").and(store.path());

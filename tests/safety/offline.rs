@@ -12,7 +12,8 @@ const PRIVATE_ADDRESSES: &str = "JANUA_OUTBOUND__ALLOW_PRIVATE_ADDRESSES";
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
 async fn offline_commands_send_no_webhook_and_no_text_message() {
-    let (webhook, sms) = (WebhookReceiver::start().await, WebhookReceiver::start().await);
+    let webhook = WebhookReceiver::start().await;
+    let sms = WebhookReceiver::start().await;
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let secret = "the-secret-of-the-text-messages-0123456789";
     node.configure(json!({ "sms": { "webhookUrl": sms.url(), "secret": secret } })).await;

@@ -96,7 +96,8 @@ async fn a_refused_init_changes_no_file() {
 
 #[tokio::test]
 async fn the_data_directory_replaces_the_token_only_at_the_local_port_of_a_running_node() {
-    let (home, elsewhere) = (tempdir().unwrap(), tempdir().unwrap());
+    let home = tempdir().unwrap();
+    let elsewhere = tempdir().unwrap();
     init(home.path(), "").await;
     let (mut node, listening) = serve(home.path(), "").await;
     assert_eq!(listening["configFile"], "./janua.toml");
@@ -199,7 +200,8 @@ async fn one_invitation_adds_two_nodes_with_the_settings_of_the_cluster() {
 
 #[tokio::test]
 async fn a_first_node_that_others_can_reach_needs_no_further_step() {
-    let (home, port) = (tempdir().unwrap(), free_port());
+    let home = tempdir().unwrap();
+    let port = free_port();
     let flags =
         format!("--set cluster.listen=0.0.0.0:{port} --set cluster.advertise=localhost:{port}");
     init(home.path(), &flags).await;
@@ -209,7 +211,8 @@ async fn a_first_node_that_others_can_reach_needs_no_further_step() {
 
 #[tokio::test]
 async fn an_admin_listener_with_an_http_url_has_no_tls() {
-    let (home, port) = (tempdir().unwrap(), free_port());
+    let home = tempdir().unwrap();
+    let port = free_port();
     let issued = rcgen::generate_simple_self_signed(["id.example.com".to_owned()]).unwrap();
     fs::write(home.path().join("tls.pem"), issued.cert.pem()).unwrap();
     fs::write(home.path().join("tls.key"), issued.signing_key.serialize_pem()).unwrap();
@@ -306,7 +309,8 @@ fn a_node_without_the_right_to_a_port_names_the_ways_to_it() {
 fn init_replaces_only_the_untouched_example_of_the_package() {
     require(Requirement::Mount);
     let root = tempdir().unwrap();
-    let (file, home) = (root.path().join("etc/janua/janua.toml"), root.path().join("lib/janua"));
+    let file = root.path().join("etc/janua/janua.toml");
+    let home = root.path().join("lib/janua");
     fs::create_dir_all(file.parent().unwrap()).unwrap();
     fs::create_dir_all(&home).unwrap();
     fs::copy(program::workspace().join("node/packaging/debian/janua.toml"), &file).unwrap();

@@ -195,8 +195,8 @@ async fn an_untrusted_proxy_is_logged_once() {
 #[ignore = "needs `tests/run all`"]
 async fn a_proxy_that_names_no_client_is_logged_once() {
     let node = Node::with("http.trusted_proxies", "127.0.0.1/32").start().await;
-    let (page, words) =
-        (|| node.api.request(Method::GET, "/ui/sign-in"), "sends no X-Forwarded-For");
+    let page = || node.api.request(Method::GET, "/ui/sign-in");
+    let words = "sends no X-Forwarded-For";
     page().header("X-Forwarded-For", "192.0.2.7").send().await.expect("an answer");
     assert!(!node.log.text().contains(words));
     for _ in 0..3 {
@@ -237,7 +237,8 @@ fn home_in(parent: &Path) -> PathBuf {
 #[ignore = "needs root"]
 async fn commands_of_root_keep_the_owner_of_the_data_directory() {
     require(Requirement::Chown);
-    let (node, scratch) = (Node::start().await, tempfile::tempdir().unwrap());
+    let node = Node::start().await;
+    let scratch = tempfile::tempdir().unwrap();
     let backup = Backup::of(&node, scratch.path()).await;
     fs::set_permissions(&backup.file, fs::Permissions::from_mode(0o600)).unwrap();
     let directory = home_in(scratch.path()).join("data");
@@ -255,7 +256,8 @@ async fn commands_of_root_keep_the_owner_of_the_data_directory() {
 async fn commands_of_root_follow_no_link_of_the_service_to_files_of_root() {
     require(Requirement::Chown);
     let scratch = tempfile::tempdir().unwrap();
-    let (home, victim) = (home_in(scratch.path()), scratch.path().join("victim"));
+    let home = home_in(scratch.path());
+    let victim = scratch.path().join("victim");
     let init = |path: PathBuf| Janua::command(["cluster", "init", "--data-dir"]).and(path).run();
     fs::write(&victim, "of root").unwrap();
     symlink(&victim, home.join("create-cluster.tmp")).unwrap();

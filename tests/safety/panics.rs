@@ -136,7 +136,8 @@ async fn mail_continues_after_more_panics_than_a_tenant_has_slots() {
 #[ignore = "needs `tests/run all`"]
 async fn a_webhook_continues_after_a_panic() {
     plant("sending an event", 1);
-    let (receiver, node) = (WebhookReceiver::start().await, TestNode::start(Node::builder()).await);
+    let receiver = WebhookReceiver::start().await;
+    let node = TestNode::start(Node::builder()).await;
     node.create("/webhooks", json!({ "url": receiver.url(), "events": ["user.created"] })).await;
     let alice = User::register(node.api.clone(), "alice").await;
     assert!(receiver.call(0).await.body.to_string().contains(&alice.id));
@@ -157,7 +158,8 @@ async fn a_logout_continues_after_a_panic() {
         "backchannelLogoutUri": receiver.url(),
     });
     let client = node.create("/clients", client).await;
-    let (id, secret) = (client.text_of("clientId"), client.text_of("secret"));
+    let id = client.text_of("clientId");
+    let secret = client.text_of("secret");
     let alice = User::register(node.api.clone(), "alice").await;
     let mut browser = Visitor::of(&node.api, "/ui/sign-in").await;
     browser.submit("/ui/sign-in", &[("email", &alice.email), ("password", &alice.password)]).await;
@@ -188,8 +190,8 @@ async fn a_certificate_is_issued_after_a_panic() {
     // This ends the pause after a failed order.
     let renewal = node.api.request(Method::POST, &format!("/admin/certificates/{HOST}/renew"));
     answer(renewal.bearer_auth(node.operator_token())).await.expect_ok(200);
-    let (client, url) =
-        (pebble.client(HOST), format!("https://{HOST}:{}/health/live", pebble.tls_port));
+    let client = pebble.client(HOST);
+    let url = format!("https://{HOST}:{}/health/live", pebble.tls_port);
     wait::until("the certificate is served", async || client.get(&url).send().await.ok()).await;
     node.expect_panic_of("certificate order").await;
 }

@@ -15,7 +15,8 @@ fn is_on_disk(node: &Node, text: &str) -> bool {
 #[ignore = "needs `tests/run all`"]
 async fn after_a_week_no_file_and_no_new_backup_has_a_deleted_account() {
     let node = Node::prepare().with_fault_injection().start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     // After the compaction, only an event has this text. It repeats itself, so no compressed form shows it.
     let planted = "planted ".repeat(8);
     for note in [planted.as_str(), ""] {

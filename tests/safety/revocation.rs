@@ -26,9 +26,12 @@ impl Load {
         let accepted = Arc::new(AtomicUsize::new(0));
         let mut workers = JoinSet::new();
         for _ in 0..WORKERS {
-            let (session, ended, accepted) = (session.clone(), ended.clone(), accepted.clone());
+            let session = session.clone();
+            let ended = ended.clone();
+            let accepted = accepted.clone();
             workers.spawn(async move {
-                let (mut sent_after, mut wrongly_accepted) = (0, 0);
+                let mut sent_after = 0;
+                let mut wrongly_accepted = 0;
                 while sent_after < SENT_AFTER {
                     let is_after = ended.load(Ordering::SeqCst);
                     let was_accepted = session.me().await.status == 200;

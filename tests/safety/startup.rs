@@ -128,8 +128,8 @@ async fn a_wrong_configuration_ends_before_anything_is_made() {
 #[ignore = "needs `tests/run all`"]
 async fn a_certificate_that_cannot_be_used_is_named() {
     let directory = tempfile::tempdir().unwrap();
-    let (certificate, key) =
-        (directory.path().join("certificate.pem"), directory.path().join("key.pem"));
+    let certificate = directory.path().join("certificate.pem");
+    let key = directory.path().join("key.pem");
     fs::write(&certificate, "no certificate").unwrap();
     fs::write(&key, "no key").unwrap();
     let setup = Node::with("http.tls_certificate", certificate.display());
@@ -191,7 +191,8 @@ async fn a_missing_cluster_key_is_not_replaced() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     assert_eq!(node.stop().await, Some(0));
-    let (key, aside) = (node.data_dir().join("cluster.key"), node.directory().join("aside"));
+    let key = node.data_dir().join("cluster.key");
+    let aside = node.directory().join("aside");
     fs::rename(&key, &aside).unwrap();
     let (code, line) = run_until_exit(&Node::prepare().with_data_in(node.data_dir())).await;
     assert_eq!(code, Some(1));
@@ -223,8 +224,8 @@ async fn a_wrapped_cluster_key_opens_with_its_own_wrapping_alone() {
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
 async fn the_wrapping_of_the_data_directory_changes_with_one_start() {
-    let (first, second) =
-        (format!("first-{}", "s".repeat(32)), format!("second-{}", "s".repeat(32)));
+    let first = format!("first-{}", "s".repeat(32));
+    let second = format!("second-{}", "s".repeat(32));
     let node = Node::start().await;
     let alice = node.register("alice").await;
     assert_eq!(node.stop().await, Some(0));
@@ -269,7 +270,8 @@ async fn a_load_peak_after_a_start_is_served() {
         node.restart().await;
         let token = alice.session.access_token.clone();
         let answers = janua_tests::concurrently(64, |_| {
-            let (api, token) = (node.api.over_new_connections(), token.clone());
+            let api = node.api.over_new_connections();
+            let token = token.clone();
             async move { api.me(&token).await.status }
         });
         let refused = answers.await.into_iter().filter(|status| *status != 200).count();

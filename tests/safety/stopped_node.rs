@@ -108,7 +108,8 @@ async fn the_tenants_of_a_missing_shard_are_named_and_lost() {
     let alice = node.register("alice").await;
     let path = format!("/admin/tenants/{}", node.create_tenant("acme").await);
     let shard = node.operator(Method::GET, &path, None).await.data()["shard"].clone();
-    let (key, operator) = (Backup::of(&node, node.directory()).await.key, node.keys().operator);
+    let key = Backup::of(&node, node.directory()).await.key;
+    let operator = node.keys().operator;
     damage::purge_log(&node).await;
     assert_eq!(node.stop().await, Some(0));
     fs::remove_dir_all(node.data_dir().join("state")).unwrap();

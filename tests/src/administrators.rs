@@ -54,7 +54,9 @@ impl Administrator {
         visitor.post_form("/console/setup", &fields).await;
         let mut app = app_on(&visitor);
         visitor.post_form("/console/setup-code", &[("code", &app.code().await)]).await;
-        let (api, email, cookie) = (api.clone(), email.to_owned(), cookie_of(&visitor));
+        let api = api.clone();
+        let email = email.to_owned();
+        let cookie = cookie_of(&visitor);
         let administrator = Self { api, id: String::new(), email, cookie, app };
         Self { id: administrator.me().await.expect_ok(200).text_of("id"), ..administrator }
     }

@@ -72,8 +72,11 @@ impl Passkey {
     /// Returns the attested credential data (WebAuthn §6.5.1), with the key as in RFC 9053 §7.1.1.
     fn attested(&self, id: &[u8]) -> Vec<u8> {
         let (x, y) = self.key.public_key().as_ref()[1..].split_at(32);
-        let (ec2, es256, p256) = (Cbor::Integer(2), Cbor::Integer(-7), Cbor::Integer(1));
-        let (x, y) = (Cbor::Bytes(x.into()), Cbor::Bytes(y.into()));
+        let ec2 = Cbor::Integer(2);
+        let es256 = Cbor::Integer(-7);
+        let p256 = Cbor::Integer(1);
+        let x = Cbor::Bytes(x.into());
+        let y = Cbor::Bytes(y.into());
         let key = [(1, ec2), (3, es256), (-1, p256), (-2, x), (-3, y)];
         let key = cbor_map(key.map(|(label, value)| (Cbor::Integer(label), value)));
         let length = u16::try_from(id.len()).expect("a short id").to_be_bytes();

@@ -87,7 +87,8 @@ impl Clients {
         let mut tasks = JoinSet::new();
         for number in 0..count {
             let user = nodes[0].register(&format!("client-{number}")).await;
-            let (shared, random) = (shared.clone(), SeededRandom::from_seed(number));
+            let shared = shared.clone();
+            let random = SeededRandom::from_seed(number);
             tasks.spawn(Client { shared, user, random }.run_client(budget.clone()));
         }
         Self { shared, tasks }
@@ -136,7 +137,8 @@ impl Client {
     async fn run_client(mut self, budget: WriteBudget) {
         while !self.shared.is_stopped.load(Ordering::Relaxed) {
             let Session { access_token, .. } = self.user.session.clone();
-            let (email, password) = (self.user.email.clone(), self.user.password.clone());
+            let email = self.user.email.clone();
+            let password = self.user.password.clone();
             let number = self.random.below(1_000_000);
             match self.random.below(3) {
                 0 if budget.try_spend() => {

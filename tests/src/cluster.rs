@@ -92,7 +92,8 @@ impl Cluster {
 
     /// Starts a cluster with this basic setup. With a network, the nodes have separate hosts.
     pub async fn start(network: Option<Network>, count: usize, shards: u64, base: Base) -> Self {
-        let (nodes, addresses) = (Vec::new(), Vec::new());
+        let nodes = Vec::new();
+        let addresses = Vec::new();
         let mut cluster = Self { nodes, addresses, base, shards, network, unused: 0 };
         for _ in 0..count {
             cluster.add_node().await;

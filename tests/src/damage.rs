@@ -39,7 +39,8 @@ impl Logic for ChangedText {
         transaction: &mut Transaction<'_>,
         entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
-        let (mut content, length) = (entry.content.to_vec(), self.from.len());
+        let mut content = entry.content.to_vec();
+        let length = self.from.len();
         if let Some(at) = content.windows(length).position(|bytes| bytes == self.from.as_bytes()) {
             content[at..at + length].copy_from_slice(self.to.as_bytes());
         }

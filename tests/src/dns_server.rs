@@ -53,7 +53,8 @@ impl Drop for DnsServer {
 
 /// Answers a query for a TXT record; any other name does not exist.
 fn respond(query: &[u8], records: &Records) -> Option<Vec<u8>> {
-    let (labels, mut position) = (query.get(HEADER..)?, 0);
+    let labels = query.get(HEADER..)?;
+    let mut position = 0;
     let mut name = Vec::new();
     while let Some(length) = labels.get(position).copied().filter(|length| *length > 0) {
         let label = labels.get(position + 1..position + 1 + usize::from(length))?;

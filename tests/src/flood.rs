@@ -41,7 +41,8 @@ impl SilentServer {
     pub async fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let base = format!("http://{}", listener.local_addr().expect("its address"));
-        let (counts, mut serving) = (Arc::<Connections>::default(), JoinSet::new());
+        let counts = Arc::<Connections>::default();
+        let mut serving = JoinSet::new();
         let shared = counts.clone();
         serving.spawn(async move {
             let mut connections = JoinSet::new();
@@ -87,10 +88,12 @@ impl Flood {
         request: impl Fn(usize) -> RequestBuilder + Send + Sync + 'static,
     ) -> Self {
         static NUMBER: AtomicUsize = AtomicUsize::new(0);
-        let (request, responses) = (Arc::new(request), Arc::<Responses>::default());
+        let request = Arc::new(request);
+        let responses = Arc::<Responses>::default();
         let mut clients = JoinSet::new();
         for _ in 0..count {
-            let (request, responses) = (request.clone(), responses.clone());
+            let request = request.clone();
+            let responses = responses.clone();
             clients.spawn(async move {
                 loop {
                     let response = send(request(NUMBER.fetch_add(1, Relaxed))).await;
@@ -111,7 +114,8 @@ impl Flood {
     /// Creates users with passwords by SCIM. The domain of the customer must be verified.
     pub async fn of_passwords(customer: &Customer, count: usize) -> Self {
         let issued = customer.send(Method::POST, "/scim/token", json!({})).await;
-        let (token, api) = (issued.text_of("token"), customer.owner.api.clone());
+        let token = issued.text_of("token");
+        let api = customer.owner.api.clone();
         let domain = customer.domain.clone();
         Self::start(count, move |number| {
             let user = json!({
@@ -130,7 +134,8 @@ impl Flood {
         silent: &SilentServer,
         count: usize,
     ) -> Self {
-        let (owner, organizations) = (owner.clone(), organizations.to_vec());
+        let owner = owner.clone();
+        let organizations = organizations.to_vec();
         let base = silent.base.clone();
         Self::start(count, move |number| {
             let organization = &organizations[number % organizations.len()];

@@ -79,7 +79,8 @@ async fn serve(client: TcpStream, requests: Requests) -> io::Result<()> {
     if is_tunnel {
         client.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await?;
     } else {
-        let (path, headers) = (url.path(), headers.join("\r\n"));
+        let path = url.path();
+        let headers = headers.join("\r\n");
         let head = format!("{method} {path} HTTP/1.1\r\n{headers}\r\nconnection: close\r\n\r\n");
         server.write_all(head.as_bytes()).await?;
     }

@@ -15,7 +15,8 @@ pub type Entry<'a> = (&'a str, usize, &'a str, &'a str, &'a str);
 
 /// Returns the bytes of a database with these networks, which must not overlap.
 pub fn database(entries: &[Entry<'_>]) -> Vec<u8> {
-    let (mut nodes, mut data) = (vec![[Side::Empty; 2]], Vec::new());
+    let mut nodes = vec![[Side::Empty; 2]];
+    let mut data = Vec::new();
     for (address, length, country, region, city) in entries {
         let at = data.len();
         data.extend(record(country, region, city));

@@ -101,7 +101,8 @@ impl Node {
 
     /// Sets the flag `emailVerified` of a user, as the backend.
     pub async fn set_verified(&self, user: &User, is_verified: bool) {
-        let (path, body) = (format!("/users/{}", user.id), json!({ "emailVerified": is_verified }));
+        let path = format!("/users/{}", user.id);
+        let body = json!({ "emailVerified": is_verified });
         self.manage(Method::PATCH, &path, body).await.expect_ok(200);
     }
 

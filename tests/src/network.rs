@@ -30,7 +30,8 @@ impl Network {
     pub fn of(hosts: usize) -> Self {
         require(Requirement::Namespaces);
         remove_leftovers();
-        let (process, made) = (std::process::id(), CREATED.fetch_add(1, Ordering::Relaxed));
+        let process = std::process::id();
+        let made = CREATED.fetch_add(1, Ordering::Relaxed);
         let subnet = [10, 64 + (process % 128) as u8, ((process / 128 + made) % 256) as u8];
         // Interface names have at most 15 characters.
         let name = format!("jt{process:x}x{made:x}");
@@ -41,15 +42,17 @@ impl Network {
     }
 
     fn create_hosts(&self) {
-        let (bridge, here) = (&self.name, format!("{}/24", self.bridge_address()));
+        let bridge = &self.name;
+        let here = format!("{}/24", self.bridge_address());
         let mut lines = vec![
             format!("ip link add {bridge} type bridge"),
             format!("ip address add {here} dev {bridge}"),
             format!("ip link set {bridge} up"),
         ];
         for host in 1..=self.hosts {
-            let (space, outside, inside) =
-                (self.namespace(host), format!("{bridge}h{host}"), format!("{bridge}i{host}"));
+            let space = self.namespace(host);
+            let outside = format!("{bridge}h{host}");
+            let inside = format!("{bridge}i{host}");
             let address = format!("{}/24", self.address(host));
             lines.extend([
                 format!("ip netns add {space}"),
@@ -65,7 +68,8 @@ impl Network {
 
     /// Returns true if a host responds to another one, even with a refused connection.
     pub fn can_reach(&self, from: usize, to: usize) -> bool {
-        let (space, address) = (self.namespace(from), self.address(to));
+        let space = self.namespace(from);
+        let address = self.address(to);
         let mut command = Command::new("ip");
         command.args(["netns", "exec", &space, "timeout", "1", "bash", "-c"]);
         command.arg(format!("exec 3<>/dev/tcp/{address}/1")).stderr(Stdio::null());
@@ -93,7 +97,8 @@ impl Network {
     pub fn change_addresses(&mut self) {
         self.offset += MOVE;
         for host in 1..=self.hosts {
-            let (space, inside) = (self.namespace(host), format!("{}i{host}", self.name));
+            let space = self.namespace(host);
+            let inside = format!("{}i{host}", self.name);
             let address = format!("{}/24", self.address(host));
             for line in [
                 format!("ip -n {space} address flush dev {inside}"),

@@ -210,7 +210,8 @@ impl Node {
     /// Gives a tenant the host `acme.localhost`, and returns a client for it.
     pub async fn give_domain(&self, tenant: &str) -> Api {
         let url = self.api.base().replace("127.0.0.1", "acme.localhost");
-        let (path, body) = (format!("/admin/tenants/{tenant}"), json!({ "publicUrl": url }));
+        let path = format!("/admin/tenants/{tenant}");
+        let body = json!({ "publicUrl": url });
         self.operator(Method::PATCH, &path, Some(body)).await.expect_ok(200);
         Api::new(&url)
     }

@@ -41,7 +41,8 @@ pub async fn of_offline_commands(node: &Node) -> (f64, Vec<(&'static str, f64)>)
 
 /// Runs a command that must succeed, and returns its peak in MiB.
 pub async fn of_command(command: Janua, node: &Node) -> f64 {
-    let (mut process, mut peak) = (command.start(node.directory()), 0.0);
+    let mut process = command.start(node.directory());
+    let mut peak = 0.0;
     while let Some(present) = of_process(process.id()) {
         peak = present;
         tokio::time::sleep(INTERVAL).await;

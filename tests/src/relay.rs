@@ -45,7 +45,9 @@ impl Relay {
         let mut relay = Self { process, output, hosts };
         relay.wait_for_reply();
         for host in network.hosts() {
-            let (space, tun, own) = (network.namespace(host), device(host), network.address(host));
+            let space = network.namespace(host);
+            let tun = device(host);
+            let own = network.address(host);
             let mut lines = vec![
                 format!("ip link set {tun} netns {space}"),
                 format!("ip -n {space} link set {tun} txqueuelen 10000 up"),
@@ -65,7 +67,8 @@ impl Relay {
 
     /// Changes the links between one host and all others.
     pub fn set_links_of(&mut self, host: usize, quality: LinkQuality) {
-        let (own, delay) = (self.hosts[host - 1], quality.round_trip.as_secs_f64() / 2.0);
+        let own = self.hosts[host - 1];
+        let delay = quality.round_trip.as_secs_f64() / 2.0;
         let rate = quality.bytes_per_second.unwrap_or(f64::INFINITY);
         for other in self.hosts.clone() {
             for (from, to) in [(own, other), (other, own)] {

@@ -54,7 +54,8 @@ impl SeaweedFs {
         let mut sockets = Vec::new();
         let [(_, master), _, (filer, _), (endpoint, _)] =
             ["master", "volume", "filer", "s3"].map(|part| {
-                let (port, grpc) = (free_port(), free_port());
+                let port = free_port();
+                let grpc = free_port();
                 arguments
                     .extend([format!("-{part}.port={port}"), format!("-{part}.port.grpc={grpc}")]);
                 sockets.push(format!("/tmp/seaweedfs-{part}-grpc-{grpc}.sock"));

@@ -55,10 +55,12 @@ impl Server {
         let accepting = Handle::current().spawn(async move {
             let mut connections = JoinSet::new();
             while let Ok((stream, _)) = listener.accept().await {
-                let (answer, here) = (answer.clone(), here.clone());
+                let answer = answer.clone();
+                let here = here.clone();
                 connections.spawn(async move {
                         let service = service_fn(|request: Request<Incoming>| {
-                            let (answer, here) = (answer.clone(), here.clone());
+                            let answer = answer.clone();
+                            let here = here.clone();
                             async move {
                                 Ok::<_, Infallible>(respond(answer(&here, read(request).await)))
                             }

@@ -117,7 +117,8 @@ impl MailServer {
             .spawn()
             .expect("python starts");
         let lines: Arc<Mutex<Vec<Value>>> = Arc::default();
-        let (reading, output) = (lines.clone(), process.stdout.take().expect("it is piped"));
+        let reading = lines.clone();
+        let output = process.stdout.take().expect("it is piped");
         let mut log = File::create(directory.path().join(LOG_FILE)).expect("a file");
         std::thread::spawn(move || {
             for line in BufReader::new(output).lines().map_while(Result::ok) {
@@ -201,7 +202,8 @@ fn text(value: &Value) -> String {
 /// Writes a certificate for 127.0.0.1 and its key; returns their paths.
 fn certified(directory: &Path) -> (String, String) {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).expect("a certificate");
-    let (certificate, key) = (directory.join("certificate.pem"), directory.join("key.pem"));
+    let certificate = directory.join("certificate.pem");
+    let key = directory.join("key.pem");
     std::fs::write(&certificate, made.cert.pem()).expect("it is written");
     std::fs::write(&key, made.signing_key.serialize_pem()).expect("it is written");
     (certificate.display().to_string(), key.display().to_string())

@@ -26,8 +26,8 @@ impl Source {
     /// Starts the stand-in with the sample of `clerk`, `workos` or `auth0`.
     pub async fn start(name: &'static str) -> Self {
         require(Requirement::Npm);
-        let (directory, arguments) =
-            (workspace().join("tests/peers/sources"), ["stand-in.mjs", "serve"].map(String::from));
+        let directory = workspace().join("tests/peers/sources");
+        let arguments = ["stand-in.mjs", "serve"].map(String::from);
         let sample = std::fs::read(directory.join(name).with_extension("json")).expect("a sample");
         let mut process = Process::run(
             Command::new("node"),

@@ -41,7 +41,8 @@ impl TlsProxy {
         let accepting = Handle::current().spawn(async move {
             let mut connections = JoinSet::new();
             while let Ok((client, _)) = listener.accept().await {
-                let (acceptor, target) = (acceptor.clone(), target.clone());
+                let acceptor = acceptor.clone();
+                let target = target.clone();
                 connections.spawn(async move {
                     let Ok(mut client) = acceptor.accept(client).await else { return };
                     if let Ok(mut server) = TcpStream::connect(&target).await {

@@ -80,7 +80,8 @@ impl Session {
             let text = tokens[name].as_str();
             text.unwrap_or_else(|| panic!("no {name} in {tokens}")).to_owned()
         };
-        let (access_token, refresh_token) = (token("accessToken"), token("refreshToken"));
+        let access_token = token("accessToken");
+        let refresh_token = token("refreshToken");
         Self { api: api.clone(), access_token, refresh_token }
     }
 

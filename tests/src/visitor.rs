@@ -39,7 +39,8 @@ impl Visitor {
 
     async fn start(language: &str, api: &Api, path: &str) -> Self {
         let page = api.get("/health/live").await;
-        let (api, language) = (api.clone(), language.to_owned());
+        let api = api.clone();
+        let language = language.to_owned();
         let mut visitor = Self { api, cookies: BTreeMap::new(), language, page };
         visitor.go_to(path).await;
         visitor

@@ -71,10 +71,14 @@ impl WebhookReceiver {
         let received = Arc::<Mutex<Vec<Received>>>::default();
         let answers = Arc::<Mutex<VecDeque<u16>>>::default();
         let responder = Responder::default();
-        let (calls, statuses, bodies) = (received.clone(), answers.clone(), responder.clone());
+        let calls = received.clone();
+        let statuses = answers.clone();
+        let bodies = responder.clone();
         let serve = async move {
             while let Ok((stream, _)) = listener.accept().await {
-                let (calls, statuses, bodies) = (calls.clone(), statuses.clone(), bodies.clone());
+                let calls = calls.clone();
+                let statuses = statuses.clone();
+                let bodies = bodies.clone();
                 let service = service_fn(move |request| {
                     receive(request, calls.clone(), statuses.clone(), bodies.clone())
                 });
@@ -136,7 +140,8 @@ async fn receive(
         let value = request.headers().get(name).and_then(|value| value.to_str().ok());
         value.unwrap_or_default().to_owned()
     };
-    let (signature, timestamp) = (header("x-janua-signature"), header("x-janua-timestamp"));
+    let signature = header("x-janua-signature");
+    let timestamp = header("x-janua-timestamp");
     let names = request.headers().keys().map(|name| name.as_str().to_owned());
     let headers = names.map(|name| (name.clone(), header(&name))).collect();
     let path = request.uri().path().to_owned();

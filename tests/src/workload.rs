@@ -71,7 +71,8 @@ impl Workload {
             let user = User::register(nodes[0].clone(), &format!("w{seed}-{number}")).await;
             let session = user.log_in().await;
             let session_id = session.id().await;
-            let (profile, validity) = (Register::default(), Register::default());
+            let profile = Register::default();
+            let validity = Register::default();
             users.push(WorkloadUser { user, session, session_id, profile, validity });
         }
         let stop = Arc::new(AtomicBool::new(false));
@@ -116,7 +117,8 @@ impl Workload {
     pub async fn finish(self) -> Outcome {
         self.stop.store(true, Ordering::Relaxed);
         let reports = self.tasks.join_all().await;
-        let (mut registered, mut violations) = (vec![], vec![]);
+        let mut registered = vec![];
+        let mut violations = vec![];
         for report in reports {
             registered.extend(report.registered);
             violations.extend(report.violations);
@@ -177,7 +179,8 @@ impl WorkloadUser {
 
     /// Reads the profile with the session.
     async fn read_profile(&self, node: &Api) {
-        let (value, valid) = (self.profile.start_read(), self.validity.start_read());
+        let value = self.profile.start_read();
+        let valid = self.validity.start_read();
         let Ok(answer) = send(self.request(node, Method::GET, "/users/me")).await else { return };
         match answer.status {
             200 => {
@@ -191,7 +194,8 @@ impl WorkloadUser {
 
     /// Writes the profile with the session.
     async fn write_profile(&self, node: &Api, value: u64) {
-        let (written, valid) = (self.profile.start_write(value), self.validity.start_read());
+        let written = self.profile.start_write(value);
+        let valid = self.validity.start_read();
         let body = json!({ "firstName": format!("v{value}") });
         let request = self.request(node, Method::PUT, "/users/me").json(&body);
         let Ok(answer) = send(request).await else { return };
@@ -278,7 +282,8 @@ impl Worker {
     async fn refresh_tokens(mut self) -> TaskReport {
         let mut token = self.user_state.user.session.refresh_token.clone();
         while self.wait_for_budget().await {
-            let (one, other) = (self.node(), self.node());
+            let one = self.node();
+            let other = self.node();
             let (one, other) = tokio::join!(refresh(&one, &token), refresh(&other, &token));
             let successors: Vec<_> = [&one, &other]
                 .into_iter()

@@ -40,7 +40,8 @@ impl Writers {
     pub fn start(api: &Api, name: &str, count: usize) -> Self {
         let mut writers = JoinSet::new();
         for number in 0..count {
-            let (api, name) = (api.over_new_connections(), format!("{name}-{number}"));
+            let api = api.over_new_connections();
+            let name = format!("{name}-{number}");
             writers.spawn(async move { write_until_gone(&api, &name).await });
         }
         Self(writers)

@@ -46,7 +46,8 @@ impl<'a> AccessKeys<'a> {
         expires: Option<Timestamp>,
     ) -> Result<(AccessKey, Secret), RequestError> {
         let created = self.tenant.propose_with(context, async {
-            let (id, (plain, secret)) = (self.tenant.new_id(AccessKeyId::new), self.new_secret());
+            let id = self.tenant.new_id(AccessKeyId::new);
+            let (plain, secret) = self.new_secret();
             let create = Create { id, name, authority, expires, secret };
             Ok(PreparedCommand::new(&create)?.with_secrets(plain))
         });
@@ -92,7 +93,8 @@ impl<'a> AccessKeys<'a> {
             return Ok(None);
         }
         let records = self.tenant.read().await?;
-        let (view, now) = (self.tenant.view(&records), self.tenant.node().clock.now());
+        let view = self.tenant.view(&records);
+        let now = self.tenant.node().clock.now();
         let Some(key) = AccessKey::live(&view, hash, now)? else { return Ok(None) };
         if let Some(application) = application
             && !key.is_admitted_by(&view, application, address)?
@@ -107,7 +109,8 @@ impl<'a> AccessKeys<'a> {
         let start = self.tenant.new_secret(Purpose::AccessKey);
         let checksum = crc32fast::hash(start.expose().as_bytes());
         let text = Zeroizing::new(format!("{}{checksum:08x}", start.expose()));
-        let (hash, prefix) = (SecretHash::of(&text), text[..PREFIX_LENGTH].into());
+        let hash = SecretHash::of(&text);
+        let prefix = text[..PREFIX_LENGTH].into();
         let max_login_age = self.tenant.node().fresh_for;
         (Secret::given(&text), NewSecret { hash, prefix, max_login_age })
     }

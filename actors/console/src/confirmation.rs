@@ -94,8 +94,8 @@ impl Console {
         password: Plaintext,
         code: Secret,
     ) -> Result<LoginResult, RequestError> {
-        let (name, device) =
-            (LoginName::Email(self.email_of(caller).await?), DeviceInfo::default());
+        let name = LoginName::Email(self.email_of(caller).await?);
+        let device = DeviceInfo::default();
         let credentials = Credentials { name, password, device: device.clone() };
         // Invariant: without the cookie, the password alone cannot renew the session.
         let first_step = Context { hosted_login: None, ..context.for_step() };
@@ -104,7 +104,8 @@ impl Console {
         else {
             return Err(Rejection::MfaRequired.into());
         };
-        let (mfa, factor) = (Mfa::of(&self.tenant), Factor::Totp(code));
+        let mfa = Mfa::of(&self.tenant);
+        let factor = Factor::Totp(code);
         Ok(mfa.log_in(context, &login.temp_token, factor, &device, false).await?.login)
     }
 

@@ -115,7 +115,8 @@ impl Console {
         email: Option<EmailAddress>,
         request: PageRequest,
     ) -> Result<Page<Account>, RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let tenant = self.tenant.clone();
+        let records = self.tenant.read().await?;
         let principal = context.authorization.principal;
         let read = move || {
             let view = tenant.view(&records);
@@ -146,11 +147,12 @@ impl Console {
         grants: Vec<RequestedGrant>,
     ) -> Result<(Account, Option<SetupLink>), RequestError> {
         let invited = self.tenant.propose_with(context, async {
-            let (node, email) = (self.tenant.node(), email.as_str().to_owned());
+            let node = self.tenant.node();
+            let email = email.as_str().to_owned();
             let (link, url) = links::new_link(node, links::LINK_TTL)?;
             let mail = self.invitation(&email, &name, &url).await?;
-            let (id, limit) =
-                (node.clock.new_id(AdministratorId::new), node.mail_limits.invitation);
+            let id = node.clock.new_id(AdministratorId::new);
+            let limit = node.mail_limits.invitation;
             let invite = Invite { id, email, name, grants, link, mail, limit };
             Ok(PreparedCommand::new(&invite)?.with_secrets(url))
         });

@@ -86,7 +86,8 @@ struct PendingState {
 /// Creates a link, and returns it with its URL.
 pub(super) fn new_link(node: &LocalNode, ttl: Duration) -> Result<(NewLink, Secret), RequestError> {
     let options = node.extension::<ConsoleOptions>()?;
-    let (purpose, random) = (Purpose::AdministratorLink, node.clock.random());
+    let purpose = Purpose::AdministratorLink;
+    let random = node.clock.random();
     let token = Secret::new(purpose, TenantNumber::CLUSTER, &random);
     let url = format!("{}/console/setup?token={}", options.base_url, token.expose());
     Ok((NewLink { token: token.hash(), ttl_ms: millis(ttl) }, Secret::given(&url)))
@@ -146,7 +147,9 @@ impl Console {
             return Ok(SetupTarget { user, email: None, name: String::new(), is_active: false });
         }
         let account = Account::read(&view, id)?;
-        let (email, name, is_active) = (Some(account.email), account.name, account.is_active);
+        let email = Some(account.email);
+        let name = account.name;
+        let is_active = account.is_active;
         Ok(SetupTarget { user, email, name, is_active })
     }
 
@@ -202,7 +205,8 @@ impl Console {
         password: Plaintext,
     ) -> Result<PendingSetup, RequestError> {
         self.user_of(applicant).await?;
-        let (email, name) = (applicant.email.as_str().to_owned(), applicant.name.clone());
+        let email = applicant.email.as_str().to_owned();
+        let name = applicant.name.clone();
         let settings = self.tenant.settings().await?;
         let rules = Rules::of(&settings.passwords, &email, [&Some(name.clone()), &None]);
         let password_hash =
@@ -214,7 +218,8 @@ impl Console {
             seed: Mfa::of(&self.tenant).new_seed().await?,
         };
         let enrolment = Mfa::of(&self.tenant).enrolment(&state.seed, &state.email).await?;
-        let (key, nonce) = (self.tenant.encryption_key().await?, self.tenant.node().clock.random());
+        let key = self.tenant.encryption_key().await?;
+        let nonce = self.tenant.node().clock.random();
         let encrypted = key.encrypt(nonce, &applicant.token.hash().0, &codec::encode(&state)?)?;
         Ok(PendingSetup { enrolment, state: URL_SAFE_NO_PAD.encode(codec::encode(&encrypted)?) })
     }

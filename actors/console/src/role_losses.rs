@@ -50,7 +50,8 @@ pub(crate) async fn complete(node: &Arc<LocalNode>) -> Result<(), RequestError> 
         let is_last_time = node.clock.now().since(loss.since) >= REPEATED_FOR;
         apply(node, &loss).await?;
         if is_last_time {
-            let (administrator, sequence) = (loss.before.id, loss.sequence);
+            let administrator = loss.before.id;
+            let sequence = loss.sequence;
             node.propose(CONSOLE, &CompleteRoleLoss { administrator, sequence }).await?;
         }
     }

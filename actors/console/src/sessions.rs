@@ -171,7 +171,8 @@ impl Console {
         &self,
         caller: &AdministratorCaller,
     ) -> Result<Vec<Session>, RequestError> {
-        let (node, user) = (self.tenant.node(), caller.id.user());
+        let node = self.tenant.node();
+        let user = caller.id.user();
         let mut sessions = Sessions::of(&self.tenant).list(user, &PageRequest::all()).await?.items;
         let options = node.extension::<ConsoleOptions>()?;
         sessions.retain(|one| !options.expiry(user, one.id).is_due(one, node.clock.now()));

@@ -142,7 +142,8 @@ impl Drop for Report<'_> {
 
 fn main() {
     let argument = |index| std::env::args().nth(index).and_then(|text| text.parse().ok());
-    let (seconds, seed) = (argument(1).unwrap_or(60), argument(2).unwrap_or(1));
+    let seconds = argument(1).unwrap_or(60);
+    let seed = argument(2).unwrap_or(1);
     let keys: Json = (0..1800).map(|key| (key.to_string(), 0)).collect();
     let largest = [
         variables("a", &json!({ "t": "a".repeat(16_000), "l": vec![0; 8000] }), 1),
@@ -160,11 +161,17 @@ fn main() {
         context.add_variable_from_value(name, to_cel(&value.expect("a value")));
     }
 
-    let (mut random, start) = (Random(seed), Instant::now());
+    let mut random = Random(seed);
+    let start = Instant::now();
     let mut slowest = vec![(Duration::ZERO, String::new()); 256];
-    let (mut count, mut accepted, mut compared, mut check) = (0u64, 0u64, 0u64, Duration::ZERO);
+    let mut count = 0u64;
+    let mut accepted = 0u64;
+    let mut compared = 0u64;
+    let mut check = Duration::ZERO;
     while start.elapsed().as_secs() < seconds {
-        let (slot, depth, is_new) = (random.below(256), 2 + random.below(5), count % 2 == 0);
+        let slot = random.below(256);
+        let depth = 2 + random.below(5);
+        let is_new = count % 2 == 0;
         let source = if is_new {
             let form = random.choose("['a'].map(x, $V);user.groups.all(x, $B);scopes.map(x, $V)");
             random.expand(form, depth)

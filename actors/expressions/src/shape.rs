@@ -40,13 +40,16 @@ impl Shape {
 
     /// A list of items with the same bounds.
     pub fn list(items: u64, item: Self) -> Self {
-        let (bytes, values) = (items * item.bytes, items * (item.values + 1));
+        let bytes = items * item.bytes;
+        let values = items * (item.values + 1);
         Self { bytes, values, items, depth: item.depth + 1, part: Some(Rc::new(item)) }
     }
 
     /// A list or map of a length, from the bounds of its items and keys.
     pub fn collection(length: usize, parts: impl IntoIterator<Item = Self>) -> Self {
-        let (mut bytes, mut values, mut largest) = (0, 0, Self::default());
+        let mut bytes = 0;
+        let mut values = 0;
+        let mut largest = Self::default();
         for part in parts {
             bytes += part.bytes;
             values += part.values + 1;
@@ -86,7 +89,8 @@ impl Shape {
 
     /// The bounds of the result of `+`.
     pub fn concatenation(&self, other: &Self) -> Self {
-        let (bytes, values) = (self.bytes + other.bytes, self.values + other.values);
+        let bytes = self.bytes + other.bytes;
+        let values = self.values + other.values;
         Self { bytes, values, items: self.items + other.items, ..self.union(other) }
     }
 

@@ -84,8 +84,8 @@ impl Hooks<'_> {
         user: User,
         method: &str,
     ) -> Result<Request, RequestError> {
-        let (node, key) =
-            (self.tenant.node(), self.tenant.encryption_key().await?.derive("hook calls"));
+        let node = self.tenant.node();
+        let key = self.tenant.encryption_key().await?.derive("hook calls");
         let digest: [u8; 32] = match idempotency_keys(context, &key).first() {
             Some(attempt) => {
                 key.mac(&codec::encode(&(attempt, point, &user.email, &user.username))?)
@@ -127,7 +127,8 @@ impl Hooks<'_> {
         request: Request,
     ) -> Result<CallResult, RequestError> {
         let _slot = self.tenant.node().outbound.slot(self.tenant.payer(None)).await?;
-        let (point, started) = (request.point.name(), Instant::now());
+        let point = request.point.name();
+        let started = Instant::now();
         let mut delivery = Delivery::Sent;
         let response = match target {
             Target::Url(hook) => {
@@ -160,7 +161,8 @@ impl Hooks<'_> {
     }
 
     async fn sign(self, hook: &Hook, request: &Request) -> Result<outbound::Request, RequestError> {
-        let (key, now) = (self.tenant.encryption_key().await?, self.tenant.node().clock.now());
+        let key = self.tenant.encryption_key().await?;
+        let now = self.tenant.node().clock.now();
         let body = serde_json::to_string(request).unwrap_or_default();
         let previous = hook.previous_secret.iter().filter(|(_, expires)| *expires > now);
         let mut signatures = Vec::new();

@@ -99,7 +99,8 @@ impl DecisionSource for Handlers {
     ) -> BoxFuture<'a, Result<Decision, RequestError>> {
         Box::pin(async move {
             let question = question.clone();
-            let (hooks, point) = (Hooks::of(tenant), Point::from(question.occasion));
+            let hooks = Hooks::of(tenant);
+            let point = Point::from(question.occasion);
             let target = match question.decider {
                 Decider::Embedded => self.target(point),
                 Decider::Tenant { .. } => {

@@ -115,7 +115,8 @@ impl Hooks<'_> {
         self,
         given: Option<Secret>,
     ) -> Result<(Secret, EncryptedSecret), RequestError> {
-        let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
+        let clock = &self.tenant.node().clock;
+        let cached = self.tenant.cached().await?;
         let random: [u8; 32] = clock.random();
         let secret =
             given.unwrap_or_else(|| Secret::given(&format!("whsec_{}", STANDARD.encode(random))));

@@ -73,10 +73,12 @@ impl PasswordVerifier for Handlers {
                 last_name,
                 group_ids: Vec::new(),
             };
-            let (hooks, node) = (Hooks::of(tenant), tenant.node());
+            let hooks = Hooks::of(tenant);
+            let node = tenant.node();
             let mut request = hooks.request(context, Point::Password, user, "password").await?;
             request.password = Some(password.expose_sent().into());
-            let (step, policy) = (context.for_step(), tenant.settings().await?.lockout_policy());
+            let step = context.for_step();
+            let policy = tenant.settings().await?.lockout_policy();
             let attempt =
                 tenant.propose(&step, BeginAttempt { counter: counter.into(), policy }).await?;
             let result = hooks.call(&target, request).await;
@@ -104,7 +106,8 @@ impl PasswordVerifier for Handlers {
                 }
             };
 
-            let (is_new, id) = (id.is_none(), id.unwrap_or(node.clock.new_id(UserId::new)));
+            let is_new = id.is_none();
+            let id = id.unwrap_or(node.clock.new_id(UserId::new));
             let user = NewUser {
                 password: Some(node.hash_password(tenant.payer(None), password.clone()).await?),
                 profile: Changes::of_names(former.first_name, former.last_name),

@@ -198,7 +198,8 @@ impl<'a> ApiKeys<'a> {
     ) -> Result<CreatedApiKey, RequestError> {
         let rotated = self.tenant.propose_with(context, async {
             let secret = self.generate(self.get(id).await?.key.kind);
-            let (hash, prefix) = (secret.hash(), shown(&secret));
+            let hash = secret.hash();
+            let prefix = shown(&secret);
             let rotate = Rotate { id, hash, prefix, grace_ms: GRACE.as_millis() as u64 };
             Ok(PreparedCommand::new(&rotate)?.with_secrets(secret))
         });

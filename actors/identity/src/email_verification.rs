@@ -62,8 +62,8 @@ impl<'a> EmailVerification<'a> {
         let requested = self.tenant.propose_with(context, async {
             let profile = &caller.active.user.profile;
             let missing = || RequestError::field("email", "the account has no email address");
-            let (email, name) =
-                (profile.email().ok_or_else(missing)?, profile.first_name.as_deref());
+            let email = profile.email().ok_or_else(missing)?;
+            let name = profile.first_name.as_deref();
             let mail = self.new_mail(email, name, post_login_redirect).await?;
             let limit = self.tenant.node().mail_limits.email_verification;
             PreparedCommand::new(&Send { email: email.into(), mail, limit })
@@ -80,7 +80,8 @@ impl<'a> EmailVerification<'a> {
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<MailRequested, RequestError> {
         let name = self.tenant.first_name(email).await?;
-        let (email, name) = (email.as_str(), name.as_deref());
+        let email = email.as_str();
+        let name = name.as_deref();
         let prepare = self.prepare_request(email, name, post_login_redirect);
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::Verification);
         Ok(protected.propose_with(context, prepare).await?.reply)
@@ -93,7 +94,8 @@ impl<'a> EmailVerification<'a> {
         profile: &Profile,
     ) -> Result<(), RequestError> {
         let redirect = context.hosted_login.as_ref().map(|login| login.redirect.clone());
-        let (name, redirect) = (profile.first_name.as_deref(), redirect.unwrap_or_default());
+        let name = profile.first_name.as_deref();
+        let redirect = redirect.unwrap_or_default();
         let Some(email) = profile.email() else { return Ok(()) };
         match self.request_link(&context.for_step(), email, name, &redirect).await {
             Err(RequestError::Rejected(Rejection::LimitReached { .. }, _)) => Ok(()),
@@ -151,7 +153,9 @@ impl<'a> EmailVerification<'a> {
         password: Option<Plaintext>,
     ) -> Result<Confirmation, RequestError> {
         let confirmed = self.tenant.propose_with(context, async {
-            let (mut proof, mut permit, mut undo) = (context.account_proof, None, None);
+            let mut proof = context.account_proof;
+            let mut permit = None;
+            let mut undo = None;
             if let Some((user, verification)) = self.verification_of(token).await? {
                 if let Some(password) = password {
                     let verified =
@@ -225,7 +229,8 @@ impl<'a> EmailVerification<'a> {
                 .await?;
             // A second change mails its undo link to this address, and that link resets the account.
             Reauthentication::of(self.tenant).require_second_factor(caller).await?;
-            let (to, name) = (email.as_str(), caller.active.user.profile.first_name.as_deref());
+            let to = email.as_str();
+            let name = caller.active.user.profile.first_name.as_deref();
             let redirect = PostLoginRedirect::default();
             let change = RequestChange {
                 email: to.into(),

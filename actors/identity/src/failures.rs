@@ -38,7 +38,8 @@ impl<'a> Failures<'a> {
     pub async fn list(self, is_operator: bool) -> Result<Vec<NamedFailure>, RequestError> {
         let mut failures = self.of_cluster(is_operator).await?;
         let configured = self.configured().await?;
-        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let tenant = self.tenant.clone();
+        let records = self.tenant.read().await?;
         let read = move || -> Result<Vec<NamedFailure>, RequestError> {
             let view = tenant.view(&records);
             for (dependency, id) in configured {
@@ -60,7 +61,8 @@ impl<'a> Failures<'a> {
 
     /// The dependencies that the tenant's settings name. The recorded failure of a former one no longer counts.
     async fn configured(self) -> Result<Vec<(Dependency, String)>, RequestError> {
-        let (settings, defaults) = (self.tenant.settings().await?, &self.tenant.node().defaults);
+        let settings = self.tenant.settings().await?;
+        let defaults = &self.tenant.node().defaults;
         let providers = UpstreamLogins::of(self.tenant).provider_setups().await?;
         let enabled = providers.into_iter().filter(|provider| provider.enabled);
         let mut all: Vec<_> = enabled.map(|provider| (Dependency::Provider, provider.id)).collect();
@@ -74,7 +76,8 @@ impl<'a> Failures<'a> {
     }
 
     async fn of_cluster(self, is_operator: bool) -> Result<Vec<DependencyFailure>, RequestError> {
-        let (node, mut failures) = (self.tenant.node(), Vec::new());
+        let node = self.tenant.node();
+        let mut failures = Vec::new();
         let has_own_delivery = self.tenant.settings().await?.mail.has_own_delivery();
         if node.mail.relay.is_some()
             && (is_operator || !has_own_delivery)

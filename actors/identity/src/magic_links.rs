@@ -70,7 +70,8 @@ impl<'a> MagicLinks<'a> {
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::MagicLink);
         let requested = protected.propose_with(context, async {
             let name = self.tenant.first_name(&email).await?;
-            let (kind, to) = (MailKind::MagicLink, email.as_str());
+            let kind = MailKind::MagicLink;
+            let to = email.as_str();
             let mail = self
                 .tenant
                 .token_mail(kind, to, name.as_deref(), ttl, &post_login_redirect)

@@ -54,7 +54,8 @@ impl<'a> PasswordReset<'a> {
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::PasswordReset);
         let requested = protected.propose_with(context, async {
             let name = self.tenant.first_name(email).await?;
-            let (to, name) = (email.as_str(), name.as_deref());
+            let to = email.as_str();
+            let name = name.as_deref();
             let mail = self
                 .tenant
                 .token_mail(MailKind::PasswordReset, to, name, TTL, post_login_redirect)

@@ -39,13 +39,16 @@ impl Ldap<'_> {
         counter: Option<&str>,
         password: &Plaintext,
     ) -> Result<Permit, OpenError> {
-        let (settings, found) = (&candidate.reader.settings, &candidate.found);
+        let settings = &candidate.reader.settings;
+        let found = &candidate.found;
         let NamedEntry { dn, entry, has_expired_password, .. } = found;
-        let (tenant, directories) = (self.tenant, self.directories()?);
+        let tenant = self.tenant;
+        let directories = self.directories()?;
         let (user, of_login) = self.login_counter(context, candidate).await?;
         let counter = counter.map_or(of_login, String::from);
         let permit = in_time(tenant.enter(LimitKey::Resource(counter.clone()), 1)).await?;
-        let (step, policy) = (context.for_step(), tenant.settings().await?.lockout_policy());
+        let step = context.for_step();
+        let policy = tenant.settings().await?.lockout_policy();
         let ca = settings.ca_certificate.as_deref();
         let mut client = Client::open(&settings.urls, ca, &directories.networks).await?;
         let attempt = tenant.propose(&step, BeginAttempt { counter, policy }).await?;
@@ -96,7 +99,8 @@ impl Ldap<'_> {
         context: &Context,
         candidate: &Candidate,
     ) -> Result<(Option<UserId>, String), RequestError> {
-        let (entry, connection) = (&candidate.found.entry, candidate.connection.id);
+        let entry = &candidate.found.entry;
+        let connection = candidate.connection.id;
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let user = entry.account(&view, connection)?.map(|user| user.profile.id);

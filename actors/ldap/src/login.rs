@@ -68,7 +68,8 @@ impl Directory for Directories {
             let searches = connections
                 .iter()
                 .map(|one| ldap.observe(one.id, ldap.find_by_name(one.clone(), name)));
-            let (mut matches, mut only) = (0, None);
+            let mut matches = 0;
+            let mut only = None;
             for search in join_all(searches).await {
                 let (count, candidate) = search?;
                 matches += count;
@@ -208,7 +209,8 @@ impl Ldap<'_> {
         let Some(uid) = &found.uid else { return Ok(listed) };
         let records = self.tenant.read().await?;
         let (mut kept, is_taken) = {
-            let (view, mut kept) = (self.tenant.view(&records), Vec::new());
+            let view = self.tenant.view(&records);
+            let mut kept = Vec::new();
             let present = present_groups(&view, connection, &found.entry)?;
             for group in &listed {
                 if present.contains(&group.stored_id(&view, connection.id)?) {

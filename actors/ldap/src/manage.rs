@@ -118,7 +118,8 @@ impl Ldap<'_> {
         context: &Context,
         read: impl FnOnce(&mut ApplyContext<'_, '_>) -> Result<T, ApplyError>,
     ) -> Result<T, RequestError> {
-        let (records, now) = (self.tenant.read().await?, self.tenant.node().clock.now());
+        let records = self.tenant.read().await?;
+        let now = self.tenant.node().clock.now();
         Ok(context.authorization.check_with(&self.tenant.view(&records), now, read)?)
     }
 
@@ -134,7 +135,8 @@ impl Ldap<'_> {
     }
 
     async fn encrypt(self, password: &Plaintext) -> Result<Encrypted, RequestError> {
-        let (key, text) = (self.tenant.encryption_key().await?, password.expose_sent().as_bytes());
+        let key = self.tenant.encryption_key().await?;
+        let text = password.expose_sent().as_bytes();
         Ok(key.encrypt(
             self.tenant.node().clock.random(),
             LdapConnection::PASSWORD_CONTEXT,

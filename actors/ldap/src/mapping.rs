@@ -129,7 +129,8 @@ fn time_digits(time: &str) -> u64 {
 
 /// Reads the values for `appMetadata`, the smallest attribute first. It stops once they exceed the size that an account accepts.
 fn metadata(raw: &RawEntry, names: &BTreeMap<String, String>) -> BTreeMap<String, Vec<String>> {
-    let (mut all, mut size) = (BTreeMap::new(), 0);
+    let mut all = BTreeMap::new();
+    let mut size = 0;
     let mut names: Vec<_> = names.iter().collect();
     names.sort_by_cached_key(|(_, name)| raw.texts(name).map(|text| text.len() + 2).sum::<usize>());
     for (key, attribute) in names {

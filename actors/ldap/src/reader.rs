@@ -44,7 +44,8 @@ impl Reader {
         networks: &Networks,
         now: Timestamp,
     ) -> Result<Self, LdapError> {
-        let (mut settings, mut failure) = (connection.settings.clone(), LdapError::Timeout);
+        let mut settings = connection.settings.clone();
+        let mut failure = LdapError::Timeout;
         for url in &connection.settings.urls {
             let bind = async {
                 let mut client =
@@ -71,7 +72,8 @@ impl Reader {
         name: &str,
     ) -> Result<Vec<Result<NamedEntry, EntryProblem>>, LdapError> {
         let Settings { attributes: names, users, preset, .. } = &self.settings;
-        let (is_windows, domain) = (*preset == Preset::ActiveDirectory, domain_of(&users.base_dn));
+        let is_windows = *preset == Preset::ActiveDirectory;
+        let domain = domain_of(&users.base_dn);
         if is_windows && let Some((prefix, account)) = name.split_once('\\') {
             let is_own = |raw: &RawEntry| match raw.texts(DOWN_LEVEL_NAME).next() {
                 Some(own) => {
@@ -112,7 +114,8 @@ impl Reader {
     ) -> Result<Vec<Result<NamedEntry, EntryProblem>>, LdapError> {
         let Self { client, settings, now } = self;
         let filter = parse(&settings.users.filter)?.and(filter);
-        let (mut attributes, mut found) = (mapping::user_attributes(settings), Vec::new());
+        let mut attributes = mapping::user_attributes(settings);
+        let mut found = Vec::new();
         attributes.extend(attribute);
         let search = Search::below(&settings.users.base_dn, &filter, &attributes);
         let searched = client.search(search, |raw| {
@@ -134,7 +137,8 @@ impl Reader {
     pub async fn is_shared(&mut self, dn: &str, uid: &Uid) -> Result<bool, LdapError> {
         let Self { client, settings, .. } = self;
         let filter = parse(&settings.users.filter)?.and(Filter::equal(UID, &uid.value));
-        let (attributes, mut is_shared) = ([settings.attributes.id.as_str()], false);
+        let attributes = [settings.attributes.id.as_str()];
+        let mut is_shared = false;
         let search = Search::below(&settings.users.base_dn, &filter, &attributes);
         let searched = client.search(search, |other| {
             is_shared |=
@@ -153,14 +157,15 @@ impl Reader {
     ) -> Result<Vec<GroupEntry>, LdapError> {
         let Self { client, settings, .. } = self;
         let Some(groups) = &settings.groups else { return Ok(Vec::new()) };
-        let (of_groups, attributes) =
-            (parse(&groups.filter)?, [settings.attributes.id.as_str(), GROUP_NAME]);
+        let of_groups = parse(&groups.filter)?;
+        let attributes = [settings.attributes.id.as_str(), GROUP_NAME];
         let with_member = |dn: &str, uid: Option<&str>| {
             Filter::any(member_attributes(settings.preset).iter().filter_map(|name| {
                 Some(Filter::equal(name, if *name == MEMBER_UID { uid? } else { dn }))
             }))
         };
-        let (mut found, mut seen) = (Vec::new(), HashSet::new());
+        let mut found = Vec::new();
+        let mut seen = HashSet::new();
         let mut members = vec![with_member(dn, uid.map(|uid| uid.value.as_str()))];
         while !members.is_empty() {
             let next = members.split_off(members.len().saturating_sub(MEMBERS_PER_SEARCH));

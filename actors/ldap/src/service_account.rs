@@ -73,7 +73,8 @@ impl From<OpenError> for RequestError {
 impl Ldap<'_> {
     /// Connects to a directory as its service account.
     pub(crate) async fn open(self, connection: &LdapConnection) -> Result<Reader, OpenError> {
-        let (directories, cached) = (self.directories()?, self.tenant.cached().await?);
+        let directories = self.directories()?;
+        let cached = self.tenant.cached().await?;
         if cached.is_paused {
             let reason = "a restored copy calls no directory until `janua tenant resume`";
             return Err(RequestError::unavailable(reason).into());
@@ -81,11 +82,10 @@ impl Ldap<'_> {
         let key = &cached.key;
         let password = key.decrypt(LdapConnection::PASSWORD_CONTEXT, &connection.bind_password);
         let password = text(password.map_err(RequestError::from)?)?;
-        let (arrived, now) = (Instant::now(), self.tenant.node().clock.now());
-        let (binds, revision) = (
-            &directories.service_binds.0,
-            (self.tenant.number(), connection.id, connection.revision),
-        );
+        let arrived = Instant::now();
+        let now = self.tenant.node().clock.now();
+        let binds = &directories.service_binds.0;
+        let revision = (self.tenant.number(), connection.id, connection.revision);
         let last = binds.get_or_insert_with(&revision, || Ok::<_, RequestError>(Arc::default()))?;
         let mut guard = last.lock_owned().await;
         let mut connection = connection.clone();

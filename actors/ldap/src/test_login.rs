@@ -53,7 +53,9 @@ impl Ldap<'_> {
         password: Plaintext,
     ) -> Result<Vec<TestStep>, RequestError> {
         let connection = self.get(id).await?;
-        let (tenant, context, slot) = (self.tenant.clone(), context.for_step(), self.slot().await?);
+        let tenant = self.tenant.clone();
+        let context = context.for_step();
+        let slot = self.slot().await?;
         let task = payer::spawn("LDAP test login", async move {
             let _slot = slot;
             let mut test = Test { ldap: Ldap::of(&tenant), steps: Vec::new() };
@@ -124,8 +126,9 @@ impl Test<'_> {
 
     /// Applies the entry in a dry run.
     async fn check_attributes(&mut self, candidate: &Candidate) -> Result<(), Failure> {
-        let (entry, connection, system) =
-            (&candidate.found.entry, &candidate.connection, Context::system());
+        let entry = &candidate.found.entry;
+        let connection = &candidate.connection;
+        let system = Context::system();
         let outcome = self
             .ldap
             .read_as(&system, |context| entry.apply(context, connection, UserId::new(0, 0)));

@@ -43,7 +43,8 @@ pub(crate) fn check(settings: &Settings) -> Result<(), RequestError> {
     for (field, search) in [("users", Some(&settings.users)), ("groups", settings.groups.as_ref())]
     {
         let Some(search) = search else { continue };
-        let (base, filter) = (&search.base_dn, &search.filter);
+        let base = &search.base_dn;
+        let filter = &search.filter;
         add(&format!("{field}.baseDn"), text(base, 1024).and_then(|()| check_dn(base)));
         add(&format!("{field}.filter"), text(filter, 4096).and_then(|()| check_filter(filter)));
     }

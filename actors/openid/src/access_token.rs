@@ -132,7 +132,8 @@ impl Provider {
         let claims =
             jwt::claims::<AccessToken>(token).filter(|claims| self.is_own_issuer(&claims.iss));
         let Some(claims) = claims else { return Ok(None) };
-        let (verified, digest) = (&self.tenant.node().tokens, TokenDigest::of(token));
+        let verified = &self.tenant.node().tokens;
+        let digest = TokenDigest::of(token);
         if !verified.contains(digest) {
             if keys.public.verify(token).is_err() {
                 return Ok(None);
@@ -281,7 +282,8 @@ impl Provider {
 
     /// Reads the full list of groups. A very long one is a scan in the share of its user.
     async fn all_groups(&self, live: LiveFamily) -> Result<Verdict<Groups>, RequestError> {
-        let (tenant, now) = (self.tenant.clone(), self.now());
+        let tenant = self.tenant.clone();
+        let now = self.now();
         let records = tenant.read().await?;
         let payer = Payer::of_user(tenant.number(), live.authorization.user);
         let read = move |limits| Verdict::of(live.groups(&tenant.view(&records), limits, now));

@@ -50,7 +50,8 @@ impl Provider {
         &self,
         caller: &SessionCaller,
     ) -> Result<Vec<(String, String)>, RequestError> {
-        let (provider, user) = (self.clone(), caller.active.user.clone());
+        let provider = self.clone();
+        let user = caller.active.user.clone();
         let records = self.tenant.read().await?;
         let list = move || {
             let view = provider.tenant.view(&records);

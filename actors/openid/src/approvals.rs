@@ -88,7 +88,8 @@ impl Provider {
         client: &Client,
         reference: &Secret,
     ) -> Result<Option<String>, RequestError> {
-        let (hash, client) = (reference.hash(), client.id);
+        let hash = reference.hash();
+        let client = client.id;
         let found = self.read(|view| PushedRequest::find(view, hash, client, self.now())).await?;
         let found = found.filter(|request| request.can_start(self.now()));
         if found.as_ref().is_some_and(|request| !request.is_opened) {

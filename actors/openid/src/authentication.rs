@@ -114,7 +114,8 @@ impl Provider {
         {
             return Err(invalid("aud of the assertion must be the issuer"));
         }
-        let (now, expires) = (self.now(), jwt::time(claims.exp));
+        let now = self.now();
+        let expires = jwt::time(claims.exp);
         if expires <= now || expires > now.after(MAX_LIFETIME + LEEWAY) {
             return Err(invalid("exp of the assertion must be within the next hour"));
         }

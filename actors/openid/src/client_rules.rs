@@ -112,7 +112,8 @@ fn require(is_met: bool, rule: &'static str) -> Check {
 impl Provider {
     /// The URLs of the tenant, of the cluster and of its console.
     pub(crate) fn own_urls(&self) -> impl Iterator<Item = Url> {
-        let (urls, admin) = (self.tenant.urls(), &self.shared.options.admin_url);
+        let urls = self.tenant.urls();
+        let admin = &self.shared.options.admin_url;
         let own = [urls.base.as_str(), urls.base_at(None), admin.as_deref().unwrap_or_default()];
         own.map(Url::parse).into_iter().flatten()
     }
@@ -264,7 +265,8 @@ impl Provider {
         {
             return Err(RequestError::field("federation", "needs an entry for federated_jwt"));
         }
-        let (outbound, known) = (&self.tenant.node().outbound, called_urls(before));
+        let outbound = &self.tenant.node().outbound;
+        let known = called_urls(before);
         for called @ (field, url) in called_urls(settings) {
             if !known.contains(&called) {
                 let _slot = outbound.slot(payer).await?;

@@ -251,7 +251,8 @@ impl Provider {
                     self.tenant.propose(&context.for_step(), add).await?;
                 }
             }
-            let (id, chosen_id) = (self.tenant.new_id(ClientId::new), chosen.client_id);
+            let id = self.tenant.new_id(ClientId::new);
+            let chosen_id = chosen.client_id;
             let secret = chosen.secret.unwrap_or_else(|| self.new_client_secret(&settings));
             let create =
                 CreateClient { id, chosen_id, settings, secret: secret.hash(), registration };

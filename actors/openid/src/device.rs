@@ -58,8 +58,8 @@ impl Provider {
     ) -> Result<(Secret, String), RequestError> {
         for _ in 0..MAX_ATTEMPTS {
             let started = self.tenant.propose_with(context, async {
-                let (code, user_code) =
-                    (self.tenant.new_secret(Purpose::DeviceCode), self.new_user_code());
+                let code = self.tenant.new_secret(Purpose::DeviceCode);
+                let user_code = self.new_user_code();
                 let both = Secret::given(&format!("{user_code} {}", code.expose()));
                 let request = DeviceRequest {
                     client: client.id,
@@ -107,7 +107,8 @@ impl Provider {
         client: &Client,
         code: SecretHash,
     ) -> Result<(), OAuthError> {
-        let (polls, now) = (&self.shared.polls, self.now());
+        let polls = &self.shared.polls;
+        let now = self.now();
         match self.check(|view| DeviceAuthorization::approved(view, code, client.id, now)).await? {
             Verdict::Accepted(_) => Ok(()),
             Verdict::Denied(Denial::Pending) => {

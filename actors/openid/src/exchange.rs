@@ -48,7 +48,9 @@ impl Provider {
         request: &TokenRequest<'_>,
         subject: &str,
     ) -> Result<Tokens, OAuthError> {
-        let (client, now, ended) = (request.client, self.now(), || explain(Denial::Ended));
+        let client = request.client;
+        let now = self.now();
+        let ended = || explain(Denial::Ended);
         let subject = self.verify(subject).await?.filter(|token| token.expires() > now);
         let subject = subject.ok_or_else(ended)?;
         if subject.cnf.is_some() {

@@ -37,7 +37,8 @@ impl Provider {
                 family.token == token.secrets.hashes() && live.allows_refresh()
             });
             let Some((family, live)) = current else { return Ok(None) };
-            let (granted, ends) = (live.scopes(), live.ends);
+            let granted = live.scopes();
+            let ends = live.ends;
             let Some(mut claims) = self.describe_user(live, &granted).await? else {
                 return Ok(None);
             };
@@ -67,8 +68,8 @@ impl Provider {
         let has = |scope: &str| granted.iter().any(|name| name == scope);
         let claims = self.check(|view| {
             let user = live.claims(view, granted, self.now())?;
-            let (mut claims, source) =
-                (Claims::of_subject(view, &user)?, live.client.settings.username);
+            let mut claims = Claims::of_subject(view, &user)?;
+            let source = live.client.settings.username;
             claims.add_profile(&self.tenant, &user, granted, source);
             // A stranger's client receives no email address without the user's consent.
             let is_visible =
@@ -132,7 +133,8 @@ impl Provider {
         self.read(|view| match token.family() {
             Some(key) => Ok(view.get::<Family>(key)?.map(|_| Revocation::Family(key))),
             None => {
-                let (id, expires) = (token.revocation(), token.expires());
+                let id = token.revocation();
+                let expires = token.expires();
                 let is_valid = expires > self.now() && view.get::<SpentId>(id)?.is_none();
                 Ok(is_valid.then_some(Revocation::Token(id, expires)))
             }

@@ -64,7 +64,8 @@ impl Provider {
         let IssuerKeys { rs256, es256 } = &keys.stored;
         let key = if algorithm == Algorithm::ES256 { es256 } else { rs256 };
         // None of these values needs an escape.
-        let (alg, kid) = (algorithm_name(key.algorithm), &key.kid);
+        let alg = algorithm_name(key.algorithm);
+        let kid = &key.kid;
         let header = format!(r#"{{"alg":"{alg}","kid":"{kid}","typ":"{token_type}"}}"#);
         let mut token =
             String::with_capacity((header.len() + claims.len() + SIGNATURE_BYTES) * 3 / 2);

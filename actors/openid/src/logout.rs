@@ -85,7 +85,8 @@ impl Actor for LogoutSender {
         *shared.logout_sender.write() = Some(myself.clone());
         let mut watchers = Vec::new();
         for shard in node.shards.iter() {
-            let (id, sender) = (shard.id(), myself.clone());
+            let id = shard.id();
+            let sender = myself.clone();
             watchers.push(
                 shard.watch_work(move |_| sender.cast(LogoutMessage::ShardChanged(id)).is_ok()),
             );
@@ -164,10 +165,13 @@ impl State {
         for (_, logout) in
             view.next::<Logout>(queue, Some(&after), MAX_RUNNING - running.tasks.len())?
         {
-            let (provider, sender) = (running.provider.clone(), myself.clone());
+            let provider = running.provider.clone();
+            let sender = myself.clone();
             running.cursor = logout.sequence;
             let task = task::named(TASK).spawn_restarting(move || {
-                let (provider, sender, logout) = (provider.clone(), sender.clone(), logout.clone());
+                let provider = provider.clone();
+                let sender = sender.clone();
+                let logout = logout.clone();
                 async move {
                     let deliveries = logout.deliveries.iter();
                     join_all(
@@ -245,7 +249,8 @@ impl Provider {
         } else {
             Payer::of_backend(self.tenant.number())
         };
-        let (client_id, Client { id, settings, source, .. }) = (client.client_id(), client);
+        let client_id = client.client_id();
+        let Client { id, settings, source, .. } = client;
         let Some(url) = settings.backchannel_logout_uri else { return Ok(true) };
         tracing::debug!(client = %id, "sending a logout token");
         let sender = &self.shared.logout_client;

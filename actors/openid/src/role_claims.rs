@@ -93,7 +93,8 @@ impl Provider {
         let mut inputs = parties.inputs(None);
         inputs.has_groups &= parties.user.is_none_or(|user| user.restriction.is_none());
         let roles = self.read(|view| inputs.roles(view)).await?;
-        let (client_id, claims) = (parties.client.client_id(), option.claims_with(parties.scopes));
+        let client_id = parties.client.client_id();
+        let claims = option.claims_with(parties.scopes);
         Ok(TokenRoles { client_id, claims, roles })
     }
 }

@@ -34,7 +34,8 @@ pub fn encrypt_saml_key(
 ) -> Result<SamlKey, StorageError> {
     let id = clock.new_id(SamlCertificateId::new);
     let parsed = Certificate::from_der(pair.certificate).ok_or_else(unreadable)?;
-    let (pem, expires) = (parsed.to_pem(), parsed.expires_at);
+    let pem = parsed.to_pem();
+    let expires = parsed.expires_at;
     Ok(SamlKey {
         certificate: SamlCertificate { id, pem, expires, is_active: true },
         private_key: key.encrypt(clock.random(), id.as_bytes(), &pair.private_key)?,

@@ -105,7 +105,8 @@ impl SamlMetadata {
         let application = &self.application;
         let missing = application.attributes.iter().filter(|it| !has_attribute(saml, it));
         let mut notes = Vec::from_iter(missing.take(MAX_REPORTED).map(describe_missing));
-        let (supported, own) = (&application.name_id_formats, format_of(saml.name_id).uri());
+        let supported = &application.name_id_formats;
+        let own = format_of(saml.name_id).uri();
         let mut note_if = |is_ignored: bool, text: &str| {
             notes.extend(is_ignored.then(|| text.to_owned()));
         };

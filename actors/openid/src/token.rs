@@ -93,7 +93,8 @@ impl Provider {
         }
         // A request that cannot receive tokens must not use up its code.
         self.current_keys().await?;
-        let (client, dpop_key) = (request.client.id, request.dpop_key.as_deref());
+        let client = request.client.id;
+        let dpop_key = request.dpop_key.as_deref();
         let (issuance, refresh_token) = match request.grant {
             TokenGrant::ClientCredentials => return self.client_token(request).await,
             TokenGrant::Exchange { subject } => {
@@ -103,7 +104,8 @@ impl Provider {
             TokenGrant::Code { code, redirect_uri, verifier } => {
                 let code = Secret::given(code);
                 code.tenant(Purpose::ClientCode).ok_or(Denial::Unknown)?;
-                let (code, proof) = (code.hash(), pkce::proof(verifier));
+                let code = code.hash();
+                let proof = pkce::proof(verifier);
                 let redirect_uri = redirect_uri.map(String::from);
                 let redeem = |family| RedeemCode {
                     code,
@@ -187,7 +189,8 @@ impl Provider {
         token: &str,
     ) -> Result<(Box<Issuance>, RefreshToken), OAuthError> {
         let token = self.parse_refresh_token(token).ok_or(Denial::Unknown)?;
-        let (client, presented) = (request.client.id, token.presented());
+        let client = request.client.id;
+        let presented = token.presented();
         // A forged token causes no write.
         self.check(|view| Family::of_token(view, client, &presented)).await?.into_result()?;
         let salt = self.tenant.node().clock.random();
@@ -250,7 +253,8 @@ impl Provider {
             Some(id) => self.read(|view| view.get::<ResourceServer>(id)).await?,
             None => None,
         };
-        let (client, resource) = (request.client, server.as_ref());
+        let client = request.client;
+        let resource = server.as_ref();
         let parties = TokenParties { client, resource, user: Some(&user), scopes: &scopes };
         let custom = self.custom_claims(parties, nonce.as_deref()).await?;
         let mut content = AccessTokenContent {
@@ -266,7 +270,8 @@ impl Provider {
         content.claims.add_custom(&custom, ClaimTarget::AccessToken);
         let mut tokens = self.access_token(request, content).await?;
         if scopes.iter().any(|name| name == scopes::OPENID) {
-            let (settings, issued) = (&request.client.settings, user.issued.unix_seconds());
+            let settings = &request.client.settings;
+            let issued = user.issued.unix_seconds();
             claims.add_profile(&self.tenant, &user, &scopes, settings.username);
             claims.add_custom(&custom, ClaimTarget::IdToken);
             self.add_realm_claims(&mut claims, &client.client_id(), "ID");
@@ -310,10 +315,11 @@ impl Provider {
         let expires = issued.after(Duration::from_secs(ttl));
         let expires = content.ends.map_or(expires, |ends| ends.min(expires));
         let expires_in = expires.unix_seconds().saturating_sub(issued.unix_seconds());
-        let (client, random) =
-            (request.client, self.tenant.node().clock.random::<RANDOM_ID_BYTES>());
+        let client = request.client;
+        let random = self.tenant.node().clock.random::<RANDOM_ID_BYTES>();
         let id = [&client.id.as_bytes()[..], &owner[..], &random[..]].concat();
-        let (issuer, client_id) = (self.issuer(), client.client_id());
+        let issuer = self.issuer();
+        let client_id = client.client_id();
         let own = client.settings.audience_includes_client.then(|| client_id.clone());
         self.add_realm_claims(&mut claims, &client_id, "Bearer");
         claims.set_audiences([audience.unwrap_or_else(|| issuer.clone())].into_iter().chain(own));

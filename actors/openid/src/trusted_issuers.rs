@@ -72,7 +72,8 @@ impl Provider {
         if before.is_none_or(|before| before.keys != keys) {
             self.check_key_source(&keys).await?;
         }
-        let (id, created) = (self.tenant.new_id(TrustedIssuerId::new), self.now());
+        let id = self.tenant.new_id(TrustedIssuerId::new);
+        let created = self.now();
         let max_ttl = fields.max_ttl.unwrap_or(DEFAULT_MAX_TTL);
         let is_enabled = fields.is_enabled.unwrap_or(true);
         Ok(TrustedIssuer { id, issuer, keys, max_ttl, is_enabled, created })
@@ -103,7 +104,8 @@ impl Provider {
         if let Some(keys) = &keys {
             self.check_key_source(keys).await?;
         }
-        let (max_ttl, is_enabled) = (fields.max_ttl, fields.is_enabled);
+        let max_ttl = fields.max_ttl;
+        let is_enabled = fields.is_enabled;
         self.tenant.propose(context, UpdateTrustedIssuer { id, keys, max_ttl, is_enabled }).await
     }
 

@@ -180,7 +180,8 @@ impl<'a> Groups<'a> {
         self,
         read: impl FnOnce(&View<'_>) -> Result<T, RequestError> + Send + 'static,
     ) -> Result<T, RequestError> {
-        let (records, number) = (self.tenant.read().await?, self.tenant.number());
+        let records = self.tenant.read().await?;
+        let number = self.tenant.number();
         self.tenant.scan(self.tenant.payer(None), move || read(&View::new(&records, number))).await
     }
 

@@ -91,7 +91,8 @@ impl<'a> SetupLinks<'a> {
             };
             let connection = self.tenant.new_id(ConnectionId::new);
             let ttl_ms = TTL.as_secs() * 1000;
-            let (token, limit) = (token.hash(), self.tenant.node().mail_limits.invitation);
+            let token = token.hash();
+            let limit = self.tenant.node().mail_limits.invitation;
             let create = CreateSetupLink { token, connection, ttl_ms, mail, limit };
             Ok(PreparedCommand::new(&create)?.with_secrets(url))
         });
@@ -103,7 +104,8 @@ impl<'a> SetupLinks<'a> {
         let payload: SetupToken = self.tenant.unused_token(&token.hash()).await?;
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
-        let (id, connection_id) = (payload.organization, payload.connection);
+        let id = payload.organization;
+        let connection_id = payload.connection;
         if !SetupLink::is_live(&view, id, token.hash(), self.tenant.node().clock.now())? {
             return Err(Rejection::InvalidToken.into());
         }

@@ -91,7 +91,8 @@ pub fn encrypt(assertion: &str, recipient: &Certificate) -> Result<String, Error
     let mut buffer = vec![0; public.ciphertext_size()];
     let wrapped =
         public.encrypt(&OAEP_SHA1_MGF1SHA1, &key[..], &mut buffer, None).map_err(fault)?;
-    let (wrapped, key_info) = (STANDARD.encode(wrapped), key_info(&recipient.der));
+    let wrapped = STANDARD.encode(wrapped);
+    let key_info = key_info(&recipient.der);
     Ok(format!(
         "<saml:EncryptedAssertion><xenc:EncryptedData xmlns:xenc=\"{ENC}\" Type=\"{ENC}Element\">\
          <xenc:EncryptionMethod Algorithm=\"{AES256_GCM}\"/><ds:KeyInfo xmlns:ds=\"{DSIG}\">\

@@ -50,7 +50,8 @@ impl ServiceProvider<'_> {
         let mut services = String::new();
         // A provider that reads the metadata needs no alias, so the last URL is the default.
         for (index, url) in self.acs_urls.iter().rev().enumerate() {
-            let (url, is_default) = (escape_attr(url), index == 0);
+            let url = escape_attr(url);
+            let is_default = index == 0;
             services += &format!(
                 r#"<md:AssertionConsumerService Binding="{POST_BINDING}" Location="{url}" index="{index}" isDefault="{is_default}"/>"#
             );
@@ -111,7 +112,8 @@ impl ServiceProvider<'_> {
     fn request_xml(&self, idp: &IdentityProvider, request: &AuthnRequest<'_>) -> String {
         let [id, destination, acs_url] =
             [request.id, &idp.sso_url, self.acs_url()].map(escape_attr);
-        let (now, issuer) = (request.now, escape_text(self.entity_id()));
+        let now = request.now;
+        let issuer = escape_text(self.entity_id());
         let force = if request.forces_login { r#" ForceAuthn="true""# } else { "" };
         format!(
             "<samlp:AuthnRequest xmlns:samlp=\"{PROTOCOL}\" xmlns:saml=\"{ASSERTION}\" ID=\"{id}\" \

@@ -42,7 +42,8 @@ impl Signer {
     pub(crate) fn sign_xml(&self, id: &str, xml: &str) -> Result<String, Error> {
         let canonical =
             |xml: &str| canonicalize::<&str>(xml, C14nMode::Exclusive, None, &[]).map_err(fault);
-        let (id, digest) = (escape_attr(id), STANDARD.encode(Sha256::digest(canonical(xml)?)));
+        let id = escape_attr(id);
+        let digest = STANDARD.encode(Sha256::digest(canonical(xml)?));
         let info = format!(
             "<ds:SignedInfo xmlns:ds=\"{DSIG}\"><ds:CanonicalizationMethod Algorithm=\"{EXC_C14N}\"/>\
              <ds:SignatureMethod Algorithm=\"{RSA_SHA256}\"/><ds:Reference URI=\"#{id}\"><ds:Transforms>\
@@ -50,7 +51,8 @@ impl Signer {
              </ds:Transforms><ds:DigestMethod Algorithm=\"{SHA256}\"/>\
              <ds:DigestValue>{digest}</ds:DigestValue></ds:Reference></ds:SignedInfo>"
         );
-        let (value, key_info) = (self.sign(&canonical(&info)?)?, &self.key_info);
+        let value = self.sign(&canonical(&info)?)?;
+        let key_info = &self.key_info;
         let signed = format!(
             "</saml:Issuer><ds:Signature xmlns:ds=\"{DSIG}\">{info}\
              <ds:SignatureValue>{value}</ds:SignatureValue>{key_info}</ds:Signature>"
@@ -60,7 +62,8 @@ impl Signer {
 
     /// The signature in Base64.
     fn sign(&self, message: &[u8]) -> Result<String, Error> {
-        let (mut signature, random) = (vec![0; self.key.public_modulus_len()], SystemRandom::new());
+        let mut signature = vec![0; self.key.public_modulus_len()];
+        let random = SystemRandom::new();
         self.key.sign(&RSA_PKCS1_SHA256, &random, message, &mut signature).map_err(fault)?;
         Ok(STANDARD.encode(signature))
     }

@@ -185,7 +185,8 @@ impl Patch<'_> {
         };
         let mut location = Location::new(self.resource_type, self.resource, attribute);
         if value.as_ref().is_some_and(Value::is_object) && self.is_new_extension(&location) {
-            let (extension, attribute) = (Some(text.to_owned()), None);
+            let extension = Some(text.to_owned());
+            let attribute = None;
             location = Location { extension, attribute, sub_attribute: None };
         }
         let definition = location.definition(self.resource_type);
@@ -231,7 +232,8 @@ impl Patch<'_> {
         if removes && is_required && location.sub_attribute.is_none() && !self.is_optional(name) {
             return Err(ScimError::new(MUTABILITY, text, "is required"));
         }
-        let (operator, max_bytes) = (self.operator, self.max_bytes);
+        let operator = self.operator;
+        let max_bytes = self.max_bytes;
         let container = self.container(location.extension.as_deref(), !removes);
         let Some(container) = container else { return Ok(()) };
         match &location.sub_attribute {
@@ -294,11 +296,13 @@ impl Patch<'_> {
         value: Option<Value>,
     ) -> Result<(), ScimError> {
         let definition = location.definition(self.resource_type);
-        let (operator, part) = (self.operator, selection.sub_attr.as_deref());
+        let operator = self.operator;
+        let part = selection.sub_attr.as_deref();
         let Some(name) = &location.attribute else {
             return Err(ScimError::new(NO_TARGET, "path", "selects no values"));
         };
-        let (removes, max_bytes) = (operator == Operator::Remove, self.max_bytes);
+        let removes = operator == Operator::Remove;
+        let max_bytes = self.max_bytes;
         let value = value.filter(|_| !removes);
         let Some(container) = self.container(location.extension.as_deref(), !removes) else {
             return Ok(());

@@ -54,7 +54,8 @@ impl HttpClient for Authority {
         Box::pin(async move {
             let (head, body) = request.into_parts();
             let body = body.collect().await.map_err(other)?.to_bytes().to_vec();
-            let (request, host) = (Request::from_parts(head, body), directory.host_str());
+            let request = Request::from_parts(head, body);
+            let host = directory.host_str();
             let response = outbound.send_as(request, UrlSource::Server, host, trust.as_ref()).await;
             Ok(BytesResponse::from(response.map_err(other)?.map(Full::<Bytes>::from)))
         })

@@ -62,7 +62,8 @@ mod tests {
 
     #[test]
     fn a_full_table_keeps_the_counters_that_are_used_most() {
-        let (counters, now) = (Counters::new("test"), Timestamp::from_unix_ms(1_000_000));
+        let counters = Counters::new("test");
+        let now = Timestamp::from_unix_ms(1_000_000);
         for key in (0..100).chain([0]) {
             counters.update(key, |counter| counter.add("2/min".parse().unwrap(), now, 1));
         }

@@ -70,7 +70,8 @@ fn sign(key: &Key, mut parameters: ChallengeParameters) -> Option<Challenge> {
 fn derive_key(parameters: &ChallengeParameters, counter: u32) -> Option<String> {
     let bytes = |hex: &str| u128::from_str_radix(hex, 16).ok().map(u128::to_be_bytes);
     let password = [&bytes(&parameters.nonce)?[..], &counter.to_be_bytes()[..]].concat();
-    let (salt, mut halves) = (bytes(&parameters.salt)?, [[0; 16]; 2]);
+    let salt = bytes(&parameters.salt)?;
+    let mut halves = [[0; 16]; 2];
     pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA256, COST, &salt, &password, halves.as_flattened_mut());
     let [high, low] = halves.map(u128::from_be_bytes);
     Some(format!("{high:032x}{low:032x}"))

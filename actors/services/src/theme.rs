@@ -41,7 +41,8 @@ impl Colour {
 
     /// Returns the contrast ratio of two colours, from 1 to 21.
     fn contrast(self, other: Self) -> f64 {
-        let (one, two) = (self.luminance(), other.luminance());
+        let one = self.luminance();
+        let two = other.luminance();
         (one.max(two) + 0.05) / (one.min(two) + 0.05)
     }
 

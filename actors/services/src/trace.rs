@@ -37,11 +37,15 @@ impl TraceContext {
         let mut values = headers.get_all(&TRACEPARENT).iter();
         let mut parts = values.next()?.to_str().ok()?.split('-');
         let mut next = |digits| hex(parts.next()?, digits);
-        let (version, trace_id, span_id, flags) = (next(2)?, next(32)?, next(16)?, next(2)?);
+        let version = next(2)?;
+        let trace_id = next(32)?;
+        let span_id = next(16)?;
+        let flags = next(2)?;
         // Later versions may append fields.
         let is_complete = if version == 0 { parts.next().is_none() } else { version != 0xff };
         let is_valid = is_complete && trace_id != 0 && span_id != 0 && values.next().is_none();
-        let (span_id, flags) = (span_id as u64, flags as u8 & KNOWN_FLAGS);
+        let span_id = span_id as u64;
+        let flags = flags as u8 & KNOWN_FLAGS;
         is_valid.then_some(Self { trace_id, span_id, flags })
     }
 
@@ -145,7 +149,8 @@ pub(crate) async fn execute(
     mut request: reqwest::Request,
 ) -> reqwest::Result<reqwest::Response> {
     let span = TraceContext::current().and_then(|parent| {
-        let (method, url) = (request.method().clone(), request.url().clone());
+        let method = request.method().clone();
+        let url = request.url().clone();
         let subject = SpanSubject::Call { method: &method, host: url.host_str()? };
         Span::start(subject, Some(parent), request.headers_mut())
     });

@@ -46,7 +46,8 @@ pub fn report(setting: &'static str, address: &str) {
 /// Returns an untrusted address for a log or a page: one short word, without the parts that may hold a secret.
 pub fn displayed(address: &str) -> String {
     let end = address.find(['?', '#']).map_or(address.len(), |at| at + 1);
-    let (mut shown, omitted) = (address[..end].to_owned(), &address[end..]);
+    let mut shown = address[..end].to_owned();
+    let omitted = &address[end..];
     let start = shown.find("://").map_or(0, |at| at + 3);
     if let Some(at) = shown[start..].split('/').next().and_then(|authority| authority.rfind('@')) {
         shown.replace_range(start..start + at, "…");
@@ -76,8 +77,8 @@ mod tests {
 
     #[test]
     fn a_period_has_a_limited_number_of_lines() {
-        let (mut reported, now) =
-            (Reported { since: None, lines: BTreeSet::new() }, Instant::now());
+        let mut reported = Reported { since: None, lines: BTreeSet::new() };
+        let now = Instant::now();
         let addresses = (0..999).map(|number| (number / 2).to_string());
         assert_eq!(addresses.filter(|one| reported.admits(now, "a", one)).count(), MAX_LINES);
         assert!(reported.admits(now + PERIOD, "a", "0"));

@@ -104,7 +104,8 @@ impl Budget {
 
     /// Rejects a class of commands unless half a change is left for it.
     fn require(self, budgets: &Budgets, class: Class, now: Timestamp) -> Result<(), Rejection> {
-        let (counter, size) = (budgets.counters.get(&self.key), self.twice.count() / 2);
+        let counter = budgets.counters.get(&self.key);
+        let size = self.twice.count() / 2;
         let kept = if class == Class::Login { 0 } else { size };
         counter.require(self.twice, now, kept + CHANGE_KIB / 2).map_err(|retry_after| {
             let bucket = match (self.key.party, self.key.parent) {
@@ -146,7 +147,8 @@ impl LocalNode {
 
     /// The budgets in which a payer's commands of a class count.
     fn budgets_of(&self, payer: Payer, class: Class) -> Vec<Budget> {
-        let (Payer { tenant, party, parent, .. }, changes) = (payer, self.budgets.changes);
+        let Payer { tenant, party, parent, .. } = payer;
+        let changes = self.budgets.changes;
         // The users of the cluster itself are the administrators.
         if changes.count() == 0 || tenant == TenantNumber::CLUSTER {
             return Vec::new();
@@ -277,7 +279,8 @@ impl Drop for Charge {
 impl TenantRef {
     /// Charges bytes that a background job stores for an organization. Returns false instead if its budget is used twice.
     pub fn take_budget(&self, organization: OrganizationId, bytes: usize) -> bool {
-        let (node, system) = (self.node(), Principal::System);
+        let node = self.node();
+        let system = Principal::System;
         let payer = node.payer_of(self.number(), organization);
         let Some(charge) = node.charge(payer, system, Class::Login) else { return true };
         charge.require_room(node, &system.into()).map(|()| charge.settle(bytes, true)).is_ok()

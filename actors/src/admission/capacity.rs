@@ -118,7 +118,8 @@ impl Window {
             let limit = MutexGuard::unlocked(&mut state, || self.capacity.limit());
             (state.limit, state.measured) = (limit, Some(now));
         }
-        let (allowance, load) = (state.allowance(self.class), &state.loads[self.class as usize]);
+        let allowance = state.allowance(self.class);
+        let load = &state.loads[self.class as usize];
         let may_start = (load.turns.is_empty() && load.in_flight <= allowance)
             || self.in_flight + cost <= allowance / load.windows;
         may_start.then(|| self.capacity.grant(&mut state, self.class, cost))

@@ -157,7 +157,8 @@ impl Mailbox {
             return Err(self.shard.not_leader());
         }
         let command = registry().command(&proposal.command.name)?;
-        let (class, principal) = (command.class, proposal.authorization.principal);
+        let class = command.class;
+        let principal = proposal.authorization.principal;
         let is_free = ticket.billing == Billing::Free;
         let mut charge = if is_free { None } else { node.charge(ticket.payer, principal, class) };
         let mut needs_effect = ticket.needs_effect;
@@ -181,14 +182,16 @@ impl Mailbox {
             }
         }
         node.meters.count_write(self.tenant);
-        let (submitted, mut stopped) = (Instant::now(), None);
+        let submitted = Instant::now();
+        let mut stopped = None;
         loop {
             let actor = match self.actor() {
                 Some(actor) if stopped.is_none() => actor,
                 // Boxed to keep the futures of all requests small.
                 _ => Box::pin(self.wait_for_actor(stopped)).await?,
             };
-            let (id, (reply, result)) = (actor.get_id(), oneshot::channel());
+            let id = actor.get_id();
+            let (reply, result) = oneshot::channel();
             let submission = Submission {
                 name: command.name,
                 payer: ticket.payer,

@@ -76,7 +76,8 @@ impl WriteQueue {
             window: None,
             waits: metrics::histogram!("janua_admission_wait_seconds", "class" => class.name()),
         });
-        let (in_flight, costs) = (FuturesUnordered::new(), Costs::default());
+        let in_flight = FuturesUnordered::new();
+        let costs = Costs::default();
         Self { node, shard, lanes, in_flight, costs, wakeup: Wakeup::new(actor) }
     }
 
@@ -118,7 +119,8 @@ impl WriteQueue {
             }
             let window =
                 lane.window.get_or_insert_with(|| self.shard.capacity().open_window(class));
-            let (cost, now) = (self.costs.estimate(&next), Instant::now());
+            let cost = self.costs.estimate(&next);
+            let now = Instant::now();
             let granted = lane.turn.as_mut().and_then(|turn| turn.try_recv().ok());
             let granted = granted.or_else(|| window.try_acquire(cost, now)).or_else(|| {
                 let turn = lane.turn.get_or_insert_with(|| window.request_turn(cost));

@@ -96,9 +96,13 @@ impl Fixture {
 #[tokio::test]
 async fn jobs_and_streams_wait_at_the_actor_while_logins_and_revocations_pass() {
     let fixture = Fixture::start().await;
-    let (tenant, node, context) = (&fixture.tenant, fixture.tenant.node(), Context::system());
-    let (before, blocked) = (fixture.position(), fixture.block(Bulk));
-    let (import, sweep) = (Import { lines: Vec::new() }, RemoveExpired { entries: Vec::new() });
+    let tenant = &fixture.tenant;
+    let node = fixture.tenant.node();
+    let context = Context::system();
+    let before = fixture.position();
+    let blocked = fixture.block(Bulk);
+    let import = Import { lines: Vec::new() };
+    let sweep = RemoveExpired { entries: Vec::new() };
     let detached = TenantRef::detached(tenant.id().clone(), tenant.number(), node.clone());
     assert!(Arc::ptr_eq(&detached.mailbox(), &tenant.mailbox()));
     let others = async {
@@ -120,7 +124,8 @@ async fn jobs_and_streams_wait_at_the_actor_while_logins_and_revocations_pass() 
 #[tokio::test]
 async fn a_full_queue_rejects_only_its_party_and_organizations_take_turns() {
     let fixture = Fixture::start().await;
-    let (before, blocked) = (fixture.position(), fixture.block(Bulk));
+    let before = fixture.position();
+    let blocked = fixture.block(Bulk);
     let mut flood: Vec<_> = (0..FLOOD).map(|_| fixture.submit(Bulk, 1)).collect();
     let quiet = fixture.submit(Bulk, 2);
     let newest = flood.pop().expect("a write").await;
@@ -143,9 +148,11 @@ async fn a_full_queue_rejects_no_revocation() {
 #[tokio::test]
 async fn a_full_queue_loses_no_failed_attempt() {
     let fixture = Fixture::start().await;
-    let (before, blocked) = (fixture.position(), fixture.block(Login));
+    let before = fixture.position();
+    let blocked = fixture.block(Login);
     let flood: Vec<_> = (0..FLOOD).map(|_| fixture.submit(Login, 1)).collect();
-    let (context, command) = (Context::system(), RecordActivity { activity: Vec::new() });
+    let context = Context::system();
+    let command = RecordActivity { activity: Vec::new() };
     let sender = Party::Organization(OrganizationId::new(1, 1));
     let release = async {
         fixture.settle().await;
@@ -165,7 +172,8 @@ async fn a_full_queue_loses_no_failed_attempt() {
 #[tokio::test]
 async fn a_cancelled_command_keeps_its_grant_until_it_is_applied() {
     let fixture = Fixture::start().await;
-    let (before, (held, others)) = (fixture.position(), fixture.block(Bulk));
+    let before = fixture.position();
+    let (held, others) = fixture.block(Bulk);
     // A large command without a measurement takes the whole capacity.
     let entries = vec![(fixture.tenant.node().clock.now(), vec![0; 1000]); 500];
     let context = Context::system();
@@ -184,7 +192,8 @@ async fn a_cancelled_command_keeps_its_grant_until_it_is_applied() {
 async fn a_command_has_the_time_of_its_admission() {
     let fixture = Fixture::start().await;
     let blocked = fixture.block(Bulk);
-    let (write, clock) = (fixture.submit(Bulk, 1), &fixture.tenant.node().clock);
+    let write = fixture.submit(Bulk, 1);
+    let clock = &fixture.tenant.node().clock;
     let later = clock.now().after(Duration::from_millis(5));
     while clock.now() < later {
         fixture.settle().await;
@@ -198,8 +207,10 @@ async fn a_command_has_the_time_of_its_admission() {
 #[tokio::test]
 async fn each_command_of_a_failed_actor_is_written_once() {
     let fixture = Fixture::start().await;
-    let (before, blocked) = (fixture.position(), fixture.block(Bulk));
-    let (waiting, in_flight) = (fixture.submit(Bulk, 1), fixture.submit(Login, 1));
+    let before = fixture.position();
+    let blocked = fixture.block(Bulk);
+    let waiting = fixture.submit(Bulk, 1);
+    let in_flight = fixture.submit(Login, 1);
     fixture.settle().await;
     let in_mailbox = fixture.submit(Bulk, 1);
     fixture.kill_actor().await;
@@ -212,7 +223,8 @@ async fn each_command_of_a_failed_actor_is_written_once() {
 #[tokio::test]
 async fn a_command_fails_clearly_after_the_second_failure_of_its_actor() {
     let fixture = Fixture::start().await;
-    let (before, _blocked) = (fixture.position(), fixture.block(Bulk));
+    let before = fixture.position();
+    let _blocked = fixture.block(Bulk);
     let mut write = fixture.submit(Bulk, 1);
     fixture.kill_actor().await;
     assert!((&mut write).now_or_never().is_none());
@@ -224,7 +236,8 @@ async fn a_command_fails_clearly_after_the_second_failure_of_its_actor() {
 #[tokio::test]
 async fn a_command_of_a_later_version_fails_with_the_remedy() {
     let fixture = Fixture::start().await;
-    let (tenant, before) = (&fixture.tenant, fixture.position());
+    let tenant = &fixture.tenant;
+    let before = fixture.position();
     let mut command = EncodedCommand::new(&Import { lines: Vec::new() }).expect("a command");
     command.since = u16::MAX;
     let proposal = tenant.node().proposal(tenant.number(), &Context::system(), command);

@@ -77,7 +77,8 @@ impl Runtime {
     ///
     /// Dry runs use the version of a shard's last entry, and the first configuration document begins with one.
     pub async fn raise_default_shard(&self) -> Result<(), RequestError> {
-        let (node, empty) = (self.node(), RemoveExpired { entries: Vec::new() });
+        let node = self.node();
+        let empty = RemoveExpired { entries: Vec::new() };
         node.propose_to_shard(node.shards.of(TenantNumber::DEFAULT), &empty).await.map(drop)
     }
 

@@ -104,10 +104,12 @@ impl<'a> Recovery<'a> {
         self,
         tenant: &Tenant,
     ) -> Result<SigningKey, RequestError> {
-        let (node, number, next) = (self.node, tenant.number, tenant.signing_key + 1);
+        let node = self.node;
+        let number = tenant.number;
+        let next = tenant.signing_key + 1;
         let algorithm = node.defaults.with(&tenant.settings)?.tokens.signing_algorithm;
-        let (key, clock) =
-            (Tenant::decrypt_key(&node.cluster_key, &tenant.key)?, node.clock.clone());
+        let key = Tenant::decrypt_key(&node.cluster_key, &tenant.key)?;
+        let clock = node.clock.clone();
         let generate = move || tokens::generate(algorithm, number, next, &key, &*clock);
         node.signatures.run(Payer::of_backend(number), generate).await
     }
@@ -137,8 +139,8 @@ impl<'a> Recovery<'a> {
         let mut previous = Vec::new();
         loop {
             let registry = self.node.shards.of(TenantNumber::CLUSTER).read().await?;
-            let (mut inventories, mut all) =
-                (Inventories::new(&registry)?, ShardTenants::default());
+            let mut inventories = Inventories::new(&registry)?;
+            let mut all = ShardTenants::default();
             for shard in self.node.shards.iter() {
                 let tenants = ShardTenants::read_anywhere(self.node, shard).await?;
                 all.present.extend(tenants.present);
@@ -264,7 +266,8 @@ impl ShardTenants {
     async fn read(shard: &ShardHandle) -> Result<Self, RequestError> {
         let records = shard.read().await?;
         let copies = TenantCopy::all(&records, shard.id())?;
-        let (mut present, mut former) = (Vec::new(), Vec::new());
+        let mut present = Vec::new();
+        let mut former = Vec::new();
         for copy in copies.iter().filter(|copy| copy.content == Content::Complete) {
             let number = copy.residence.tenant;
             let Some(tenant) = View::new(&records, number).tenant()? else { continue };

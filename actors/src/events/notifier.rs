@@ -153,7 +153,8 @@ mod tests {
     #[test]
     fn events_of_others_wake_no_subscriber_and_no_stream_of_an_organization() {
         let notifier = EventNotifier::default();
-        let (own, user) = (OrganizationId::new(1, 1), UserId::new(1, 1));
+        let own = OrganizationId::new(1, 1);
+        let user = UserId::new(1, 1);
         let mut subscriber = notifier.subscribe(TENANT, Some(own));
         let mut stream = notifier.subscribe_stream(TENANT, Some(own), Some(user));
         let events = |topic| Effect::Events(TENANT, topic);

@@ -139,7 +139,8 @@ impl EventStream {
     /// Waits for the next events. Returns none after a time without events, and `None` at the end of the stream.
     pub async fn next(&mut self) -> Result<Option<Vec<Event>>, RequestError> {
         let events = self.wait_for_events().await?;
-        let (principal, tenant) = (self.request.authorization.principal, self.request.tenant);
+        let principal = self.request.authorization.principal;
+        let tenant = self.request.tenant;
         // Boxed to keep the future of every stream small.
         Box::pin(self.node.verify_administrator(principal, tenant)).await?;
         Ok(events)

@@ -152,7 +152,8 @@ impl State {
                 (Kind::Grant, Some(link)) => link.grants.add(part.call, part.within_ms),
                 (Kind::ReplyChunk, Some(link)) => link.deliver_chunk(part.call, part.bytes),
                 (Kind::ReplyStream, Some(link)) => {
-                    let (call, arriving) = (part.call, link.open_reply_body(part.call));
+                    let call = part.call;
+                    let arriving = link.open_reply_body(part.call);
                     let rest = Chunks::of_reply(self.gateway.clone(), (peer, call), arriving);
                     let reply = CallReply { bytes: part.bytes, rest: Some(rest) };
                     link.deliver_reply(call, Ok(reply));

@@ -74,7 +74,9 @@ pub(crate) async fn part_of(
     {
         return Ok(Part::Local(replica));
     }
-    let (node, shard, runtime) = (node.clone(), shard.clone(), Handle::current());
+    let node = node.clone();
+    let shard = shard.clone();
+    let runtime = Handle::current();
     Ok(Part::Remote(Box::new(move || {
         let (sender, arriving) = mpsc::channel(WAITING);
         let fetch = task::named("backup").on(&runtime).spawn(async move {
@@ -93,7 +95,8 @@ pub(crate) async fn part_of(
 
 /// Finds the leader of a shard and starts the transfer.
 async fn begin_part(node: &Arc<LocalNode>, shard: &ShardHandle) -> Result<Chunks, RequestError> {
-    let (deadline, mut contacted) = (Instant::now() + TIMEOUT, BTreeSet::new());
+    let deadline = Instant::now() + TIMEOUT;
+    let mut contacted = BTreeSet::new();
     let question = Bytes::from(codec::encode(&shard.id())?);
     loop {
         let leader = node.find_leader_before(deadline, shard, &mut contacted).await?;

@@ -189,7 +189,8 @@ pub(super) fn next(batch: &mut Bytes) -> Option<Part> {
         }
         let number = batch.get_u8();
         let more = batch.get_u8() != 0;
-        let (call, within_ms) = (batch.get_u64(), batch.get_u32());
+        let call = batch.get_u64();
+        let within_ms = batch.get_u32();
         let length = batch.get_u32() as usize;
         if batch.remaining() < length {
             return None;
@@ -258,7 +259,8 @@ mod tests {
 
     #[test]
     fn short_messages_share_a_batch_and_long_ones_are_split() {
-        let (mut batches, mut batch) = (Vec::new(), Vec::new());
+        let mut batches = Vec::new();
+        let mut batch = Vec::new();
         let long = vec![9; 700_000];
         for frame in [frame(1, b"head", b"body".to_vec()), frame(2, b"long", long.clone())] {
             frame.append(&mut batch, |batch| batches.push(std::mem::take(batch)));

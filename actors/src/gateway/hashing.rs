@@ -89,7 +89,8 @@ impl ReceivingNode {
         wanted: HashingTask,
     ) -> Result<Option<T>, RequestError> {
         let job = codec::encode(&Job { payer, password: password.expose_sent().into(), wanted })?;
-        let (gateway, within) = (&self.gateway, self.left());
+        let gateway = &self.gateway;
+        let within = self.left();
         match gateway.call(self.peer, Kind::Hash, job.into(), Bytes::new(), within).await {
             Ok(reply) => Ok(Some(codec::decode::<HashingReply<T>>(&reply.bytes)??)),
             Err(CallError::Busy) => {

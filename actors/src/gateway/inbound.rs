@@ -90,7 +90,9 @@ impl Inbound {
             self.calls.remove(&call);
             self.bodies.remove(&call);
         }
-        let (gateway, peer, call) = (gateway.clone(), self.peer, part.call);
+        let gateway = gateway.clone();
+        let peer = self.peer;
+        let call = part.call;
         let chunks = (part.kind == Kind::Stream).then(|| {
             let (sender, arriving) = mpsc::unbounded_channel();
             self.bodies.insert(call, sender);

@@ -121,7 +121,8 @@ impl PeerLink {
         remote: ActorRef<GatewayMessage>,
     ) -> Arc<Self> {
         let (outgoing, waiting) = mpsc::unbounded_channel();
-        let (sending, connection) = (send((node, number), waiting, remote), session.clone());
+        let sending = send((node, number), waiting, remote);
+        let connection = session.clone();
         // Frames were lost in a panic, so the nodes must connect again.
         let close_on_panic = move |end: Result<_, _>| {
             if end.is_err() {
@@ -179,7 +180,8 @@ impl PeerLink {
         let permit = self.calls.try_acquire().map_err(|_| CallError::Busy)?;
         let free_bytes = MAX_BYTES.saturating_sub(self.bytes.load(Ordering::Relaxed));
         let free = self.calls.available_permits().min(free_bytes / BYTES_PER_PLACE);
-        let (sender, mut places) = (crate::request::payer::current().0, self.places.lock());
+        let sender = crate::request::payer::current().0;
+        let mut places = self.places.lock();
         let held = places.entry(sender).or_default();
         if sender != Party::Backend && *held > free * PER_FREE_PLACE {
             return Err(CallError::Busy);

@@ -39,8 +39,8 @@ pub(crate) struct PageReader<'a> {
 impl<'a> PageReader<'a> {
     /// Creates a reader that begins with this node.
     pub fn new(node: &'a LocalNode) -> Result<Self, RequestError> {
-        let (records, own) =
-            (node.shards.of(TenantNumber::CLUSTER).follow()?, node.shards.shards().node_id());
+        let records = node.shards.of(TenantNumber::CLUSTER).follow()?;
+        let own = node.shards.shards().node_id();
         let others = nodes(&records)?.into_iter().map(|other| other.id).filter(|id| *id != own);
         Ok(Self { node, sources: [own].into_iter().chain(others).collect() })
     }
@@ -53,7 +53,8 @@ impl<'a> PageReader<'a> {
         from: u64,
         last: u64,
     ) -> Result<Option<(Position, Bytes)>, RequestError> {
-        let (request, mut is_missing) = (PageRequest { shard: shard.id(), from, last }, true);
+        let request = PageRequest { shard: shard.id(), from, last };
+        let mut is_missing = true;
         for at in 0..self.sources.len() {
             match self.page_at(self.sources[at], request).await {
                 Some(LogPage::Entries { last, content }) => {
@@ -73,7 +74,8 @@ impl<'a> PageReader<'a> {
     }
 
     async fn page_at(&self, source: u64, request: PageRequest) -> Option<LogPage> {
-        let (node, shards) = (self.node, self.node.shards.shards());
+        let node = self.node;
+        let shards = self.node.shards.shards();
         if source == shards.node_id() {
             return local_page(node, request).await;
         }

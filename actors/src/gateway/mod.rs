@@ -220,7 +220,8 @@ impl Gateway {
 
     /// Creates an operation id if there are other nodes that may have to retry the request.
     pub fn operation(&self) -> Option<Operation> {
-        let (node, incarnation) = (self.0.node, self.0.incarnation);
+        let node = self.0.node;
+        let incarnation = self.0.incarnation;
         self.has_peers().then(|| Operation { node, incarnation, number: self.next_call() })
     }
 
@@ -336,7 +337,8 @@ impl Gateway {
 
     /// Processes a call of a peer. Returns `None` if processing did not complete.
     async fn work(&self, peer: u64, part: Part, chunks: Option<Chunks>) -> Option<ReplyContent> {
-        let (received, within) = (Instant::now(), Duration::from_millis(part.within_ms.into()));
+        let received = Instant::now();
+        let within = Duration::from_millis(part.within_ms.into());
         let work = async {
             match part.kind {
                 Kind::Request | Kind::Stream => {

@@ -118,7 +118,8 @@ pub(super) async fn maintain(
     server.cast(subscribe).map_err(|error| failed(&error))?;
     gateway.0.server.set(server.clone()).ok();
     let listener = task::named("gateway listener").spawn_restarting({
-        let (links, server) = (links.clone(), server.clone());
+        let links = links.clone();
+        let server = server.clone();
         move || accept(links.clone(), server.clone())
     });
     let connector = task::named("gateway connection").spawn_restarting({
@@ -144,13 +145,16 @@ async fn connect_to_peers(
     links: Arc<dyn Links>,
     server: ActorRef<NodeServerMessage>,
 ) {
-    let (mut peers, mut connections) = (links.peers(), HashMap::new());
+    let mut peers = links.peers();
+    let mut connections = HashMap::new();
     loop {
         let present: HashSet<u64> = peers.borrow_and_update().iter().map(|peer| peer.id).collect();
         connections.retain(|peer, _| present.contains(peer));
         for peer in present.into_iter().filter(|peer| *peer < gateway.node()) {
             connections.entry(peer).or_insert_with(|| {
-                let (gateway, links, server) = (gateway.clone(), links.clone(), server.clone());
+                let gateway = gateway.clone();
+                let links = links.clone();
+                let server = server.clone();
                 let connect = move || call(gateway.clone(), links.clone(), server.clone(), peer);
                 task::named("gateway connection").spawn_restarting(connect)
             });
@@ -169,7 +173,8 @@ async fn call(
     peer: u64,
 ) {
     let is_peer = |peers: &Vec<Peer>| peers.iter().any(|known| known.id == peer);
-    let (mut peers, mut changes) = (links.peers(), gateway.changes());
+    let mut peers = links.peers();
+    let mut changes = gateway.changes();
     let mut pause = PAUSES.0;
     while is_peer(&peers.borrow_and_update()) {
         if gateway.reaches(peer) {

@@ -63,12 +63,15 @@ impl Links for TestLinks {
 
     fn connect(&self, peer: u64) -> BoxFuture<'static, io::Result<Stream>> {
         let inbox = self.pipes.0.lock().get(&peer).cloned();
-        let (node, cut) = (self.node, self.cut.clone());
+        let node = self.node;
+        let cut = self.cut.clone();
         Box::pin(async move {
             let inbox = inbox.ok_or(io::ErrorKind::ConnectionRefused)?;
-            let ((ours, outer), (inner, theirs)) = (pipe(), pipe());
+            let (ours, outer) = pipe();
+            let (inner, theirs) = pipe();
             ractor::concurrency::spawn(async move {
-                let (mut outer, mut inner) = (outer, inner);
+                let mut outer = outer;
+                let mut inner = inner;
                 tokio::select! {
                     _ = tokio::io::copy_bidirectional(&mut outer, &mut inner) => {}
                     () = cut.notified() => {}
@@ -155,12 +158,14 @@ struct Pair {
 
 /// Starts two nodes. The second one serves requests.
 async fn pair() -> Pair {
-    let (pipes, cut) = (Pipes::default(), Arc::new(tokio::sync::Notify::new()));
+    let pipes = Pipes::default();
+    let cut = Arc::new(tokio::sync::Notify::new());
     let links = [pipes.node(1, &[2], cut.clone()), pipes.node(2, &[1], cut.clone())];
     let [near, far] = links.map(|links| async {
         Gateway::start_with(Weak::new(), links, (7, 1)).await.expect("a gateway")
     });
-    let (near, far) = (near.await, far.await);
+    let near = near.await;
+    let far = far.await;
     let cancel_call = Semaphore::new(Semaphore::MAX_PERMITS);
     let worker = Arc::new(Backwards {
         cancel_call,
@@ -343,7 +348,8 @@ async fn a_streamed_reply_is_read_as_it_arrives_or_cancelled() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_call_with_lengths_beyond_its_end_is_rejected() {
-    let (pipes, cut) = (Pipes::default(), Arc::new(tokio::sync::Notify::new()));
+    let pipes = Pipes::default();
+    let cut = Arc::new(tokio::sync::Notify::new());
     let [near, far] = [(1, 2), (2, 1)].map(|(node, peer)| pipes.node(node, &[peer], cut.clone()));
     let directory = tempfile::tempdir().expect("a directory");
     let runtime = start_runtime(directory.path()).await;
@@ -372,7 +378,8 @@ async fn the_leader_hashes_while_the_receiving_node_is_unreachable() {
     runtime.connect(Pipes::default().node(901, &[], Arc::default())).await.expect("a gateway");
     let gateway = runtime.gateway().expect("a gateway").clone();
     let unreachable = ReceivingNode::new(gateway, 902, Duration::from_secs(10));
-    let (node, password) = (runtime.node(), || Plaintext::new("a password").expect("a password"));
+    let node = runtime.node();
+    let password = || Plaintext::new("a password").expect("a password");
     let payer = Payer::of_backend(janua_base::ids::TenantNumber::DEFAULT);
     unreachable.clone().scope(node.hash_password(payer, password())).await.expect("a hash");
     assert!(

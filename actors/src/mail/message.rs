@@ -164,7 +164,8 @@ impl TenantRef {
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<TokenMail, RequestError> {
         let (token, link) = self.token_link(&kind, post_login_redirect);
-        let (name, valid_ms) = (name.map(str::to_owned), Some(millis(ttl)));
+        let name = name.map(str::to_owned);
+        let valid_ms = Some(millis(ttl));
         let message = MailContent { name, valid_ms, ..MailContent::new(kind, to, link) };
         Ok(TokenMail { token: token.hash(), mail: self.outgoing_mail(&message, ttl).await? })
     }
@@ -184,7 +185,8 @@ impl TenantRef {
             Some(_) => (MailKind::MagicLink, link, Some(millis(ttl))),
             None => (MailKind::EmailCode, String::new(), None),
         };
-        let (name, code) = (self.first_name(to).await?, Some(code));
+        let name = self.first_name(to).await?;
+        let code = Some(code);
         let message =
             MailContent { name, code, valid_ms, ..MailContent::new(kind, to.as_str(), link) };
         Ok(TokenMail { token: token.hash(), mail: self.outgoing_mail(&message, ttl).await? })
@@ -200,7 +202,9 @@ impl TenantRef {
     ) -> Result<TokenMail, RequestError> {
         let kind = MailKind::Invitation;
         let (token, link) = self.token_link(&kind, &PostLoginRedirect::default());
-        let (to, valid_ms, invitation) = (to.into(), Some(millis(ttl)), Some(invitation));
+        let to = to.into();
+        let valid_ms = Some(millis(ttl));
+        let invitation = Some(invitation);
         let message = MailContent { kind, to, name, link, valid_ms, invitation, code: None };
         Ok(TokenMail { token: token.hash(), mail: self.outgoing_mail(&message, ttl).await? })
     }

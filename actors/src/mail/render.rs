@@ -152,7 +152,8 @@ pub(super) fn render_with_list(
         validity: message.valid_ms.map(|valid| validity(&t.mail, valid)),
     };
     let subject = on_one_line(&part("subject")?);
-    let (logos, colour) = (settings.branding.logos(), settings.branding.colour());
+    let logos = settings.branding.logos();
+    let colour = settings.branding.colour();
     let colour = colour.unwrap_or(Colour::DEFAULT);
     let lacks_dark_logo = settings.branding.lacks_dark_logo();
     let html = Html { mail, t, subject: &subject, logos, lacks_dark_logo, colour }.render();
@@ -239,7 +240,8 @@ mod tests {
     }
 
     fn invitation(organization: &str, words: &str) -> String {
-        let (organization, words) = (organization.into(), Some(words.into()));
+        let organization = organization.into();
+        let words = Some(words.into());
         let text = InvitationText { organization, sender: None, message: words };
         let message =
             MailContent { kind: MailKind::Invitation, invitation: Some(text), ..message("Ann") };

@@ -193,7 +193,8 @@ mod tests {
     #[test]
     fn a_message_has_no_domain_but_the_name_of_its_organization() {
         let omissions = |message: &str| {
-            let (organization, message) = ("Plan.io".into(), Some(message.into()));
+            let organization = "Plan.io".into();
+            let message = Some(message.into());
             InvitationText { organization, sender: None, message }.omissions()
         };
         for message in

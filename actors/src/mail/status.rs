@@ -135,7 +135,8 @@ impl Runtime {
         let node = self.node();
         let relay =
             node.mail.relay.as_ref().ok_or("No mail server is configured; set mail.smtp_url")?;
-        let ((ms, random), html) = (node.clock.id_bits(), format!("<p>{TEST_TEXT}</p>"));
+        let (ms, random) = node.clock.id_bits();
+        let html = format!("<p>{TEST_TEXT}</p>");
         let mail = Mail {
             id: MessageId::new(ms, random),
             date: node.clock.now(),

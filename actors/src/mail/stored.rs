@@ -101,7 +101,8 @@ impl Runtime {
             None => {
                 let shards = node.shards.iter();
                 let everywhere = shards.map(|shard| node.read_from_leader(shard, &selection));
-                let (mut all, mut total) = (Vec::new(), 0);
+                let mut all = Vec::new();
+                let mut total = 0;
                 for found in join_all(everywhere).await {
                     let (mails, number) = found?;
                     all.extend(mails);
@@ -221,7 +222,8 @@ impl TenantRef {
             }
             _ => view.user_by_email(&content.to)?,
         };
-        let (settings, locale) = (&cached.settings, user.and_then(|user| user.profile.locale));
+        let settings = &cached.settings;
+        let locale = user.and_then(|user| user.profile.locale);
         let t =
             settings.texts.select([locale.as_deref().unwrap_or_default(), &settings.mail.locale]);
         let list = match &mail.content {

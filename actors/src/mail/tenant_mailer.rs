@@ -39,7 +39,8 @@ impl<'a> TenantMailer<'a> {
         to: &EmailAddress,
         within: Duration,
     ) -> Result<TestResult, RequestError> {
-        let (node, cached) = (self.tenant.node(), self.tenant.cached().await?);
+        let node = self.tenant.node();
+        let cached = self.tenant.cached().await?;
         let settings = &cached.settings;
         if !settings.mail.has_own_delivery() {
             return Ok(Err("The tenant has neither mail.smtpUrl nor mail.webhookUrl".into()));
@@ -66,7 +67,8 @@ impl<'a> TenantMailer<'a> {
         id: MessageId,
         date: Timestamp,
     ) -> Result<String, SmtpError> {
-        let (node, settings) = (self.tenant.node(), &cached.settings.mail);
+        let node = self.tenant.node();
+        let settings = &cached.settings.mail;
         let slot = node.outbound.slot(self.tenant.payer(None)).await;
         let _slot = slot.map_err(RequestError::from).map_err(temporary)?;
         if let Some(url) = &settings.smtp_url {
@@ -75,13 +77,15 @@ impl<'a> TenantMailer<'a> {
             return node.outbound.send_mail(&relay, mail.for_smtp(id, date)).await;
         }
         let secret = decrypt_setting(cached, settings.secret.as_deref().unwrap_or_default());
-        let (secret, id) = (secret.map_err(temporary)?, id.to_string());
+        let secret = secret.map_err(temporary)?;
+        let id = id.to_string();
         let Rendered { kind, to, locale, subject, text, html, variables, .. } = mail;
         let body = json!({
             "id": id, "type": kind, "to": to, "locale": locale,
             "subject": subject, "text": text, "html": html, "variables": variables,
         });
-        let (body, now) = (body.to_string(), node.clock.now().unix_seconds());
+        let body = body.to_string();
+        let now = node.clock.now().unix_seconds();
         let headers = vec![
             ("webhook-timestamp", now.to_string()),
             ("webhook-signature", standard_signature(&secret, &id, now, &body)),

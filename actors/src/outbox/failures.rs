@@ -36,7 +36,8 @@ pub(super) fn failed_mail(
     if mail.channel != Channel::Mail {
         return None;
     }
-    let (content, status_code) = (tenant.mail_content(cached, mail).ok()?, error.status_code());
+    let content = tenant.mail_content(cached, mail).ok()?;
+    let status_code = error.status_code();
     let attempt = FailedAttempt { kind: content.kind.name(), email: content.to, status_code };
     let is_permanent = matches!(error, SmtpError::Permanent(_));
     let is_new = is_permanent || mail.failed_attempt.as_ref() != Some(&attempt);

@@ -144,7 +144,8 @@ mod tests {
     fn queue(messages: u64) -> Queue {
         let mut queue = Queue::default();
         for number in 0..messages {
-            let (tenant, id) = (TenantNumber::DEFAULT, MessageId::new(number, 0));
+            let tenant = TenantNumber::DEFAULT;
+            let id = MessageId::new(number, 0);
             let message = MessageAddress {
                 tenant,
                 channel: Channel::Sms,
@@ -160,7 +161,8 @@ mod tests {
 
     #[test]
     fn a_failed_message_is_retried_with_increasing_delays() {
-        let (mut queue, mut now) = (queue(1), START);
+        let mut queue = queue(1);
+        let mut now = START;
         let mut waits = Vec::new();
         for attempt in 0..9 {
             let message = queue.start_next(now).expect("a message that is due");

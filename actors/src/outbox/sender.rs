@@ -69,7 +69,8 @@ impl Actor for OutboxSender {
     ) -> Result<State, ActorProcessingErr> {
         let mut watches = Vec::new();
         for shard in node.shards.iter() {
-            let (id, sender) = (shard.id(), myself.clone());
+            let id = shard.id();
+            let sender = myself.clone();
             watches.push(shard.watch_work(move |leads| {
                 !leads || sender.cast(OutboxSenderMessage::ReadOutboxes(id)).is_ok()
             }));
@@ -130,7 +131,8 @@ impl State {
 
     /// Reads the outboxes of a shard in a separate task, so that the mailbox is not blocked.
     fn scan_outboxes(&self, shard: ShardId, myself: &ActorRef<OutboxSenderMessage>) {
-        let (deliveries, myself) = (self.deliveries.clone(), myself.clone());
+        let deliveries = self.deliveries.clone();
+        let myself = myself.clone();
         let scan = async move { deliveries.waiting(shard).await };
         let scan = task::named("outbox scan").spawn_reporting(scan, move |end| {
             match end.map_err(RequestError::from).flatten() {
@@ -148,7 +150,8 @@ impl State {
 
     fn record_result(&mut self, message: MessageAddress, result: DeliveryResult) {
         let Some(queue) = self.queues.get_mut(&message.into()) else { return };
-        let (now, MessageAddress { id, channel, .. }) = (self.node.clock.now(), message);
+        let now = self.node.clock.now();
+        let MessageAddress { id, channel, .. } = message;
         match result {
             DeliveryResult::Sent => queue.succeed(message),
             DeliveryResult::Gone => queue.remove(message),
@@ -175,7 +178,8 @@ impl State {
                     queue.remove(message);
                     continue;
                 }
-                let (deliveries, myself) = (self.deliveries.clone(), myself.clone());
+                let deliveries = self.deliveries.clone();
+                let myself = myself.clone();
                 let name =
                     if message.channel == Channel::Sms { "SMS delivery" } else { "mail delivery" };
                 let send = async move { deliveries.send(message).await };

@@ -121,8 +121,10 @@ impl TenantRef {
 
     /// Rejects a request whose login a disk or a budget would refuse, before it tests a credential.
     pub async fn require_room_for_login(&self, context: &Context) -> Result<(), RequestError> {
-        let (node, authorization) = (&self.0.node, &context.authorization);
-        let (records, now) = (self.read().await?, node.clock.now());
+        let node = &self.0.node;
+        let authorization = &context.authorization;
+        let records = self.read().await?;
+        let now = node.clock.now();
         authorization.check_with(
             &self.view(&records),
             now,
@@ -200,8 +202,8 @@ impl TenantRef {
     ) -> BoxFuture<'a, Result<AcceptedCommand<Vec<u8>>, RequestError>> {
         Box::pin(async move {
             let Request { command, secrets, permit: _permit, authorization, .. } = prepared;
-            let (forward_if_not_leader, on_any_leader) =
-                (prepared.forward_if_not_leader, prepared.on_any_leader);
+            let forward_if_not_leader = prepared.forward_if_not_leader;
+            let on_any_leader = prepared.on_any_leader;
             let node = &self.0.node;
             if let Principal::Administrator { id, role, .. } = context.authorization.principal {
                 Box::pin(node.require_role(id, role, self.0.number)).await?;
@@ -216,7 +218,8 @@ impl TenantRef {
             if let (Some(idempotency_key), Some(secrets)) =
                 (first.idempotency_keys.first(), &secrets)
             {
-                let (nonce, text) = (node.clock.random(), secrets.expose().as_bytes());
+                let nonce = node.clock.random();
+                let text = secrets.expose().as_bytes();
                 // Every replica has the key.
                 let cached = self.cached().await.or_else(|_| self.0.follow())?;
                 proposal.secrets =
@@ -227,7 +230,8 @@ impl TenantRef {
                 return Ok(AcceptedCommand { reply, secrets });
             }
             let may_forward = forward_if_not_leader && !first.idempotency_keys.is_empty();
-            let (billing, authorization) = (prepared.billing, &proposal.authorization);
+            let billing = prepared.billing;
+            let authorization = &proposal.authorization;
             let payer = match prepared.sender {
                 Some(user) => Payer::of_user(self.0.number, user),
                 None => self.payer_of_request(context, authorization),
@@ -321,8 +325,8 @@ impl LocalNode {
     ) -> Result<C::Reply, RequestError> {
         let proposal =
             self.proposal(TenantNumber::CLUSTER, &Context::system(), EncodedCommand::new(command)?);
-        let (ticket, shard) =
-            (self.ticket(&proposal), self.shards.get(shard).ok_or(Rejection::NotFound)?);
+        let ticket = self.ticket(&proposal);
+        let shard = self.shards.get(shard).ok_or(Rejection::NotFound)?;
         Ok(self.write_to_leader(shard, &proposal, ticket).await?.reply()?)
     }
 
@@ -334,7 +338,8 @@ impl LocalNode {
         command: EncodedCommand,
     ) -> Proposal {
         dependencies::forbid_reuse();
-        let (proposed, seed) = (self.clock.now(), self.clock.random());
+        let proposed = self.clock.now();
+        let seed = self.clock.random();
         self.recent_traces.record(proposed, DeliveryCause::Proposal(tenant, seed));
         Proposal {
             tenant,

@@ -59,7 +59,8 @@ impl<'a> ProofOfWork<'a> {
 
     /// Issues a challenge, as JSON.
     pub fn challenge(self) -> Result<String, RequestError> {
-        let (key, clock) = (self.key(), &self.tenant.node().clock);
+        let key = self.key();
+        let clock = &self.tenant.node().clock;
         proof_of_work::challenge(&key, clock.now(), std::array::from_fn(|_| clock.random()))
             .ok_or_else(|| RequestError::unavailable("a challenge could not be signed"))
     }
@@ -98,7 +99,8 @@ impl<'a> ProofOfWork<'a> {
             None => return Ok(None),
         };
         let (digest, expires) = verified.ok_or(Rejection::ChallengeRequired(None))?;
-        let (solved, records) = (SolvedChallenge { digest, expires }, self.tenant.read().await?);
+        let solved = SolvedChallenge { digest, expires };
+        let records = self.tenant.read().await?;
         solved.require_unspent(&self.tenant.view(&records), now)?;
         Ok(Some(solved))
     }

@@ -196,7 +196,8 @@ impl LocalNode {
     }
 
     fn responsive_leader(&self, shard: ShardId) -> Option<Recipient> {
-        let (gateway, (term, peer)) = (self.gateway.get()?, self.leader_of(shard)?);
+        let gateway = self.gateway.get()?;
+        let (term, peer) = self.leader_of(shard)?;
         let round_trip = gateway.round_trip(peer);
         gateway.is_responsive(peer).then_some(Recipient { peer, term, round_trip })
     }

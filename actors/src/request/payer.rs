@@ -112,7 +112,8 @@ impl TenantRef {
         context: &Context,
         authorization: &Authorization,
     ) -> Payer {
-        let (node, tenant) = (&self.0.node, self.number());
+        let node = &self.0.node;
+        let tenant = self.number();
         if context.is_from_server
             && authorization.principal == Principal::Anonymous
             && node.space_of(tenant) == SpaceState::Full

@@ -79,7 +79,8 @@ mod tests {
             assert!(challenge(Some(CHALLENGE), method).is_err(), "{method:?}");
         }
         assert!(challenge(None, Some("S256")).is_err());
-        let (padded, short) = (format!("{CHALLENGE}="), &CHALLENGE[..42]);
+        let padded = format!("{CHALLENGE}=");
+        let short = &CHALLENGE[..42];
         // Only four bits of the last character are significant, so this is another spelling of the
         // same value.
         let other = format!("{short}N");

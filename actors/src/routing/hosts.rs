@@ -81,8 +81,10 @@ impl<'a> Hosts<'a> {
 
     /// Waits until the replica has reached the commit position.
     pub async fn renew_lease(self) {
-        let (node, started) = (self.node, Instant::now());
-        let (shard, contacted) = (node.shards.of(TenantNumber::CLUSTER), BTreeSet::new());
+        let node = self.node;
+        let started = Instant::now();
+        let shard = node.shards.of(TenantNumber::CLUSTER);
+        let contacted = BTreeSet::new();
         let catch_up = async {
             while let Ok(leader) = node.find_leader(shard.id(), &contacted, None).await {
                 let records = match leader {
@@ -122,7 +124,8 @@ impl<'a> Hosts<'a> {
 
     /// Removes a host from the records of its tenant.
     async fn remove_from_tenant(self, host: &TenantHost) -> Result<(), RequestError> {
-        let (node, number) = (self.node, host.number);
+        let node = self.node;
+        let number = host.number;
         let Some(tenant) = node.get_anywhere::<Tenant>(number, ()).await? else { return Ok(()) };
         let Tenant { name, settings, revision, .. } = tenant;
         let mut removal = Configure { revision, name, settings, ..Configure::default() };
@@ -151,11 +154,13 @@ impl<'a> Hosts<'a> {
     /// Corrects the entries of restored or recovered tenants. A tenant loses its domain if another one has the host.
     pub async fn reindex(self, tenants: &[TenantNumber]) -> Result<(), RequestError> {
         self.renew_lease().await;
-        let (node, mut claims) = (self.node, Vec::new());
+        let node = self.node;
+        let mut claims = Vec::new();
         for &number in tenants {
             let Some(tenant) = node.get_anywhere::<Tenant>(number, ()).await? else { continue };
             let domain = node.get_anywhere::<TenantDomain>(number, ()).await?.unwrap_or_default();
-            let (url, held) = (domain.present.url, domain.held_urls);
+            let url = domain.present.url;
+            let held = domain.held_urls;
             let is_outdated = self.all().values().any(|known| {
                 let is_stored = if known.is_former {
                     held.contains(&known.url)

@@ -95,7 +95,8 @@ impl LocalNode {
         let (Some(handle), Some(gateway)) = (self.shards.get(shard), self.gateway.get()) else {
             return std::future::pending().await;
         };
-        let (mut leadership, mut leaders) = (handle.leadership(), gateway.leader_changes());
+        let mut leadership = handle.leadership();
+        let mut leaders = gateway.leader_changes();
         loop {
             leadership.mark_unchanged();
             leaders.mark_unchanged();
@@ -123,14 +124,16 @@ impl LocalNode {
     ) -> Result<Leader, RequestError> {
         let no_such_shard = || RequestError::unavailable(format!("there is no shard {shard}"));
         let handle = self.shards.get(shard).ok_or_else(no_such_shard)?;
-        let (mut leadership, mut quorum) = (handle.leadership(), handle.quorum_changes());
+        let mut leadership = handle.leadership();
+        let mut quorum = handle.quorum_changes();
         let stopped = || RequestError::unavailable("the shard has stopped");
         let Some(gateway) = self.gateway.get() else {
             let led = leadership.wait_for(|now| now.leads || now.stopped).await;
             let leads = led.is_ok_and(|now| now.leads);
             return if leads { Ok(Leader::Local) } else { Err(stopped()) };
         };
-        let (mut links, mut leaders) = (gateway.changes(), gateway.leader_changes());
+        let mut links = gateway.changes();
+        let mut leaders = gateway.leader_changes();
         let again = Instant::now() + RETRY_DELAY;
         loop {
             let is_quorum_lost = *quorum.borrow_and_update();

@@ -105,7 +105,8 @@ impl TenantRef {
     ) -> Result<(NewCookie, Option<SessionCookie>), RequestError> {
         let seed = self.new_secret(Purpose::RefreshToken);
         let cookie = self.session_cookie(caller.user(), session, &seed).await?;
-        let (hash, presented) = (cookie.hash, caller.cookie());
+        let hash = cookie.hash;
+        let presented = caller.cookie();
         Ok((NewCookie { session, hash, presented }, presented.and(Some(cookie))))
     }
 
@@ -150,7 +151,8 @@ pub fn parse_cookie(tenant: TenantNumber, cookie: &Secret) -> Option<PresentedCo
     let bytes = Zeroizing::new(URL_SAFE_NO_PAD.decode(text).ok()?);
     let (user, rest) = bytes.split_first_chunk()?;
     let (session, secret) = rest.split_first_chunk()?;
-    let (user, session) = (UserId::from_bytes(*user), SessionId::from_bytes(*session));
+    let user = UserId::from_bytes(*user);
+    let session = SessionId::from_bytes(*session);
     Some(PresentedCookie { user, session, hash: SecretHash::of_bytes(secret) })
 }
 

@@ -53,7 +53,8 @@ impl TenantRef {
         named: Option<OrganizationId>,
         address: IpAddr,
     ) -> Result<SessionRights, RequestError> {
-        let (token, now) = (self.refresh_token(token)?.presented(), self.node().clock.now());
+        let token = self.refresh_token(token)?.presented();
+        let now = self.node().clock.now();
         let stored = self.view(&self.read().await?).session_of_token(&token)?;
         if stored.token_use(&token, None, now) == TokenUse::Reused {
             return Err(Rejection::InvalidToken.into());
@@ -93,7 +94,8 @@ impl TenantRef {
         expires: Timestamp,
     ) -> Result<(Claims, Option<Organization>), RequestError> {
         let records = self.read().await?;
-        let (view, clock) = (self.view(&records), &self.node().clock);
+        let view = self.view(&records);
+        let clock = &self.node().clock;
         let request = SessionRequest { session, address: Some(address), now: clock.now() };
         session.require_login_rules(&view, request.now)?;
         let claims = Claims::until(&view, request, expires, clock.random())?;
@@ -116,7 +118,8 @@ impl SessionCaller {
         token: &str,
         address: IpAddr,
     ) -> Result<PresentRights, RequestError> {
-        let (tenant, session) = (&self.tenant, &self.active.session);
+        let tenant = &self.tenant;
+        let session = &self.active.session;
         let expires = self.token_expires.ok_or(Rejection::InvalidToken)?;
         let (claims, organization) = tenant.present_claims(session, address, expires).await?;
         if tenant.has_claims(token, &claims).await? {

@@ -113,7 +113,8 @@ impl TenantRef {
     async fn rotate(&self, request: &RefreshRequest) -> Result<(Claims, Secret), RequestError> {
         let RefreshRequest { context, token, presented, may_be_repeated, idempotency_key } =
             request;
-        let (clock, settings) = (&self.0.node.clock, &self.settings().await?.tokens);
+        let clock = &self.0.node.clock;
+        let settings = &self.settings().await?.tokens;
         let salt = clock.random();
         let refresh = Refresh {
             presented: *presented,
@@ -144,7 +145,8 @@ impl TenantRef {
 
     /// True if an access token has not expired, and its signing key is valid.
     async fn is_usable(&self, tokens: &Tokens) -> Result<bool, RequestError> {
-        let (cached, now) = (self.cached().await?, self.0.node.clock.now());
+        let cached = self.cached().await?;
+        let now = self.0.node.clock.now();
         let key = key_of(&tokens.access_token);
         Ok(now < tokens.expires && key.is_some_and(|key| cached.keys.is_valid(key.number, now)))
     }

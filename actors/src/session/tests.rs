@@ -30,7 +30,8 @@ async fn start() -> (tempfile::TempDir, Runtime) {
 
 async fn register(runtime: &Runtime, name: &str) -> (SessionCaller, Tokens) {
     let tenant = runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer").expect("a tenant");
-    let (context, email) = (Context::system(), format!("{name}@example.com"));
+    let context = Context::system();
+    let email = format!("{name}@example.com");
     let (session, seed) =
         tenant.new_session(&context, &DeviceInfo::default()).await.expect("a session");
     let redirect = PostLoginRedirect::default();
@@ -70,7 +71,8 @@ async fn next_index(caller: &SessionCaller) -> u64 {
 async fn parallel_refreshes_of_one_token_cause_one_proposal() {
     let (_directory, runtime) = start().await;
     let (caller, tokens) = register(&runtime, "alice").await;
-    let (context, before) = (Context::system(), next_index(&caller).await);
+    let context = Context::system();
+    let before = next_index(&caller).await;
     let refreshes = (0..64).map(|_| caller.tenant.refresh(&context, &tokens.refresh_token));
     let successors = join_all(refreshes).await.into_iter().map(|one| one.expect("tokens"));
     let mut successors: Vec<_> = successors.map(|tokens| tokens.refresh_token).collect();
@@ -82,9 +84,10 @@ async fn parallel_refreshes_of_one_token_cause_one_proposal() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_actors_lose_no_refresh_and_disturb_no_other_session() {
     let (_directory, runtime) = start().await;
-    let ((alice, mut tokens), (bob, _)) =
-        (register(&runtime, "alice").await, register(&runtime, "bob").await);
-    let (context, other) = (Context::system(), actor_of(&bob));
+    let (alice, mut tokens) = register(&runtime, "alice").await;
+    let (bob, _) = register(&runtime, "bob").await;
+    let context = Context::system();
+    let other = actor_of(&bob);
     for round in 0..20 {
         let actor = actor_of(&alice);
         let kill = async {
@@ -104,7 +107,9 @@ async fn killed_actors_lose_no_refresh_and_disturb_no_other_session() {
 async fn a_killed_actor_loses_no_activity_and_no_watcher() {
     let (_directory, runtime) = start().await;
     let (caller, tokens) = register(&runtime, "alice").await;
-    let (tenant, user, session) = (&caller.tenant, caller.user(), caller.session());
+    let tenant = &caller.tenant;
+    let user = caller.user();
+    let session = caller.session();
     let watch = runtime.watch_session((&caller).into()).expect("a watcher");
     let mut ended = Box::pin(watch.ended());
     assert_eq!((&mut ended).now_or_never(), None);

@@ -202,7 +202,8 @@ impl TenantRef {
         shared: &[ClaimDefinition],
         has_groups: bool,
     ) -> Result<ClaimResults, RequestError> {
-        let (application, records) = (claims.application.as_deref(), self.read().await?);
+        let application = claims.application.as_deref();
+        let records = self.read().await?;
         let (owner, own) = match application.zip(application_rules()) {
             Some((it, rules)) => (*it.id.as_bytes(), rules.claims(&self.0.view(&records), it.id)?),
             None => Default::default(),

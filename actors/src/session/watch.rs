@@ -154,9 +154,11 @@ impl SessionWatch {
     /// Waits for the end of the session. Returns `None` if its tenant is suspended, or this node reaches no leader for a minute.
     pub async fn ended(self) -> Option<EndReason> {
         let Self { runtime, key, .. } = &self;
-        let (mut contacted, mut pause) = (BTreeSet::new(), PAUSES.0);
+        let mut contacted = BTreeSet::new();
+        let mut pause = PAUSES.0;
         loop {
-            let (shard, started) = (runtime.node().shards.of(key.tenant), Instant::now());
+            let shard = runtime.node().shards.of(key.tenant);
+            let started = Instant::now();
             let leader =
                 runtime.node().find_leader_before(started + MAX_OUTAGE, shard, &mut contacted);
             let reason = match Box::pin(leader).await.ok()? {
@@ -179,7 +181,8 @@ impl SessionWatch {
 
 /// Serves a watcher of another node. The reply has one chunk, with the result of `watch_locally`.
 pub(crate) fn serve_watcher(node: &Arc<LocalNode>, question: &[u8]) -> Option<ReplyContent> {
-    let (runtime, key) = (node.runtime()?, codec::decode(question).ok()?);
+    let runtime = node.runtime()?;
+    let key = codec::decode(question).ok()?;
     let ended = async move {
         let reason = runtime.watch_locally(key).await;
         (0, codec::encode(&reason).unwrap_or_default().into())

@@ -368,8 +368,8 @@ impl Settings {
             configured => configured.min(CODES_A_DAY),
         };
         let min_window = Duration::from_secs(24 * 3600) * attempts / CODES_A_DAY;
-        let (window, duration) =
-            (configured.window.max(min_window), configured.duration.max(min_window));
+        let window = configured.window.max(min_window);
+        let duration = configured.duration.max(min_window);
         LockoutPolicy { attempts, window, duration }
     }
 }

@@ -63,8 +63,8 @@ impl Settings {
     pub(super) fn check_policy(&self) -> Result<(), RequestError> {
         let invalid =
             |name, rule: &str| Err(RequestError::field(&format!("settings.{name}"), rule));
-        let (login, RegistrationDomains { allow, deny }) =
-            (&self.login, &self.registration_domains);
+        let login = &self.login;
+        let RegistrationDomains { allow, deny } = &self.registration_domains;
         if !(1..=MAX_ENTRIES).contains(&login.methods.len()) {
             return invalid("login.methods", "must name at least one method, and each only once");
         }

@@ -109,7 +109,8 @@ fn no_tenant_can_disable_the_lockout_of_codes() {
     assert_eq!(shipped.second_factor_policy(), shipped.lockout_policy());
     for policy in [of(0, 900, 900), of(1000, 1, 1), of(5, 1, 1), of(100, 1, 86_400)] {
         let day = 24 * 3600;
-        let (closed, within) = (policy.duration.as_secs(), policy.window.as_secs());
+        let closed = policy.duration.as_secs();
+        let within = policy.window.as_secs();
         assert!((1..=500).contains(&policy.attempts), "{policy:?}");
         assert!(u64::from(policy.attempts) * day <= 500 * closed.min(within), "{policy:?}");
     }

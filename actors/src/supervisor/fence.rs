@@ -19,7 +19,8 @@ pub(super) fn fence_after_terms(
     shard: &ShardHandle,
     supervisor: ActorRef<SupervisorMessage>,
 ) -> Task {
-    let (id, leadership) = (shard.id(), shard.leadership());
+    let id = shard.id();
+    let leadership = shard.leadership();
     task::named("fence").spawn_restarting(move || {
         let supervisor = supervisor.clone();
         watch_leadership(leadership.clone(), move |before, _| {

@@ -180,7 +180,8 @@ impl Actor for Supervisor {
                 }
             }
             SupervisorMessage::RunBackgroundJobs => {
-                let (sweeper, node) = (state.sweeper.clone(), state.node.clone());
+                let sweeper = state.sweeper.clone();
+                let node = state.node.clone();
                 start_round("expiry", async move {
                     // A round may take longer than the interval; the next one must not run
                     // concurrently.
@@ -237,7 +238,8 @@ impl Actor for Supervisor {
         if let Some(mailbox) = state.watched.remove(&actor.get_id()) {
             let Some(mailbox) = mailbox.upgrade() else { return Ok(()) };
             task::record_actor_failure("tenant", format!("{error} (tenant {})", mailbox.tenant));
-            let (wait, failed) = (state.wait_before_restart(mailbox.tenant), actor.get_id());
+            let wait = state.wait_before_restart(mailbox.tenant);
+            let failed = actor.get_id();
             myself.send_after(wait, move || SupervisorMessage::Restart(mailbox, failed));
         } else if let Some(extension) = state.extensions.remove(&actor.get_id()) {
             task::record_actor_failure(extension.name(), error);
@@ -299,7 +301,8 @@ impl State {
         mailbox: Arc<Mailbox>,
         myself: &ActorRef<SupervisorMessage>,
     ) -> Result<(), ActorProcessingErr> {
-        let (arguments, supervisor) = ((self.node.clone(), mailbox.clone()), myself.get_cell());
+        let arguments = (self.node.clone(), mailbox.clone());
+        let supervisor = myself.get_cell();
         let (actor, _) = Actor::spawn_linked(None, TenantActor, arguments, supervisor).await?;
         self.watched.insert(actor.get_id(), Arc::downgrade(&mailbox));
         Ok(())

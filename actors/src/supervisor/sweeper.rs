@@ -176,7 +176,8 @@ mod tests {
     fn a_clock_jump_counts_only_after_all_retries() {
         let start = Timestamp::from_unix_ms(1_736_937_000_000);
         let mut jumps = ClockJumpDetector::new(start);
-        let (begun, step) = (Instant::now(), RETRIES / 2);
+        let begun = Instant::now();
+        let step = RETRIES / 2;
         let time = |steps: u32| start.after(step * steps);
         assert_eq!(jumps.update(time(1), begun + step), Timestamp::default());
         assert_eq!(jumps.update(time(2), begun + step * 2), time(2));

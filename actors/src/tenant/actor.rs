@@ -79,7 +79,8 @@ impl Actor for TenantActor {
     ) -> Result<State, ActorProcessingErr> {
         mailbox.replace(Some(myself.clone()));
         let writes = WriteQueue::new(node.clone(), mailbox.shard.clone(), myself);
-        let (limits, activity) = (ConcurrencyLimits::default(), ActivityBuffer::default());
+        let limits = ConcurrencyLimits::default();
+        let activity = ActivityBuffer::default();
         Ok(State { node, tenant: mailbox.tenant, writes, limits, activity, writing: None })
     }
 

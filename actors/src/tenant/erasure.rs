@@ -93,7 +93,8 @@ pub async fn remove_part(
         Ok(false) | Err(RequestError::Rejected(Rejection::Stale, _)) => return Ok(false),
         Err(error) => return Err(error),
     }
-    let (cluster, context) = (TenantNumber::CLUSTER, Context::system());
+    let cluster = TenantNumber::CLUSTER;
+    let context = Context::system();
     node.propose_anywhere(cluster, &context, &RemoveIncomplete { number, generation })
         .await
         .map(|()| true)

@@ -43,8 +43,10 @@ impl Mailboxes {
     /// The mailbox of a tenant in a shard. Its actor starts on demand.
     pub fn of(&self, shard: &ShardHandle, tenant: TenantNumber) -> Arc<Mailbox> {
         let create = || {
-            let (shard, supervisor) = (shard.clone(), self.supervisor.clone());
-            let (actor, replaced) = (RwLock::default(), Notify::new());
+            let shard = shard.clone();
+            let supervisor = self.supervisor.clone();
+            let actor = RwLock::default();
+            let replaced = Notify::new();
             Arc::new(Mailbox { tenant, shard, actor, replaced, supervisor })
         };
         self.all.entry((shard.id(), tenant)).or_insert_with(create).clone()

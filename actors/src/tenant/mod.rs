@@ -78,7 +78,8 @@ impl TenantRef {
 
     /// The mailbox of the tenant's actor. A handle that has outlasted a move looks it up.
     pub(crate) fn mailbox(&self) -> Cow<'_, Arc<Mailbox>> {
-        let (own, shard) = (&self.0.mailbox, self.shard());
+        let own = &self.0.mailbox;
+        let shard = self.shard();
         if own.shard.id() == shard.id() {
             Cow::Borrowed(own)
         } else {
@@ -197,8 +198,8 @@ impl TenantRef {
 
 impl TenantInner {
     pub fn new(id: TenantId, number: TenantNumber, node: Arc<LocalNode>) -> Arc<Self> {
-        let (mailbox, meter) =
-            (node.mailboxes.of(node.shards.of(number), number), node.meters.of(number));
+        let mailbox = node.mailboxes.of(node.shards.of(number), number);
+        let meter = node.meters.of(number);
         Arc::new(Self {
             id,
             number,

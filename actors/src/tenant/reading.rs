@@ -52,7 +52,8 @@ impl TenantRef {
         context: &Context,
         check: fn(&ApplyContext<'_, '_>) -> Result<(), ApplyError>,
     ) -> Result<(), RequestError> {
-        let (records, now) = (self.read().await?, self.node().clock.now());
+        let records = self.read().await?;
+        let now = self.node().clock.now();
         Ok(context.authorization.check_with(&self.view(&records), now, |context| check(context))?)
     }
 

@@ -48,7 +48,8 @@ impl TenantRef {
         if self.has_room_for_key(cached) {
             return Ok(());
         }
-        let (hours, id) = (MAX_ACCESS_TTL / 3600, self.id());
+        let hours = MAX_ACCESS_TTL / 3600;
+        let id = self.id();
         let rule = format!(
             "a tenant has at most {MAX_SIGNING_KEYS} signing keys, and a replaced one remains for {hours} hours; \
              wait, or have an operator call POST /admin/tenants/{id}/signing-keys/revoke"

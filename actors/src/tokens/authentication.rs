@@ -47,7 +47,8 @@ impl Runtime {
     /// outdated, so the leader decides about a token that they do not verify.
     pub async fn verify(&self, token: &str) -> Result<VerifiedToken, RequestError> {
         let kid = key_of(token).ok_or(Rejection::InvalidToken)?;
-        let (number, digest) = (kid.tenant, TokenDigest::of(token));
+        let number = kid.tenant;
+        let digest = TokenDigest::of(token);
         if self.node().tokens.contains(digest)
             && let Some(verified) = VerifiedToken::read(token, &kid)
         {

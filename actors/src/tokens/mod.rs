@@ -141,7 +141,8 @@ impl VerifiedToken {
 
     fn parse(key: &KeyId, sub: &str, sid: &str, exp: u64) -> Option<Self> {
         let expires = Timestamp::from_unix_ms(exp.checked_mul(1000)?);
-        let (user, session) = (sub.parse().ok()?, sid.parse().ok()?);
+        let user = sub.parse().ok()?;
+        let session = sid.parse().ok()?;
         Some(Self { tenant: key.tenant, key: key.number, user, session, expires })
     }
 }
@@ -183,7 +184,8 @@ pub struct KeyId {
 impl KeyId {
     fn parse(text: String) -> Option<Self> {
         let mut parts = text.split('.');
-        let (tenant, number) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
+        let tenant = parts.next()?.parse().ok()?;
+        let number = parts.next()?.parse().ok()?;
         Some(Self { tenant, number, text })
     }
 }
@@ -207,7 +209,8 @@ mod tests {
 
     #[test]
     fn leading_claims_are_read_only_in_their_exact_form() {
-        let (sub, sid) = (UserId::new(1, 2), SessionId::new(1, 3));
+        let sub = UserId::new(1, 2);
+        let sid = SessionId::new(1, 3);
         let key = KeyId::parse("1.1.tag".into()).expect("a key id");
         let read = |claims: String| {
             let payload = URL_SAFE_NO_PAD.encode(format!(r#"{{{claims},"iss":"issuer"}}"#));

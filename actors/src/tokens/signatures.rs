@@ -78,7 +78,8 @@ impl SignaturePool {
 impl SignatureJob {
     /// Signs on this node.
     pub async fn run(self, node: &Arc<LocalNode>) -> Result<Vec<u8>, RequestError> {
-        let (Self { payer, tenant_key, key, message }, shared) = (self, node.clone());
+        let Self { payer, tenant_key, key, message } = self;
+        let shared = node.clone();
         let sign = move || sign_here(&shared, &tenant_key, &key, &message);
         node.signatures.run(payer, sign).await
     }
@@ -106,7 +107,8 @@ impl TenantRef {
         algorithm: Algorithm,
         number: u32,
     ) -> Result<SigningKey, RequestError> {
-        let (tenant, key) = (self.number(), self.encryption_key().await?);
+        let tenant = self.number();
+        let key = self.encryption_key().await?;
         let clock = self.node().clock.clone();
         let work = move || generate(algorithm, tenant, number, &key, &*clock);
         self.node().signatures.run(self.payer(None), work).await

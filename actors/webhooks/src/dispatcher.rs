@@ -92,7 +92,8 @@ impl Actor for Dispatcher {
     ) -> Result<State, ActorProcessingErr> {
         let mut tasks = Vec::new();
         for shard in node.shards.iter() {
-            let (id, dispatcher) = (shard.id(), myself.clone());
+            let id = shard.id();
+            let dispatcher = myself.clone();
             tasks.push(
                 shard.watch_work(move |_| {
                     dispatcher.cast(DispatcherMessage::ShardChanged(id)).is_ok()
@@ -100,12 +101,14 @@ impl Actor for Dispatcher {
             );
         }
         tasks.push(task::named("webhook reports").spawn_restarting({
-            let (node, deliveries) = (node.clone(), deliveries.clone());
+            let node = node.clone();
+            let deliveries = deliveries.clone();
             move || Reports::flush_continually(node.clone(), deliveries.clone())
         }));
         let changed = Arc::new(Notify::new());
         tasks.push(task::named("webhook backlog").spawn_restarting({
-            let (myself, changed) = (myself.clone(), changed.clone());
+            let myself = myself.clone();
+            let changed = changed.clone();
             move || backlog::measure_continually(myself.clone(), changed.clone())
         }));
         *deliveries.dispatcher.write() = Some(myself);
@@ -242,7 +245,8 @@ impl State {
 
 impl OwnerWebhooks {
     fn new(owner: Owner, webhooks: Webhooks, dispatcher: &ActorRef<DispatcherMessage>) -> Self {
-        let (node, dispatcher) = (webhooks.tenant.node().clone(), dispatcher.clone());
+        let node = webhooks.tenant.node().clone();
+        let dispatcher = dispatcher.clone();
         let events = task::named("webhook events").spawn_restarting(move || {
             let mut written = node.event_notifier.subscribe(owner.tenant, owner.organization);
             let dispatcher = dispatcher.clone();

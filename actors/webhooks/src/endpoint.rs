@@ -170,7 +170,9 @@ impl State {
             }
             Next::Idle => {
                 let Arguments { owner, webhook, dispatcher, .. } = &self.arguments;
-                let (owner, webhook, last) = (*owner, *webhook, self.last_message);
+                let owner = *owner;
+                let webhook = *webhook;
+                let last = self.last_message;
                 let idle = move || DispatcherMessage::EndpointIdle(owner, webhook, last);
                 Some(Timer(dispatcher.send_after(IDLE, idle).abort_handle()))
             }
@@ -335,7 +337,8 @@ impl Webhooks {
         cursor: Option<Cursor>,
         mut deliveries: Vec<Delivery>,
     ) {
-        let (tenant, mut has_lost_failure) = (self.tenant.number(), false);
+        let tenant = self.tenant.number();
+        let mut has_lost_failure = false;
         if let Some(id) = organization.filter(|_| !deliveries.is_empty())
             && !self
                 .tenant

@@ -109,7 +109,8 @@ impl Webhooks {
         &self,
         webhook: WebhookId,
     ) -> Result<Option<Level<&'static str>>, Exhausted<&'static str>> {
-        let (Deliveries { counters, options, .. }, now) = (&*self.deliveries, self.now());
+        let Deliveries { counters, options, .. } = &*self.deliveries;
+        let now = self.now();
         if counters.len() > MANY_COUNTERS {
             counters.retain(|_, counter| counter.full_at() > now);
         }

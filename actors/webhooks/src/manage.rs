@@ -83,7 +83,8 @@ impl Webhooks {
         id: WebhookId,
     ) -> Result<(Webhook, Secret), RequestError> {
         let rotated = self.tenant.propose_with(context, async {
-            let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
+            let clock = &self.tenant.node().clock;
+            let cached = self.tenant.cached().await?;
             let secret = signature::generate(&clock.random());
             let encrypted = cached.encrypt_secret(clock.random(), &id.secret_context(), &secret)?;
             let rotate = RotateSecret { id, secret: encrypted, grace_ms: GRACE.as_millis() as u64 };
@@ -108,7 +109,8 @@ impl Webhooks {
         request: &PageRequest,
     ) -> Result<Page<(Webhook, Health)>, RequestError> {
         self.flush().await;
-        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let tenant = self.tenant.clone();
+        let records = self.tenant.read().await?;
         let selected = context.authorization.organization;
         let page = Webhook::page(&tenant.view(&records), selected, request)?;
         let read = move || {
@@ -191,7 +193,8 @@ impl Webhooks {
             let records = self.tenant.read().await?;
             self.tenant.view(&records).sequences_between(Some(from), Some(to))?
         };
-        let (after, last) = (sequences.start.saturating_sub(1), sequences.end.saturating_sub(1));
+        let after = sequences.start.saturating_sub(1);
+        let last = sequences.end.saturating_sub(1);
         self.tenant.propose(context, ReplayEvents { webhook, after, last }).await
     }
 
@@ -207,7 +210,8 @@ impl Webhooks {
         }
         let clock = &self.tenant.node().clock;
         let level = self.count(id).map_err(TestError::Exhausted)?;
-        let ((ms, random), (_, event_random)) = (clock.id_bits(), clock.id_bits());
+        let (ms, random) = clock.id_bits();
+        let (_, event_random) = clock.id_bits();
         let event = EventId::new(ms, event_random);
         let body = test_event(&webhook, event);
         let last_attempt = self.send(&webhook, event, body.to_string(), true).await?;

@@ -34,7 +34,8 @@ impl Webhooks {
     ) -> Result<(Create, Secret), RequestError> {
         self.check_url(context, &settings.url).await?;
         check_events(&settings.events)?;
-        let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
+        let clock = &self.tenant.node().clock;
+        let cached = self.tenant.cached().await?;
         let id = clock.new_id(WebhookId::new);
         let secret = given.secret.unwrap_or_else(|| signature::generate(&clock.random()));
         let headers = given.headers.unwrap_or_default();
@@ -64,7 +65,8 @@ impl Webhooks {
             self.check_url(context, url).await?;
         }
         check_events(changes.events.as_deref().unwrap_or_default())?;
-        let (clock, cached) = (&self.tenant.node().clock, self.tenant.cached().await?);
+        let clock = &self.tenant.node().clock;
+        let cached = self.tenant.cached().await?;
         let encrypt = |secret| cached.encrypt_secret(clock.random(), &id.secret_context(), &secret);
         let secret = given.secret.map(encrypt).transpose()?;
         let headers = given.headers.map(|all| all.encrypt(&cached.key, || clock.random(), id));

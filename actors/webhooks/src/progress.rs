@@ -299,7 +299,9 @@ mod tests {
     #[test]
     fn attempts_follow_the_schedule_and_end_after_a_day() {
         let retries = DeliveryOptions::default().retries;
-        let (mut progress, mut delivery, mut at) = (progress(), delivery(1), NOW);
+        let mut progress = progress();
+        let mut delivery = delivery(1);
+        let mut at = NOW;
         let mut minutes = Vec::new();
         loop {
             delivery.last_attempt = attempt(at, 503);

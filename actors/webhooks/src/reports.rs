@@ -57,7 +57,8 @@ impl Reports {
     pub async fn flush_continually(node: Arc<LocalNode>, deliveries: Arc<Deliveries>) {
         loop {
             // A task of its own completes the write even if the dispatcher fails.
-            let (node, writer) = (node.clone(), deliveries.clone());
+            let node = node.clone();
+            let writer = deliveries.clone();
             let flush = async move { writer.reports.flush_all(&node).await };
             let _ = task::named("webhook reports").spawn(flush).continue_on_drop().await;
             deliveries.reports.added.notified().await;

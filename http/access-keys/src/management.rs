@@ -22,8 +22,9 @@ use crate::types::{
 };
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
-    let (own, server, member) =
-        (Access::Session, Access::Permission(WRITE), Access::Organization(WRITE));
+    let own = Access::Session;
+    let server = Access::Permission(WRITE);
+    let member = Access::Organization(WRITE);
     vec![
         get("/users/me/access-keys", own, Limit::Api, list).describes("List your access keys"),
         issuing(post("/users/me/access-keys", own, Limit::Api, create_personal))
@@ -110,7 +111,8 @@ async fn create_personal(
     let organization = organization.map_err(|_| Error::from(Code::OrganizationNotFound))?;
     let permissions = body.permissions.value()?.unwrap_or_default();
     let authority = Authority::User { user, organization, permissions };
-    let (keys, context) = (AccessKeys::of(call.tenant()?), call.context());
+    let keys = AccessKeys::of(call.tenant()?);
+    let context = call.context();
     let created = keys.create(&context, body.name.value()?, authority, body.expires_at.value()?);
     Ok(Created(created.await.map_err(explain)?.into()))
 }
@@ -121,13 +123,15 @@ async fn create_with_role(
 ) -> Result<Created<AccessKey>, Error> {
     let authority =
         Authority::Role { organization: call.organization()?, role: body.role.value()? };
-    let (keys, context) = (AccessKeys::of(call.tenant()?), call.context());
+    let keys = AccessKeys::of(call.tenant()?);
+    let context = call.context();
     let created = keys.create(&context, body.name.value()?, authority, body.expires_at.value()?);
     Ok(Created(created.await.map_err(explain)?.into()))
 }
 
 async fn rotate(call: Call, _: Empty) -> Result<Data<AccessKey>, Error> {
-    let (keys, id) = (AccessKeys::of(call.tenant()?), call.parameter("accessKeyId")?);
+    let keys = AccessKeys::of(call.tenant()?);
+    let id = call.parameter("accessKeyId")?;
     Ok(Data(keys.rotate(&call.context(), owner(&call)?, id).await.map_err(explain)?.into()))
 }
 

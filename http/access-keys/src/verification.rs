@@ -93,7 +93,8 @@ async fn verify(
     let malformed = |_| Error::invalid(vec![Detail::new("ipAddress", "must be an IP address")]);
     let address =
         body.ip_address.as_deref().map(str::parse::<IpAddr>).transpose().map_err(malformed)?;
-    let (tenant, hash) = (call.tenant()?, SecretHash::of(&body.key));
+    let tenant = call.tenant()?;
+    let hash = SecretHash::of(&body.key);
     let application = call.caller.api_key.as_ref().and_then(|caller| caller.key.application);
     let verified = AccessKeys::of(tenant).verify(hash, address, application).await?;
     let number = tenant.number().0;

@@ -71,7 +71,8 @@ async fn find(
     call: Call,
     OptionalJson(query): OptionalJson<AuditQuery>,
 ) -> Result<Data<AuditEvents>, Error> {
-    let (audit, reader) = (Audit::of(call.tenant()?), call.authorization.organization);
+    let audit = Audit::of(call.tenant()?);
+    let reader = call.authorization.organization;
     let (list, request) = query.page(&call)?;
     let found = match query.filter(reader)? {
         Some(filter) => audit.find_events(filter, request).await?,

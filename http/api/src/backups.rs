@@ -268,7 +268,8 @@ async fn back_up(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn back_up_with_key(call: Call, Json(body): Json<TenantBackupRequest>) -> Result<Raw, Error> {
-    let (backups, to) = (ClusterBackups::of(call.app.runtime()?.node()), body.recipient()?);
+    let backups = ClusterBackups::of(call.app.runtime()?.node());
+    let to = body.recipient()?;
     download(&call, backups.start_download_for(&call.context(), to).await?)
 }
 
@@ -309,7 +310,8 @@ async fn start(call: Call, _: Empty) -> Result<Data<StartedBackup>, Error> {
 }
 
 async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Data<Backups>, Error> {
-    let (node, list) = (call.app.runtime()?.node(), ListId::new(&call, "backups", &()));
+    let node = call.app.runtime()?.node();
+    let list = ListId::new(&call, "backups", &());
     let position = |backup: &backups::Backup| (u64::MAX - backup.started.unix_ms(), backup.id);
     let mut all = ClusterBackups::of(node).history().await?.backups;
     all.sort_by_key(position);

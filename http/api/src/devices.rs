@@ -37,7 +37,8 @@ async fn list(call: Call, _: Empty) -> Result<Data<DeviceList>, Error> {
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    let (caller, id) = (call.session()?, call.parameter("deviceId")?);
+    let caller = call.session()?;
+    let id = call.parameter("deviceId")?;
     Sessions::of(&caller.tenant).remove_device(&call.context(), caller, id).await?;
     Ok(Done("Device removed successfully"))
 }

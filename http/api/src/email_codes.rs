@@ -89,7 +89,8 @@ async fn verify(
     call: Call,
     Json(body): Json<VerifyEmailCodeRequest>,
 ) -> Result<Data<LogIn>, Error> {
-    let (challenge, code) = (body.challenge.value()?, body.code.value()?);
+    let challenge = body.challenge.value()?;
+    let code = body.code.value()?;
     let tenant = match call.tenant_of(&challenge, Purpose::EmailChallenge).await {
         Err(error) if error.code() == Code::InvalidToken => return Err(Code::InvalidCode.into()),
         found => found?,

@@ -86,7 +86,8 @@ const VERIFIED: Done = Done("Email verified successfully");
 
 async fn send(call: Call, _: Empty) -> Result<Counted<Done>, Error> {
     let caller = call.session()?;
-    let (context, redirect) = (call.context(), PostLoginRedirect::default());
+    let context = call.context();
+    let redirect = PostLoginRedirect::default();
     let sent = EmailVerification::of(&caller.tenant).send(&context, caller, &redirect).await?;
     Ok(Counted(Done("Verification email sent"), sent.level))
 }
@@ -120,7 +121,8 @@ async fn confirm_unsigned(
 ) -> Result<Done, Error> {
     let token = body.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::EmailToken).await?;
-    let (context, password) = (call.mailed_context(None).await?, body.password.value()?);
+    let context = call.mailed_context(None).await?;
+    let password = body.password.value()?;
     let confirmed = EmailVerification::of(&tenant).confirm(&context, &token, password).await;
     confirmed.map_err(|error| {
         Error::from(error).with_message_for(Code::AuthenticationRequired, PROOF_REQUIRED)

@@ -46,7 +46,8 @@ pub fn capability() -> Capability {
 
 async fn list(call: Call, Query(query): Query<EventsQuery>) -> Result<Data<Events>, Error> {
     let types = parse_types("types", query.types.as_deref(), |one| one.name)?;
-    let (after, max) = (query.after.unwrap_or_default(), query.limit.unwrap_or(100) as usize);
+    let after = query.after.unwrap_or_default();
+    let max = query.limit.unwrap_or(100) as usize;
     let tenant = call.tenant()?;
     let batch = Audit::of(tenant).next_events(&call.authorization, types, after, max).await?;
     Ok(Data(Events {

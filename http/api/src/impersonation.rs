@@ -66,7 +66,8 @@ async fn create(
     call: Call,
     StrictJson(body, _): StrictJson<ImpersonationRequest, ImpersonationLink>,
 ) -> Result<Created<ImpersonationLink>, Error> {
-    let (user, ttl) = (call.parameter("userId")?, body.ttl.unwrap_or(DEFAULT_TTL));
+    let user = call.parameter("userId")?;
+    let ttl = body.ttl.unwrap_or(DEFAULT_TTL);
     let url = Impersonations::of(call.tenant()?)
         .create(&call.context(), user, body.reason, ttl, body.redirect_url)
         .await?;

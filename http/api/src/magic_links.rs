@@ -142,7 +142,8 @@ async fn send(
     call: Call,
     Json(body): Json<SendLinkRequest>,
 ) -> Result<Counted<Data<SentLink>>, Error> {
-    let (email, settings) = (body.email.value()?, call.tenant()?.settings().await?);
+    let email = body.email.value()?;
+    let settings = call.tenant()?.settings().await?;
     let redirect = body.redirect_url.map(|url| redirect::checked(&settings, "redirectUrl", &url));
     let request = LinkRequest {
         email,
@@ -163,7 +164,8 @@ async fn follow(
     call: Call,
     Query(query): Query<VerifyLinkQuery>,
 ) -> Result<DataOrRedirect<LinkLogIn>, Error> {
-    let (challenge, method) = (query.code_challenge, query.code_challenge_method);
+    let challenge = query.code_challenge;
+    let method = query.code_challenge_method;
     let challenge = pkce::challenge(challenge.as_deref(), method.as_deref())?;
     let token = query.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::MagicLink).await?;
@@ -182,7 +184,8 @@ async fn follow(
 }
 
 async fn open(call: Call, Json(body): Json<VerifyLinkRequest>) -> Result<Data<LinkLogIn>, Error> {
-    let (challenge, method) = (body.code_challenge, body.code_challenge_method);
+    let challenge = body.code_challenge;
+    let method = body.code_challenge_method;
     let challenge = pkce::challenge_in_body(challenge.as_deref(), method.as_deref())?;
     let token = body.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::MagicLink).await?;

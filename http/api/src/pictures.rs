@@ -86,7 +86,8 @@ async fn remove_avatar(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error>
 }
 
 async fn set_avatar(call: &Call, image: Option<Vec<u8>>) -> Result<Data<ManagedUser>, Error> {
-    let (tenant, id) = (call.tenant()?, call.parameter("userId")?);
+    let tenant = call.tenant()?;
+    let id = call.parameter("userId")?;
     let user = Pictures::of(tenant).set_avatar(&call.context(), Some(id), image).await?;
     Ok(Data(ManagedUser::of(tenant, user)))
 }

@@ -110,7 +110,8 @@ fn read_files() -> BTreeMap<String, Bytes> {
         ("pages.js", janua_pages::assets::SCRIPT_MODULE),
     ];
     let all = own.chain(shared.map(|(path, text)| (path.to_owned(), text.as_bytes().to_vec())));
-    let (mut files, mut pages) = (BTreeMap::new(), BTreeMap::new());
+    let mut files = BTreeMap::new();
+    let mut pages = BTreeMap::new();
     for (path, content) in all {
         let is_code = [".js", ".mjs", ".css"].iter().any(|end| path.ends_with(end));
         if !is_code || EXAMPLES.contains(&path.as_str()) {

@@ -26,7 +26,8 @@ impl<'a> Joiner<'a> {
     /// Appends a module after those that it imports. Returns the names that it exports.
     fn append(&mut self, path: &str) -> Vec<&'a str> {
         let mut rest = self.sources.get(path).map_or("", String::as_str);
-        let (mut block, mut exports) = (String::new(), Vec::new());
+        let mut block = String::new();
+        let mut exports = Vec::new();
         while let Some((names, specifier, after)) = leading_import(rest) {
             block += &format!("const {names} = {};\n", self.namespace(path, specifier));
             rest = after;

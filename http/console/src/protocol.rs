@@ -67,7 +67,8 @@ fn error_page(
     let mut page = Page::new(request.uri.query().unwrap_or_default(), &request.headers);
     let depth = request.uri.path().matches('/').count();
     page.root.push_str(&"../".repeat(depth.saturating_sub(2)));
-    let (code, t) = (error.code(), &page.frame.t);
+    let code = error.code();
+    let t = &page.frame.t;
     if code == Code::ReauthenticationRequired {
         return see_other(&page.to_reauthentication());
     }

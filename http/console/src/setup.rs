@@ -136,12 +136,14 @@ async fn submit(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
         }
     };
     let target = console.setup_target(&Secret::given(token)).await?;
-    let (name, email) = (form.name.as_str(), form.email.as_sent());
+    let name = form.name.as_str();
+    let email = form.email.as_sent();
     page.show(&call, status, &Setup { page: &page, token, target: &target, name, email })
 }
 
 async fn check_password(console: &Console, form: &SetupForm) -> Result<PendingSetup, Error> {
-    let (applicant, password) = (form.applicant()?, form.password.checked("password")?);
+    let applicant = form.applicant()?;
+    let password = form.password.checked("password")?;
     Ok(console.begin_password_setup(&applicant, password).await?)
 }
 
@@ -150,13 +152,15 @@ async fn redeem_with_passkey(
     console: &Console,
     form: &SetupForm,
 ) -> Result<LoggedIn, Error> {
-    let (applicant, attested) = (form.applicant()?, attested(call, &form.credential)?);
+    let applicant = form.applicant()?;
+    let attested = attested(call, &form.credential)?;
     Ok(console.redeem_with_passkey(&login_context(call), &applicant, attested).await?)
 }
 
 async fn with_code(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, &form.form_token)?;
-    let (console, token) = (Console::of(call.app.runtime()?).await?, Secret::given(&form.token));
+    let console = Console::of(call.app.runtime()?).await?;
+    let token = Secret::given(&form.token);
     let redeemed = async {
         let code = OneTimeCode::new(form.code.trim()).checked("code")?;
         Ok(console.redeem_with_code(&login_context(&call), &token, &form.state, &code).await?)

@@ -91,7 +91,8 @@ async fn with_password(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, 
 
 async fn check_password(call: &Call, form: &SignInForm) -> Result<Secret, Error> {
     fields::check([form.email.detail("email"), form.password.detail("password")])?;
-    let (email, password) = (form.email.value()?, form.password.value()?);
+    let email = form.email.value()?;
+    let password = form.password.value()?;
     let credentials =
         Credentials { name: LoginName::Email(email), password, device: DeviceInfo::default() };
     let console = Console::of(call.app.runtime()?).await?;
@@ -122,8 +123,10 @@ async fn with_code(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Erro
 
 async fn check_code(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
     let factor = Factor::Totp(OneTimeCode::new(form.code.trim()).checked("code")?);
-    let (context, token) = (login_context(call), Secret::given(&form.first_factor));
-    let (console, device) = (Console::of(call.app.runtime()?).await?, DeviceInfo::default());
+    let context = login_context(call);
+    let token = Secret::given(&form.first_factor);
+    let console = Console::of(call.app.runtime()?).await?;
+    let device = DeviceInfo::default();
     session_of(
         Mfa::of(console.tenant()).log_in(&context, &token, factor, &device, false).await?.login,
     )
@@ -152,7 +155,8 @@ async fn with_passkey(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, E
 }
 
 async fn check_passkey(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
-    let (context, signed) = (login_context(call), signed(call, &form.credential)?);
+    let context = login_context(call);
+    let signed = signed(call, &form.credential)?;
     let console = Console::of(call.app.runtime()?).await?;
     session_of(
         Passkeys::of(console.tenant()).log_in(&context, &signed, &DeviceInfo::default()).await?,

@@ -73,7 +73,8 @@ async fn set(
     call: Call,
     StrictJson(body, _): StrictJson<SetHookRequest, Hook>,
 ) -> Result<Data<Hook>, Error> {
-    let (hooks, point) = (Hooks::of(call.tenant()?), call.parameter("point")?);
+    let hooks = Hooks::of(call.tenant()?);
+    let point = call.parameter("point")?;
     let (hook, secret) = hooks.set(&call.context(), point, body.into()).await?;
     Ok(Data(Hook { secret, ..shown(&call, hook).await? }))
 }
@@ -84,7 +85,8 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 }
 
 async fn test(call: Call, _: Empty) -> Result<Data<HookTest>, Error> {
-    let (hooks, point) = (Hooks::of(call.tenant()?), call.parameter("point")?);
+    let hooks = Hooks::of(call.tenant()?);
+    let point = call.parameter("point")?;
     let CallResult { response, duration, .. } = hooks.test(&call.context(), point).await?;
     let (decision, message) = match response {
         Ok(Response::Allow { .. }) => (Some(HookDecision::Allow), None),
@@ -96,7 +98,8 @@ async fn test(call: Call, _: Empty) -> Result<Data<HookTest>, Error> {
 }
 
 async fn rotate_secret(call: Call, _: Empty) -> Result<Data<Hook>, Error> {
-    let (hooks, point) = (Hooks::of(call.tenant()?), call.parameter("point")?);
+    let hooks = Hooks::of(call.tenant()?);
+    let point = call.parameter("point")?;
     let (hook, secret) = hooks.rotate_secret(&call.context(), point).await?;
     Ok(Data(Hook { secret: Some(secret), ..shown(&call, hook).await? }))
 }
@@ -238,7 +241,8 @@ impl Section for HookSection {
     fn list(plan: &Plan<'_>) -> Result<Vec<Resource>, Error> {
         let mut found = Vec::new();
         for hook in plan.view().list::<records::Hook>(())? {
-            let (point, secret) = (hook.point.name(), Hooks::secret_hash(&plan.key, &hook)?);
+            let point = hook.point.name();
+            let secret = Hooks::secret_hash(&plan.key, &hook)?;
             let resource =
                 plan.resource::<records::Hook>(point, &hook, point, &Hook::from(hook.clone()))?;
             found.extend(resource.map(|one| one.with_secret("secret", Some(secret))));
@@ -252,7 +256,8 @@ impl Section for HookSection {
         _: Option<&str>,
         fields: SetHookRequest,
     ) -> Result<String, Error> {
-        let (point, hooks) = (point_of(key)?, Hooks::of(plan.tenant));
+        let point = point_of(key)?;
+        let hooks = Hooks::of(plan.tenant);
         let given = plan
             .given_secret
             .take()

@@ -73,7 +73,8 @@ async fn create(
     call: Call,
     StrictJson(body, _): StrictJson<LdapConnectionRequest, LdapConnection>,
 ) -> Result<Created<LdapConnection>, Error> {
-    let (settings, password) = (body.new_settings()?, body.bind_password.value()?);
+    let settings = body.new_settings()?;
+    let password = body.bind_password.value()?;
     Ok(Created(Ldap::of(call.tenant()?).create(&call.context(), settings, password).await?.into()))
 }
 
@@ -92,7 +93,8 @@ async fn update(
     call: Call,
     StrictJson(body, _): StrictJson<LdapConnectionRequest, LdapConnection>,
 ) -> Result<Data<LdapConnection>, Error> {
-    let (ldap, id) = (Ldap::of(call.tenant()?), call.parameter("ldapId")?);
+    let ldap = Ldap::of(call.tenant()?);
+    let id = call.parameter("ldapId")?;
     let password = body.bind_password.value()?;
     let updated =
         ldap.update(&call.context(), id, |settings| body.applied_to(settings), password).await?;
@@ -108,7 +110,8 @@ async fn test(
     call: Call,
     StrictJson(body, _): StrictJson<LdapTestRequest, LdapTestRequest>,
 ) -> Result<Data<LdapTest>, Error> {
-    let (ldap, id) = (Ldap::of(call.tenant()?), call.parameter("ldapId")?);
+    let ldap = Ldap::of(call.tenant()?);
+    let id = call.parameter("ldapId")?;
     let password = body.password.value()?;
     let steps = ldap.test(&call.context(), id, body.username, password).await?;
     Ok(Data(LdapTest { steps: steps.into_iter().map(Into::into).collect() }))
@@ -140,7 +143,8 @@ impl Section for ConnectionSection {
         fields: LdapConnectionRequest,
     ) -> Result<String, Error> {
         let ldap = Ldap::of(plan.tenant);
-        let (settings, password) = (fields.new_settings()?, fields.bind_password.value()?);
+        let settings = fields.new_settings()?;
+        let password = fields.bind_password.value()?;
         let Some(id) = id.and_then(|id| id.parse::<records::LdapConnectionId>().ok()) else {
             let create = ldap.prepare_creation(settings, password).await?;
             return Ok(plan.run(create)?.id.to_string());

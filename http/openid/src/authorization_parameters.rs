@@ -90,7 +90,8 @@ pub(crate) async fn parse(
         wants_second_factor: words(&parameters, "acr_values").any(|value| value == ACR_MFA),
         accepts_single_factor: words(&parameters, "acr_values").any(|value| value == ACR_SINGLE),
     };
-    let (nonce, dpop_key) = (owned("nonce"), owned("dpop_jkt"));
+    let nonce = owned("nonce");
+    let dpop_key = owned("dpop_jkt");
     Ok(AuthorizationRequest {
         client_id: client.client_id(),
         access,
@@ -152,7 +153,8 @@ fn challenge(client: &Client, parameters: &Parameters) -> Result<Option<Challeng
 
 /// Parses `prompt`. The second result is true if it contains `login`.
 fn prompt(parameters: &Parameters) -> Result<(Prompt, bool), OAuthError> {
-    let (mut prompt, mut login) = (Prompt::default(), false);
+    let mut prompt = Prompt::default();
+    let mut login = false;
     for value in words(parameters, "prompt") {
         match value {
             "none" => prompt.none = true,

@@ -104,7 +104,8 @@ async fn webfinger(call: Call, _: Empty) -> Result<Raw, Error> {
         let query = url::form_urlencoded::parse(call.query.as_bytes());
         query.filter(|(name, it)| name == wanted && !it.is_empty()).map(|(_, it)| it).collect()
     };
-    let (resources, relations) = (values("resource"), values("rel"));
+    let resources = values("resource");
+    let relations = values("rel");
     let [resource] = &resources[..] else {
         return Err(oauth_error(OAuthError::new(ErrorCode::InvalidRequest, "Send one resource")));
     };

@@ -59,8 +59,8 @@ async fn end_session(call: Call, FormText(text): FormText) -> Result<Raw, Error>
     if !url::form_urlencoded::parse(text.as_bytes()).any(|(name, _)| name == "refresh_token") {
         return logout::start(&call, &text, true).await;
     }
-    let (provider, form) =
-        (provider(&call)?, Parameters::parse(text.as_bytes()).map_err(oauth_error)?);
+    let provider = provider(&call)?;
+    let form = Parameters::parse(text.as_bytes()).map_err(oauth_error)?;
     let token = form.required("refresh_token").map_err(oauth_error)?;
     let client = token::authenticate_revocation(&call, &form, Some(token), "logout").await?;
     provider.log_out_by_token(&call.context(), &client, token).await.map_err(oauth_error)?;

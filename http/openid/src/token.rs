@@ -124,7 +124,8 @@ async fn start_device(call: Call, form: Parameters) -> Result<Raw, Error> {
     require_grant_type(&client, GrantType::DeviceCode).map_err(oauth_error)?;
     let access =
         provider.access(&client, form.get("scope"), form.resource().map_err(oauth_error)?).await;
-    let (access, organization) = (access.map_err(oauth_error)?, form.get("organization"));
+    let access = access.map_err(oauth_error)?;
+    let organization = form.get("organization");
     let (device_code, user_code) =
         provider.start_device(&call.context(), &client, access, organization).await?;
     let page = provider.endpoint("device");

@@ -64,7 +64,8 @@ pub struct ContinueForm {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let (page, caller) = (Page::of(&call, PATH).await?, call.session()?);
+    let page = Page::of(&call, PATH).await?;
+    let caller = call.session()?;
     let (Some(code), Some(redirect)) = (page.code_of_ticket(&call).await?, page.redirect_target())
     else {
         return render(&page, &call).await;
@@ -81,7 +82,9 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn render(page: &Page, call: &Call) -> Result<Raw, Error> {
-    let (frame, t, caller) = (&page.frame, &page.frame.t, call.session()?);
+    let frame = &page.frame;
+    let t = &page.frame.t;
+    let caller = call.session()?;
     let Some(host) = frame.receiver() else { return page.go_to("/ui/account").map(Raw) };
     if let Some(step) = page.access_step(call, caller.user(), caller.session()).await? {
         return render_access_step(page, call, step, &host);
@@ -148,7 +151,8 @@ fn render_access_step(
     step: AccessStep,
     name: &str,
 ) -> Result<Raw, Error> {
-    let (frame, caller) = (&page.frame, call.session()?);
+    let frame = &page.frame;
+    let caller = call.session()?;
     if step == AccessStep::UseSecondFactor {
         return see_other(&frame.sign_in_again()).map(Raw);
     }
@@ -252,8 +256,11 @@ impl Page {
         choice: OrganizationChoice,
         code: Option<Secret>,
     ) -> Result<Raw, Error> {
-        let (flow, t, application) = (&self.frame.flow, &self.frame.t, redirect.application());
-        let (context, id) = (call.context(), application.map(|application| application.id));
+        let flow = &self.frame.flow;
+        let t = &self.frame.t;
+        let application = redirect.application();
+        let context = call.context();
+        let id = application.map(|application| application.id);
         let sessions = Sessions::of(&self.owner);
         let code = match sessions
             .issue_transfer_code(&context, session, flow.challenge, choice, id, code)
@@ -274,7 +281,8 @@ impl Page {
 
     /// Returns the label "Continue as …". It names the organization, if the login needs no further step.
     pub(crate) async fn continue_label(&self, call: &Call, caller: &SessionCaller) -> String {
-        let (t, name) = (&self.frame.t, caller.active.user.profile.login_name());
+        let t = &self.frame.t;
+        let name = caller.active.user.profile.login_name();
         // The submitted form explains a rejection.
         if (self.redirect_target().is_some() || self.frame.flow.selects_organization())
             && let Ok(Selection::Done(Some(organization))) =

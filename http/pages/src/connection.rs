@@ -27,7 +27,8 @@ pub struct ConnectionRow {
 impl ConnectionRow {
     /// Describes a connection in the language of the page.
     pub fn of(page: &Page, connection: &Connection) -> Self {
-        let (t, saml) = (&page.frame.t, connection.saml());
+        let t = &page.frame.t;
+        let saml = connection.saml();
         let warning = |warning| match warning {
             Warning::MetadataUnavailable => (t.connection_unavailable.clone(), None),
             Warning::CertificateExpiring(at) => (t.connection_expiring.clone(), Some(Time(at))),

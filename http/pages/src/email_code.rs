@@ -85,6 +85,7 @@ async fn verify(call: Call, Form(form): Form<EmailCodeForm>) -> Result<Raw, Erro
 async fn log_in(page: &Page, call: &Call, form: &EmailCodeForm) -> Result<LoginResult, Error> {
     let challenge =
         Secret::given(&Cookie::EmailCode.of(&call.app, &call.headers).unwrap_or_default());
-    let (context, code) = (page.mailed_context(call).await?, form.code.checked("code")?);
+    let context = page.mailed_context(call).await?;
+    let code = form.code.checked("code")?;
     Ok(EmailCodes::of(&page.owner).log_in(&context, &challenge, code.expose()).await?)
 }

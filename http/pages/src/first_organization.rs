@@ -50,7 +50,9 @@ pub(crate) async fn render(
     status: StatusCode,
     name: &str,
 ) -> Result<Raw, Error> {
-    let (frame, t, caller) = (&page.frame, &page.frame.t, call.session()?);
+    let frame = &page.frame;
+    let t = &page.frame.t;
+    let caller = call.session()?;
     let invitations = invitations::list(page, call, PATH).await?;
     let allows_creation = Organizations::of(&page.owner).allows_creation(caller).await?;
     let sso_email = connected(page, caller.active.user.profile.login_name()).await?;

@@ -172,7 +172,8 @@ pub struct Frame {
 impl PageBranding {
     /// Creates the branding of pages without a tenant.
     pub fn plain(brand: String) -> Self {
-        let (style, script) = (assets::style(), assets::script());
+        let style = assets::style();
+        let script = assets::script();
         Self { brand, style, script, ..Self::default() }
     }
 

@@ -283,7 +283,8 @@ async fn find(page: &Page, token: &Secret) -> Result<Option<ReceivedInvitation>,
 }
 
 fn ended(page: &Page, call: &Call) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, &page.frame.t);
+    let frame = &page.frame;
+    let t = &page.frame.t;
     let link = Anchor { address: frame.flow.to("/ui/account"), label: t.account_title.clone() };
     let notice =
         Notice::new(frame, &t.invitation_ended_title, [&t.invitation_ended_lead]).with(link);
@@ -301,7 +302,8 @@ async fn render(
     received: &ReceivedInvitation,
     form: &InvitationForm,
 ) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, &page.frame.t);
+    let frame = &page.frame;
+    let t = &page.frame.t;
     let ReceivedInvitation { invitation, organization, role, sender, has_account, requires_sso } =
         received;
     let session = page.session(call).await?;

@@ -60,7 +60,8 @@ async fn send(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
 
 /// Sends one mail with the link, the code or both, and redirects to the next page.
 pub async fn send_mail(page: &Page, call: &Call, email: &Email, proof: &str) -> Result<Raw, Error> {
-    let (email, context) = (email.checked("email")?, with_proof(page.device_context(call), proof));
+    let email = email.checked("email")?;
+    let context = with_proof(page.device_context(call), proof);
     if page.frame.offers.email_code {
         return email_code::send(page, call, &context, &email).await;
     }

@@ -82,7 +82,8 @@ pub struct TokenForm {
 /// Shows the page for a link without its token. `again` is the path of the page that sends a new
 /// link.
 pub fn incomplete(page: &Page, again: &str) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, &page.frame.t);
+    let frame = &page.frame;
+    let t = &page.frame.t;
     let link = Anchor { address: frame.flow.to(again), label: t.start_again.clone() };
     let notice = Notice::new(frame, &t.token_missing_title, [&t.token_missing_lead]).with(link);
     page.show(StatusCode::BAD_REQUEST, &notice)

@@ -139,7 +139,8 @@ async fn complete(
             if is_totp { Factor::Totp(code) } else { Factor::BackupCode(code) }
         }
     };
-    let (context, device) = (page.login_context(call), DeviceInfo::default());
+    let context = page.login_context(call);
+    let device = DeviceInfo::default();
     let completing = Mfa::of(&page.owner).log_in(
         &context,
         &pending.token,

@@ -113,7 +113,8 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
         Some("verified" | "address-changed") => offer_application(&mut page, &call).await?,
         _ => None,
     };
-    let (frame, t) = (&page.frame, &page.frame.t);
+    let frame = &page.frame;
+    let t = &page.frame.t;
     let sso_email = connected(&page, frame.flow.hinted_email()).await?;
     let sign_in = || Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     // Without a session, the account page redirects to the login page.

@@ -60,7 +60,8 @@ impl Page {
 
     /// Stores the cookie of the browser's session, and the device token of its login.
     pub fn keep_session(&self, call: &Call, mut response: Response, cookie: &SessionCookie) -> Raw {
-        let (value, seconds) = (cookie.secret.expose(), cookie.lifetime.as_secs());
+        let value = cookie.secret.expose();
+        let seconds = cookie.lifetime.as_secs();
         Cookie::Session(self.owner.id()).set(&call.app, &mut response, value, seconds);
         if let Some(token) = &cookie.device_token {
             let seconds = MAX_COOKIE_LIFETIME.as_secs();

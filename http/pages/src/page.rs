@@ -153,7 +153,8 @@ impl Page {
         if frame.branding.application.is_none() {
             frame.branding.application = host.map(|url| (url.to_string(), settings.brand().into()));
         }
-        let (host_origin, app) = (host.map(|url| url.origin()), call.app.clone());
+        let host_origin = host.map(|url| url.origin());
+        let app = call.app.clone();
         let mut page = Self { owner, frame, added, host_origin, app, has_cookie };
         if settings.impersonation.enabled
             && let Some(caller) = Box::pin(page.authenticate(call, Usage::Passive)).await?

@@ -91,7 +91,8 @@ async fn log_in(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error>
     let mut page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
     let login_result = match signed(&call, &form.credential) {
         Ok(signed) => {
-            let (context, device) = (page.login_context(&call), DeviceInfo::default());
+            let context = page.login_context(&call);
+            let device = DeviceInfo::default();
             let entering = Passkeys::of(&page.owner).log_in(&context, &signed, &device);
             entering.await.map_err(Error::from)
         }
@@ -177,7 +178,8 @@ async fn continue_after_adding(
 
 /// Renames or removes a passkey.
 async fn change(call: &Call, form: &PasskeyForm) -> Result<(), Error> {
-    let (caller, context) = (call.session()?, call.context());
+    let caller = call.session()?;
+    let context = call.context();
     let id = form.passkey.parse().map_err(|_| Error::not_found())?;
     if form.action == "remove" {
         return ignore_missing(

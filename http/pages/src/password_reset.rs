@@ -97,7 +97,8 @@ async fn reset(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
 }
 
 async fn set(page: &Page, call: &Call, form: &TokenForm) -> Result<(), Error> {
-    let (token, new) = (Secret::given(&form.token), form.password.checked("password")?);
+    let token = Secret::given(&form.token);
+    let new = form.password.checked("password")?;
     PasswordReset::of(&page.owner).complete(&page.mailed_context(call).await?, &token, new).await?;
     Ok(())
 }

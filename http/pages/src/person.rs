@@ -16,7 +16,8 @@ pub struct Person {
 impl Person {
     /// Describes a user.
     pub fn of(profile: &Profile) -> Self {
-        let (name, login_name) = (profile.full_name(), profile.login_name().into());
+        let name = profile.full_name();
+        let login_name = profile.login_name().into();
         Self { name, login_name, avatar: profile.avatar.clone() }
     }
 

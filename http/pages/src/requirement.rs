@@ -175,7 +175,8 @@ impl Page {
         caller: &SessionCaller,
         path: &str,
     ) -> Result<Raw, Error> {
-        let (context, redirect) = (call.context(), self.post_login_redirect());
+        let context = call.context();
+        let redirect = self.post_login_redirect();
         EmailVerification::of(&self.owner).send(&context, caller, &redirect).await?;
         Ok(self.with_form_cookie(self.go_to_with(path, SENT)?))
     }
@@ -189,7 +190,8 @@ impl Page {
         caller: &SessionCaller,
         path: &str,
     ) -> Result<Option<Raw>, Error> {
-        let (user, session) = (&caller.active.user, &caller.active.session);
+        let user = &caller.active.user;
+        let session = &caller.active.session;
         if is_sent(&call.query)
             || call.is_head
             || self.frame.has_errors()

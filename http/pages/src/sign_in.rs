@@ -192,7 +192,8 @@ pub async fn render(
         Some(caller) => Some(page.continue_label(call, &caller).await),
         None => None,
     };
-    let (frame, t) = (&page.frame, &page.frame.t);
+    let frame = &page.frame;
+    let t = &page.frame.t;
     let client = WaitingClient::of(&page.owner, frame.flow.pending.as_deref()).await?;
     let lead = match client.and_then(|client| client.name) {
         Some(name) => fill(&t.sign_in_lead_client, "client", &name),
@@ -227,7 +228,8 @@ pub async fn preview(
     let theme = settings.branding.colour().map(Colour::style_sheet).unwrap_or_default();
     let preview_style = Some(format!("{STYLE_SHEET}{theme}"));
     page.frame = Frame { scheme, preview_style, ..Frame::of(settings, texts) };
-    let (frame, providers) = (&page.frame, provider_buttons(&page).await?);
+    let frame = &page.frame;
+    let providers = provider_buttons(&page).await?;
     let lead = frame.branded(&frame.t.sign_in_lead);
     let template = SignIn {
         page: frame,

@@ -116,7 +116,8 @@ async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registe
 }
 
 async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, &page.frame.t);
+    let frame = &page.frame;
+    let t = &page.frame.t;
     let mut sso = Offer::of(page, fields.email.as_sent()).await?;
     // Without open registration, the connection is the only way that remains.
     sso.is_required |= sso.is_found && !frame.registration_is_open;

@@ -111,7 +111,8 @@ impl Pending {
         let Some(token) = Cookie::SecondFactor.of(&call.app, &call.headers) else {
             return Ok(None);
         };
-        let (token, mfa) = (Secret::given(&token), Mfa::of(&page.owner));
+        let token = Secret::given(&token);
+        let mfa = Mfa::of(&page.owner);
         match mfa.open_login(&token.hash()).await.map_err(Error::from) {
             Ok(open) => Ok(Some(Self {
                 token,
@@ -156,7 +157,8 @@ pub(super) async fn go_on(page: &Page, call: &Call) -> Result<Raw, Error> {
 
 /// Returns the label of the option that remembers the device, if the tenant offers it.
 pub(super) async fn remember_label(page: &Page) -> Result<Option<String>, Error> {
-    let (days, t) = (page.owner.settings().await?.login.remember_mfa_days, &page.frame.t);
+    let days = page.owner.settings().await?.login.remember_mfa_days;
+    let t = &page.frame.t;
     let text = if days == 1 { &t.mfa_remember_day } else { &t.mfa_remember_days };
     Ok((days > 0).then(|| fill(text, "number", &days.to_string())))
 }
@@ -198,7 +200,8 @@ async fn add_factor(
     token: &Secret,
     form: &StepForm,
 ) -> Result<Raw, Error> {
-    let (mfa, context) = (Mfa::of(&page.owner), page.login_context(call));
+    let mfa = Mfa::of(&page.owner);
+    let context = page.login_context(call);
     match form.action.as_str() {
         "passkey" => {
             let step =
@@ -221,7 +224,8 @@ async fn add_factor(
 }
 
 fn show_backup_codes(page: &Page, call: &Call, step: StepResult) -> Result<Raw, Error> {
-    let (frame, flow) = (&page.frame, &page.frame.flow);
+    let frame = &page.frame;
+    let flow = &page.frame.flow;
     let (next, cookie) = match step.login {
         LoginResult::Unfinished(login) => (Some(flow.to(next_page(&login.steps))), None),
         LoginResult::LoggedIn(login) => {

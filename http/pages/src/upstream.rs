@@ -163,7 +163,8 @@ pub(crate) fn start(page: &Page) -> FlowParams {
 
 /// Redirects the browser to a provider, and stores the cookie of the flow.
 pub fn redirect_to_provider(page: &Page, call: &Call, started: &StartedFlow) -> Result<Raw, Error> {
-    let (t, site) = (&page.frame.t, &started.location);
+    let t = &page.frame.t;
+    let site = &started.location;
     let left = match &started.form {
         Some(form) => posting_page::render(&form.action, &form.fields),
         None => page.redirect_to_site(&t.departing_title, &t.departing_lead, site, site.clone()),
@@ -209,10 +210,12 @@ async fn hinted_provider(page: &Page, call: &Call) -> Result<Option<String>, Err
 
 /// Starts a login at the provider of the flow.
 pub(crate) async fn depart(page: &Page, call: &Call) -> Result<Raw, Error> {
-    let (provider, start) = (provider(page)?, start(page));
+    let provider = provider(page)?;
+    let start = start(page);
     let started = UpstreamLogins::of(&page.owner).start(&call.context(), &provider, start).await;
     if matches!(started, Err(RequestError::Unavailable { .. })) && is_connection(page) {
-        let (frame, t) = (&page.frame, &page.frame.t);
+        let frame = &page.frame;
+        let t = &page.frame.t;
         let mut flow = frame.flow.clone();
         flow.provider = None;
         let sign_in = Anchor { address: flow.to("/ui/sign-in"), label: t.sign_in.clone() };
@@ -250,7 +253,8 @@ async fn complete_flow(call: Call) -> Result<Raw, Error> {
     page.check_browser(browser_binding)?;
     if let Some(code) = parameter(&call.query, "code") {
         let session = page.session_at_login(&call).await?;
-        let (context, code) = (page.login_context(&call), Secret::given(&code));
+        let context = page.login_context(&call);
+        let code = Secret::given(&code);
         let proof = Proof::Verifier(Challenge::of(&page.verifier()));
         let redeemed =
             UpstreamLogins::of(&page.owner).redeem(&context, &code, proof, session.as_ref(), None);
@@ -300,7 +304,8 @@ async fn complete_flow(call: Call) -> Result<Raw, Error> {
 /// Shows the page for a login that a hook has stopped.
 fn stopped(mut page: Page, rejection: Rejection) -> Result<Raw, Error> {
     page.frame.flow.provider = None;
-    let (frame, error) = (&page.frame, Error::from(rejection));
+    let frame = &page.frame;
+    let error = Error::from(rejection);
     let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: frame.t.sign_in.clone() };
     let lead = super::form_errors::text(&error, frame).unwrap_or_default();
     page.show(
@@ -355,7 +360,8 @@ pub(crate) fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
     if error != Code::AccountLinkRequired.as_str() {
         page.frame.flow.provider = None;
     }
-    let (frame, t) = (&page.frame, &page.frame.t);
+    let frame = &page.frame;
+    let t = &page.frame.t;
     let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     let (title, lead) = match error {
         "account_link_required" => (&t.link_required_title, &t.link_required_lead),
@@ -392,7 +398,8 @@ pub(crate) fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, LINK).await?;
-    let (t, name) = (&page.frame.t, name(&page, &call).await?);
+    let t = &page.frame.t;
+    let name = name(&page, &call).await?;
     let email = call.session()?.active.user.profile.login_name();
     let consent = Consent {
         page: &page.frame,
@@ -404,8 +411,10 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn link(call: Call, Form(form): Form<ProviderForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, LINK, &form.form_token).await?;
-    let (caller, provider) = (call.session()?, provider(&page)?);
-    let (context, start) = (call.context(), start(&page));
+    let caller = call.session()?;
+    let provider = provider(&page)?;
+    let context = call.context();
+    let start = start(&page);
     let logins = UpstreamLogins::of(&caller.tenant);
     match logins.start_link(&context, caller, &provider, start, None).await {
         Ok(started) => redirect_to_provider(&page, &call, &started),

@@ -60,8 +60,10 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn verify(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     page.frame.path = None;
-    let (context, token) = (page.mailed_context(&call).await?, Secret::given(&form.token));
-    let (password, t) = (form.password.checked("password").ok(), &page.frame.t.clone());
+    let context = page.mailed_context(&call).await?;
+    let token = Secret::given(&form.token);
+    let password = form.password.checked("password").ok();
+    let t = &page.frame.t.clone();
     let status = match EmailVerification::of(&page.owner).confirm(&context, &token, password).await
     {
         Ok(confirmation) => {
@@ -115,7 +117,8 @@ async fn render(
     if token.is_empty() {
         return incomplete(page, "/ui/sign-in");
     }
-    let (context, secret) = (page.mailed_context(call).await?, Secret::given(token));
+    let context = page.mailed_context(call).await?;
+    let secret = Secret::given(token);
     let verification = EmailVerification::of(&page.owner);
     if let Some(account) = verification.account_to_prove(&context, &secret).await? {
         return ask_for_proof(page, call, status, token, &account);

@@ -86,7 +86,8 @@ impl<'a> ClientRequest<'a> {
         client: Arc<dyn Client>,
     ) -> Result<Caller, Error> {
         super::require_same_tenant(&tenant, [self.claims.tenant.as_ref()]).await?;
-        let (tenant, credential) = (Some(tenant), Credential::Client(client));
+        let tenant = Some(tenant);
+        let credential = Credential::Client(client);
         Ok(Caller { tenant, named_tenant: true, credential, ..Caller::without_credentials() })
     }
 }

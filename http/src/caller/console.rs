@@ -52,7 +52,8 @@ impl ConsoleCookie {
 
     /// Creates the `Set-Cookie` header for the given number of seconds; `0` removes the cookie.
     pub fn set(self, app: &App, value: &str, seconds: u64) -> Option<HeaderValue> {
-        let (name, https) = (self.name(app), app.settings.is_console_https());
+        let name = self.name(app);
+        let https = app.settings.is_console_https();
         let mut line = match self {
             Self::Session | Self::Device => cookies::set_strict(&name, value, seconds, https),
             Self::Form => cookies::set(&name, value, seconds, https),

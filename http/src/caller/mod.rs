@@ -332,7 +332,8 @@ async fn authenticate(
             }
         },
         Access::Client | Access::ClientOr(_) => {
-            let (headers, body) = (claimed.headers, claimed.body);
+            let headers = claimed.headers;
+            let body = claimed.body;
             let request =
                 ClientRequest { app, endpoint, headers, body, claims, credentials, admitted };
             endpoint.protocol.authenticate(request).await

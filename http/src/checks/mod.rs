@@ -133,7 +133,8 @@ pub(crate) async fn answer(
 ) -> Result<Option<Response>, Error> {
     let found = app.checks.responses.get(key);
     let Some(cached) = found.filter(|it| it.dependencies.are_unchanged()) else { return Ok(None) };
-    let (runtime, number) = (app.runtime()?, TenantNumber(cached.subject.tenant));
+    let runtime = app.runtime()?;
+    let number = TenantNumber(cached.subject.tenant);
     let tenant = match runtime.tenant(number).await {
         Ok(Some(tenant)) => tenant,
         Err(error) if runtime.node().shards.of(number).can_serve_as_replica() => {

@@ -97,7 +97,8 @@ impl<'r> Plan<'r> {
     /// The log entry runs the command as the caller.
     pub fn run<C: Command>(&mut self, command: C) -> Result<C::Reply, RequestError> {
         let encoded = EncodedCommand::new(&command)?;
-        let (node, operator) = (self.tenant.node(), Authorization::from(Principal::Operator));
+        let node = self.tenant.node();
+        let operator = Authorization::from(Principal::Operator);
         self.draft.reset_read_bytes();
         let mut context =
             ApplyContext::new(&mut self.draft, self.tenant.number(), node.clock.now(), &operator);

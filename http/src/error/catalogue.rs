@@ -330,7 +330,8 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             return Some(format!("{limit}; send the changes in several requests").into());
         }
         Rejection::TooManyBytes => {
-            let (read, reply) = (MAX_READ_BYTES >> 20, MAX_REPLY_BYTES >> 20);
+            let read = MAX_READ_BYTES >> 20;
+            let reply = MAX_REPLY_BYTES >> 20;
             let limit =
                 format!("A change reads at most {read} MiB and returns at most {reply} MiB");
             return Some(format!("{limit}; send smaller requests").into());

@@ -242,7 +242,9 @@ impl Error {
     pub fn envelope(&self) -> impl Serialize {
         let parts = &*self.0;
         let retry_after = parts.retry_after.map(whole_seconds);
-        let (code, message, details) = (parts.code.as_str(), &*parts.message, &*parts.details);
+        let code = parts.code.as_str();
+        let message = &*parts.message;
+        let details = &*parts.details;
         let challenge = match &parts.rejection {
             Some(Rejection::ChallengeRequired(Some(json))) => serde_json::from_str(json).ok(),
             _ => None,

@@ -161,7 +161,8 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             }
         }
         let mut retry = Retry::local(reason);
-        let (mut outcome_unknown, mut pause) = (false, Duration::ZERO);
+        let mut outcome_unknown = false;
+        let mut pause = Duration::ZERO;
         let answered = loop {
             if let RetryReason::OutcomeUnknown(_) = retry.reason {
                 if !self.can_retry() {
@@ -218,7 +219,9 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         let leader = timeout_at(self.deadline, leader).await.map_err(|_| leaderless())?;
         match leader.map_err(Error::from)? {
             Leader::Local => {
-                let (app, request, deadline) = (self.app, self.request, self.deadline);
+                let app = self.app;
+                let request = self.request;
+                let deadline = self.deadline;
                 let here = pipeline::attempt(app, request, self.body, self.context, deadline).await;
                 here.map_err(|reason| AttemptError::Retry(Retry::local(reason)))
             }
@@ -248,8 +251,8 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             node = gateway.name_of(peer),
             "a request goes to another node"
         );
-        let (lines, settings) =
-            (self.context.takes_lines() && !self.body.is_empty(), &self.app.settings);
+        let lines = self.context.takes_lines() && !self.body.is_empty();
+        let settings = &self.app.settings;
         // Only the leader verifies the credentials.
         let sender = Party::Network(Network::of(self.request.client));
         let replied = tokio::select! {

@@ -72,7 +72,8 @@ impl<'a, B: Stream> LeaderForwarder<'_, 'a, B> {
         endpoint: &Endpoint,
         read: &ReplicaRead<'_>,
     ) -> Option<RateLimitSubject> {
-        let (app, key) = (self.app, self.context.check_key);
+        let app = self.app;
+        let key = self.context.check_key;
         if let Some(subject) = read.scope(async { checks::subject_of(app, key?) }).await {
             let shard = app.runtime().ok()?.shard_of(TenantNumber(subject.tenant));
             return (shard == read.shard()).then_some(subject);
@@ -104,7 +105,9 @@ impl<'a, B: Stream> LeaderForwarder<'_, 'a, B> {
     async fn accept(&mut self, read: &ReplicaRead<'_>) -> Option<Response> {
         let was_admitted = self.context.admitted;
         let attempt = {
-            let (app, request, deadline) = (self.app, self.request, self.deadline);
+            let app = self.app;
+            let request = self.request;
+            let deadline = self.deadline;
             read.scope(pin!(pipeline::attempt(app, request, self.body, self.context, deadline)))
                 .await
         };

@@ -61,7 +61,8 @@ mod tests {
     fn the_limit_with_fewer_remaining_requests_is_reported() {
         let limit_status =
             |bucket, remaining, reset| RateLimitStatus { bucket, limit: 10, remaining, reset };
-        let (auth, reset) = (limit_status("auth", 9, 6), limit_status("password_reset", 2, 1200));
+        let auth = limit_status("auth", 9, 6);
+        let reset = limit_status("password_reset", 2, 1200);
         assert_eq!(nearest(Some(auth), Some(reset)), Some(reset));
         let spent = limit_status("auth", 1, 60);
         assert_eq!(nearest(Some(spent), Some(reset)), Some(spent));

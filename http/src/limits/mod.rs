@@ -240,7 +240,8 @@ impl Limits {
 impl Meter {
     fn status(self, counter: Counter, now: Timestamp) -> RateLimitStatus {
         let reset = counter.full_at().unreported_ms().max(now.unreported_ms()).div_ceil(1000);
-        let (limit, remaining) = (self.rate.count(), counter.remaining(self.rate, now));
+        let limit = self.rate.count();
+        let remaining = counter.remaining(self.rate, now);
         RateLimitStatus { bucket: self.bucket, limit, remaining, reset }
     }
 }

@@ -64,7 +64,8 @@ pub fn for_each_operation(document: &mut Value, mut visit: impl FnMut(&mut Map<S
 /// Returns the names of the request schemas and of all schemas that they reference.
 fn sent(document: &Value) -> BTreeSet<String> {
     let mut bodies = document.clone();
-    let (mut found, mut waiting) = (BTreeSet::new(), Vec::new());
+    let mut found = BTreeSet::new();
+    let mut waiting = Vec::new();
     for_each_operation(&mut bodies, |operation| {
         let body = operation.get("requestBody").unwrap_or(&Value::Null);
         let contents = body["content"].as_object().into_iter().flatten();

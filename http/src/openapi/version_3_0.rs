@@ -102,7 +102,8 @@ fn or_null(schema: &mut Map<String, Value>, schemas: &Value) {
         let [only] = others[..] else { continue };
         let only = resolved(only, schemas);
         let Some(kind) = only["type"].as_str().filter(|_| items.len() > 1) else { continue };
-        let (kind, written) = (json!([kind, "null"]), only.as_object().cloned());
+        let kind = json!([kind, "null"]);
+        let written = only.as_object().cloned();
         schema.remove(name);
         for (word, value) in written.into_iter().flatten() {
             schema.entry(word).or_insert(value);

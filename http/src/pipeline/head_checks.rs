@@ -74,7 +74,8 @@ fn check_framing(request: &RequestHead) -> Result<(), Error> {
 /// reject.
 fn check_host(request: &RequestHead, version: Version) -> Result<(), Error> {
     let mut hosts = request.headers.get_all(HOST).iter();
-    let (host, second) = (hosts.next(), hosts.next());
+    let host = hosts.next();
+    let second = hosts.next();
     let target = request.uri.authority();
     let is_good = match (host, version) {
         (None, Version::HTTP_11) => false,

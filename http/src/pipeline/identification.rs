@@ -39,7 +39,8 @@ pub(crate) async fn identify<B: Stream>(
         Some(address) => address,
         None if caller.is_server() => {
             let read = body.read_for(Some(endpoint), &request.headers, &app.settings).await;
-            let (read, trusted) = (read.unwrap_or_default(), &app.settings.trusted_proxies);
+            let read = read.unwrap_or_default();
+            let trusted = &app.settings.trusted_proxies;
             client_address::user(request.client, &request.headers, &read, trusted)
         }
         None => request.client,

@@ -36,7 +36,8 @@ pub(super) fn rewrite(app: &App, host: Option<&TenantHost>, head: &mut Parts) ->
     }
     let rest = rest.trim_end_matches('/').strip_prefix('/')?;
     let declared = app.protocols.iter().find_map(|it| it.resolve_alias(&head.method, rest));
-    let (rest, query) = (declared.as_deref().unwrap_or(rest), head.uri.query().unwrap_or_default());
+    let rest = declared.as_deref().unwrap_or(rest);
+    let query = head.uri.query().unwrap_or_default();
     // An SDK loads the keys of an issuer from any address of the cluster.
     let named = query.strip_prefix("host=").filter(|_| rest == "oauth/jwks");
     let named =

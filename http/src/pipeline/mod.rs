@@ -140,7 +140,9 @@ where
     let mut response = match attempt(app, &request, &mut body, &mut context, deadline).await {
         Ok(response) => response,
         Err(route) => {
-            let (request, body, context) = (&request, &mut body, &mut context);
+            let request = &request;
+            let body = &mut body;
+            let context = &mut context;
             // Boxed to keep the future small, because most requests are not forwarded.
             let times = (started, deadline);
             Box::pin(LeaderForwarder::new(app, request, body, context, times).run(route)).await
@@ -313,7 +315,8 @@ async fn guard(
     match tokio::time::timeout_at(deadline, handling).await {
         Ok(Ok(answer)) => answer,
         Ok(Err(panic)) => {
-            let (node, cause) = (&app.settings.node_name, panic_text(&*panic));
+            let node = &app.settings.node_name;
+            let cause = panic_text(&*panic);
             Err(Error::internal(format!("a handler panicked on {node}: {cause}")))
         }
         Err(_) => {

@@ -70,10 +70,12 @@ impl Router {
                 None => paths.push((endpoint.path, vec![entry])),
             }
         }
-        let (mut router, mut literal_paths) = (matchit::Router::new(), HashMap::new());
+        let mut router = matchit::Router::new();
+        let mut literal_paths = HashMap::new();
         for (path, methods) in paths {
             let consumes_any = methods.iter().any(|(_, index)| endpoints[*index].consumes_token);
-            let (mut on_behalf, with_head) = (methods.clone(), !consumes_any);
+            let mut on_behalf = methods.clone();
+            let with_head = !consumes_any;
             on_behalf.retain(|(_, index)| endpoints[*index].is_tenant_scoped());
             let allows_slash =
                 methods.iter().any(|(_, index)| endpoints[*index].allows_trailing_slash);

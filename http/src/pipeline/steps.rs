@@ -141,7 +141,8 @@ async fn handle_lines<B: Stream>(
 ) -> Result<Response, Error> {
     let (sender, chunks) = Chunks::channel();
     *call.chunks.lock() = Some(chunks);
-    let (app, headers) = (call.app.clone(), call.headers.clone());
+    let app = call.app.clone();
+    let headers = call.headers.clone();
     let mut arriving = pin!(body.stream_to_handler(&headers, &app.settings, sender));
     let mut handling = pin!(endpoint.handle(call, Bytes::new()));
     tokio::select! {

@@ -37,7 +37,8 @@ const IN_QUERY: [Purpose; 5] = [
 
 /// Returns the tenant of a request's host, if it has one.
 pub(super) async fn find(app: &App, head: &Parts, arrival: Instant) -> Option<Arc<TenantHost>> {
-    let (name, path) = (name_in(&head.uri, &head.headers)?, head.uri.path());
+    let name = name_in(&head.uri, &head.headers)?;
+    let path = head.uri.path();
     let is_address =
         name.starts_with('[') || name.bytes().all(|it| it.is_ascii_digit() || it == b'.');
     if is_address || app.is_cluster_host(name) || matches!(path, "/health/live" | "/health/ready") {
@@ -163,7 +164,8 @@ pub(super) fn redirect_from_former(
     former: &TenantHost,
     request: &RequestHead,
 ) -> Result<Response, Error> {
-    let (base, path) = (app.replica_base_url(&former.id), request.uri.path());
+    let base = app.replica_base_url(&former.id);
+    let path = request.uri.path();
     let is_implied =
         base != app.base_url_at(None) || app.settings.default_tenant.as_ref() == Some(&former.id);
     let of_tenant = format!("/tenants/{}{path}", former.id);

@@ -106,7 +106,8 @@ where
     }
 
     fn query(schemas: &mut Schemas) -> Option<Object> {
-        let (mut filter, page) = (Query::<F>::query(schemas)?, Query::<PageQuery>::query(schemas)?);
+        let mut filter = Query::<F>::query(schemas)?;
+        let page = Query::<PageQuery>::query(schemas)?;
         filter.properties.extend(page.properties);
         Some(filter)
     }

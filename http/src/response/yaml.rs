@@ -21,7 +21,8 @@ fn lines_of(value: &Value, first: &[&str]) -> Vec<String> {
             let rank = |key: &str| first.iter().position(|first| *first == key);
             fields.sort_by_key(|(key, _)| rank(key).unwrap_or(first.len()));
             for (key, field) in fields {
-                let (key, nested) = (text(key), lines_of(field, first));
+                let key = text(key);
+                let nested = lines_of(field, first);
                 if is_block(field) {
                     lines.push(format!("{key}:"));
                     lines.extend(nested.iter().map(|line| format!("  {line}")));

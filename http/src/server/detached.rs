@@ -74,7 +74,8 @@ where
     stream.write_all(&head(&parts, now)).await?;
     drop(parts);
     // A read notices the end of the connection. Further requests are ignored.
-    let (mut received, mut is_silent) = ([0; 1], true);
+    let mut received = [0; 1];
+    let mut is_silent = true;
     loop {
         let frame = tokio::select! {
             read = stream.read(&mut received), if is_silent => {

@@ -171,7 +171,8 @@ impl Server {
     }
 
     fn listen(self: &Arc<Self>, listener: TcpListener, kind: Listener) {
-        let (server, name) = (self.clone(), "HTTP listener");
+        let server = self.clone();
+        let name = "HTTP listener";
         self.spawn(name, async move {
             // Accept again after a panic. Otherwise the process would keep running without serving this port.
             while task::catch_panic(name, server.accept(&listener, kind)).await.is_err() {

@@ -29,7 +29,8 @@ fn find(app: &App, request: &Parts) -> Option<Response> {
         let is_expected = text.split('.').next() == Some(token);
         return is_expected.then(|| Response::new(text.into()));
     }
-    let (settings, tenants) = (&app.settings, Hosts::of(node).all());
+    let settings = &app.settings;
+    let tenants = Hosts::of(node).all();
     let of_tenant = tenants.get(&host).map(|tenant| &tenant.url);
     let known = [Some(&settings.public_url), settings.admin_url.as_ref(), of_tenant];
     let mut known = known.into_iter().filter_map(|url| Url::parse(url?).ok());

@@ -109,7 +109,8 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = |name| directory.path().join(name);
         let files = TlsFiles { certificate: path("tls.crt"), key: path("tls.key") };
-        let (old, new) = (issue(), issue());
+        let old = issue();
+        let new = issue();
         write(&files, &old, &old);
         let mut certificate = Certificate::load(files.clone(), Arc::default()).unwrap();
 

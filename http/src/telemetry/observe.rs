@@ -92,7 +92,9 @@ pub fn record(finished: &Finished<'_>) {
     let status = finished.status.as_u16();
     let duration_ms = finished.duration.as_micros() as f64 / 1000.0;
     let request_id = finished.request_id.to_str().unwrap_or_default();
-    let (route, tenant, node) = (metrics.route, finished.tenant, finished.node);
+    let route = metrics.route;
+    let tenant = finished.tenant;
+    let node = finished.node;
     let trace_id = finished.span.map(RequestSpan::trace_id);
     if is_notable {
         tracing::info!(

@@ -41,7 +41,9 @@ impl RequestSpan {
         let endpoint = app.find(request.listener, &request.method, request.uri.path()).ok()?.0;
         let started = Self::start(Some(endpoint), Arc::make_mut(&mut request.headers))?;
         let request_id = request.request_id.to_str().unwrap_or_default();
-        let (route, trace_id, node) = (endpoint.path, started.trace_id(), &app.settings.node_name);
+        let route = endpoint.path;
+        let trace_id = started.trace_id();
+        let node = &app.settings.node_name;
         // With a recorder, the other node begins a trace for every request.
         if started.is_sampled_by_caller && !started.span.has_recorder() && sampled_lines::take() {
             tracing::info!(route, request_id, trace_id, node, "forwarded request");

@@ -86,7 +86,8 @@ impl AuditQuery {
             return Ok(None);
         }
         let organization = selected.or(organization);
-        let (from, to) = (self.start_date.value()?, self.end_date.value()?);
+        let from = self.start_date.value()?;
+        let to = self.end_date.value()?;
         Ok(Some(EventFilter { user, actor: self.actor, types, organization, from, to }))
     }
 }

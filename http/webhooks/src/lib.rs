@@ -187,7 +187,8 @@ async fn rotate_secret(call: Call, _: Empty) -> Result<Data<CreatedWebhook>, Err
 }
 
 async fn deliveries(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Deliveries>, Error> {
-    let (webhooks, id) = (webhooks_of(&call)?, call.parameter("webhookId")?);
+    let webhooks = webhooks_of(&call)?;
+    let id = call.parameter("webhookId")?;
     let list = ListId::new(&call, "deliveries", &id);
     let found = webhooks.deliveries(&call.context(), id, &list.request(page)?).await?;
     let (deliveries, page) = list.split(found);
@@ -195,13 +196,15 @@ async fn deliveries(call: Call, Query(page): Query<PageQuery>) -> Result<Data<De
 }
 
 async fn redeliver(call: Call, _: Empty) -> Result<Done, Error> {
-    let (webhook, delivery) = (call.parameter("webhookId")?, call.parameter("deliveryId")?);
+    let webhook = call.parameter("webhookId")?;
+    let delivery = call.parameter("deliveryId")?;
     webhooks_of(&call)?.redeliver(&call.context(), webhook, delivery).await?;
     Ok(Done("The event is sent again"))
 }
 
 async fn replay(call: Call, Json(body): Json<ReplayRequest>) -> Result<Done, Error> {
-    let (from, to) = (body.from.value()?, body.to.value()?);
+    let from = body.from.value()?;
+    let to = body.to.value()?;
     let id = call.parameter("webhookId")?;
     webhooks_of(&call)?.replay_events(&call.context(), id, from, to).await?;
     Ok(Done("The events are sent again"))
@@ -213,7 +216,8 @@ async fn verify(
 ) -> Result<Data<Verified>, Error> {
     let id = body.webhook_id.parse().map_err(|_| Error::not_found())?;
     let timestamp = body.timestamp.parse().map_err(|_| VERIFICATION_FAILED)?;
-    let (webhooks, context) = (webhooks_of(&call)?, call.context());
+    let webhooks = webhooks_of(&call)?;
+    let context = call.context();
     let is_valid = webhooks.verify(&context, id, &body.signature, timestamp, &body.payload).await?;
     if is_valid { Ok(Data(Verified { valid: true })) } else { Err(VERIFICATION_FAILED.into()) }
 }

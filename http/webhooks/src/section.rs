@@ -41,7 +41,8 @@ impl Section for WebhookSection {
         id: Option<&str>,
         fields: CreateWebhookRequest,
     ) -> Result<String, Error> {
-        let (webhooks, (new, mut given)) = (Webhooks::of(plan.tenant)?, new_webhook(&fields)?);
+        let webhooks = Webhooks::of(plan.tenant)?;
+        let (new, mut given) = new_webhook(&fields)?;
         let Some(id) = id else {
             let (create, secret) = webhooks.prepare_create(plan.context, new, given).await?;
             plan.generated_secret = fields.secret.is_none().then_some(secret);

@@ -120,7 +120,8 @@ impl Auth0 {
 
 impl Source for Auth0 {
     fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
-        let (file, mut shown) = (self.files.len(), ShownFields::default());
+        let file = self.files.len();
+        let mut shown = ShownFields::default();
         read_json(input, &[], |item| {
             let (Item::Object(record) | Item::Element(record)) = item;
             if let Some(id) = hash_owner(&record) {

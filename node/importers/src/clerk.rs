@@ -74,7 +74,8 @@ fn primary(row: &Value, column: &str, list: &str) -> (Option<String>, Value) {
     // An apostrophe keeps spreadsheets from reading `+` as a formula. In an email address, it is a character.
     let unescaped = |text: String| if text.contains('@') { text } else { text.replace("'+", "+") };
     let cell = |name: &str| text(&row[name]).map(unescaped);
-    let (primary, list) = (cell(column), cell(list).unwrap_or_default());
+    let primary = cell(column);
+    let list = cell(list).unwrap_or_default();
     let is_listed = |primary: &String| {
         // Before its `@`, an email address can contain the separator.
         let mut is_complete = true;

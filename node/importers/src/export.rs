@@ -143,7 +143,8 @@ impl Export {
 /// Writes users to a temporary file, and returns it with their number.
 fn spool(read: impl FnOnce(&mut Sink<'_>) -> Result<(), Error>) -> Result<(File, u64), Error> {
     let mut spool = BufWriter::new(tempfile::tempfile().map_err(spool_error)?);
-    let (mut total, mut written) = (0, Ok(()));
+    let mut total = 0;
+    let mut written = Ok(());
     read(&mut |mut user: ExportedUser| {
         user.remove_unusable_values();
         total += 1;

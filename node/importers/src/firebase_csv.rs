@@ -103,7 +103,9 @@ fn starts_row(line: &str) -> bool {
 
 /// Splits a row. Returns `None` if a user may have moved its cells.
 fn cells(row: &str) -> Option<Vec<&str>> {
-    let (mut rest, mut cells, mut has_quoted_comma) = (row.trim_end(), Vec::new(), false);
+    let mut rest = row.trim_end();
+    let mut cells = Vec::new();
+    let mut has_quoted_comma = false;
     while !rest.is_empty() && cells.len() <= MAX_CELLS {
         let is_attributes = cells.len() == ATTRIBUTES_COLUMN;
         if is_attributes && has_account_state(rest) {

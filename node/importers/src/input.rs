@@ -123,7 +123,8 @@ pub fn read_json(
     mut visit: impl FnMut(Item) -> Result<(), FileError>,
 ) -> Result<(), FileError> {
     let mut input: Input = Box::new(BufReader::new(ReadableJson::new(input)));
-    let (mut result, mut items) = (Ok(()), 0);
+    let mut result = Ok(());
+    let mut items = 0;
     while result.is_ok() && next_visible_byte(&mut input)?.is_some() {
         let mut sink = |item| {
             items += 1;

@@ -64,8 +64,8 @@ impl ExportedLine {
                 return Self { subject: Subject::User(user.into()), organizations, content };
             }
         };
-        let (id, organizations) =
-            (text(&line[identifier]).unwrap_or_default(), Vec::from_iter(organization.clone()));
+        let id = text(&line[identifier]).unwrap_or_default();
+        let organizations = Vec::from_iter(organization.clone());
         let organization = organization.filter(|_| line_type == LineType::Role);
         Self {
             subject: Subject::Resource(Resource { line_type, id, organization, problems }),

@@ -16,7 +16,8 @@ pub fn read<'t>(
     tables: &[&'t str],
     mut visit: impl FnMut(&str, Value),
 ) -> Result<BTreeSet<&'t str>, FileError> {
-    let (mut sql, mut found) = (Lexer { input, headings: BTreeSet::new() }, BTreeSet::new());
+    let mut sql = Lexer { input, headings: BTreeSet::new() };
+    let mut found = BTreeSet::new();
     while let Some(first) = sql.next()? {
         let is_copy = first.is_word("copy");
         if !(is_copy || first.is_word("insert") && sql.expect()?.is_word("into")) {
@@ -88,7 +89,8 @@ struct Lexer {
 impl Lexer {
     /// Reads `schema.table (column, …)`, and the token after it.
     fn target(&mut self) -> Result<(String, Vec<String>, Token), FileError> {
-        let (mut parts, mut columns) = (Vec::new(), Vec::new());
+        let mut parts = Vec::new();
+        let mut columns = Vec::new();
         let mut next = Token::Symbol(b'.');
         while next == Token::Symbol(b'.') {
             if let Token::Word(part) = self.expect()? {
@@ -106,7 +108,9 @@ impl Lexer {
 
     /// Reads values up to the closing parenthesis. The first token of each counts, so casts are ignored.
     fn list(&mut self) -> Result<Vec<Value>, FileError> {
-        let (mut values, mut value, mut depth) = (Vec::new(), None, 0);
+        let mut values = Vec::new();
+        let mut value = None;
+        let mut depth = 0;
         loop {
             match self.expect()? {
                 Token::Symbol(end @ (b',' | b')')) if depth == 0 => {
@@ -241,7 +245,8 @@ fn incomplete() -> FileError {
 
 /// Replaces the backslash sequences that `pg_dump` writes.
 fn unescape(text: &str) -> String {
-    let (mut result, mut letters) = (String::with_capacity(text.len()), text.chars());
+    let mut result = String::with_capacity(text.len());
+    let mut letters = text.chars();
     while let Some(letter) = letters.next() {
         result.push(match (letter == '\\').then(|| letters.next()).flatten() {
             None => letter,
@@ -264,7 +269,8 @@ mod tests {
     use super::*;
 
     fn rows(sql: &str) -> Result<Vec<Value>, FileError> {
-        let (input, mut rows) = (Box::new(std::io::Cursor::new(sql.to_owned())), Vec::new());
+        let input = Box::new(std::io::Cursor::new(sql.to_owned()));
+        let mut rows = Vec::new();
         read(input, &["auth.users"], |_, row| rows.push(row)).map(|_| rows)
     }
 

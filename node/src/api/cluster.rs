@@ -124,7 +124,8 @@ impl Cluster {
         let mut file = blocking(move || BackupFile::create(&path)).await?;
         let call = self.call(Method::POST, "/admin/backup").json(&recipient(key)?);
         let (head, mut body) = call.response().await?.into_parts();
-        let (mut checksum, mut bytes) = (Checksum::default(), 0);
+        let mut checksum = Checksum::default();
+        let mut bytes = 0;
         while let Some(frame) = body.frame().await {
             let chunk = frame.map_err(interrupted)?.into_data().unwrap_or_default();
             bytes += chunk.len() as u64;

@@ -61,7 +61,8 @@ pub struct Detail {
 
 impl ApiError {
     pub(crate) fn new(status: StatusCode, code: &str, message: impl Into<String>) -> Self {
-        let (code, message) = (code.into(), message.into());
+        let code = code.into();
+        let message = message.into();
         let body = ErrorBody { code, message, details: Vec::new(), retry_after: None };
         Self { status, body: Box::new(body) }
     }

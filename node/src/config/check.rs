@@ -374,7 +374,8 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
 
 /// Returns advice for a node that has not given up the rights of root.
 pub fn root_advice(config: &Config) -> Option<String> {
-    let (name, directory) = (&config.node.name, config.node.data_dir.display());
+    let name = &config.node.name;
+    let directory = config.node.data_dir.display();
     rustix::process::geteuid().is_root().then(|| {
         format!(
             "{name} runs as root: give {directory} and the key file to another user, and restart it"

@@ -44,7 +44,8 @@ fn of_linux(read: impl Fn(&Path) -> Option<String>) -> Option<u64> {
         let kibibytes = line.strip_prefix("MemTotal:")?.trim().strip_suffix(" kB")?;
         Some(kibibytes.parse::<u64>().ok()? * 1024)
     });
-    let (groups, mounts) = (text("/proc/self/cgroup"), text("/proc/self/mountinfo"));
+    let groups = text("/proc/self/cgroup");
+    let mounts = text("/proc/self/mountinfo");
     let files = mounts.lines().filter_map(|mount| limit_files(mount, &groups)).flatten();
     // A group without a limit has "max", or a number above the machine's memory.
     files.filter_map(|file| read(&file)?.trim().parse().ok()).chain(machine).min()
@@ -65,7 +66,8 @@ fn limit_files(mount: &str, groups: &str) -> Option<Vec<PathBuf>> {
         contains(controllers, controller).then_some(Path::new(group))
     })?;
     let mut fields = place.split(' ').skip(3);
-    let (root, directory) = (fields.next()?, Path::new(fields.next()?));
+    let root = fields.next()?;
+    let directory = Path::new(fields.next()?);
     // A container may have only its own group mounted.
     let levels = group.strip_prefix(root).unwrap_or(Path::new("")).ancestors();
     let files = |level| names.iter().map(move |name| directory.join(level).join(name));

@@ -45,7 +45,8 @@ pub struct Fault {
 
 impl Fault {
     fn new(file: &Path, message: impl fmt::Display) -> Self {
-        let (file, message) = (file.display().to_string(), message.to_string());
+        let file = file.display().to_string();
+        let message = message.to_string();
         Self { file, line: None, path: None, code: None, message }
     }
 
@@ -259,7 +260,8 @@ impl<'a> Reference<'a> {
 
 /// Returns the references of a document, each with the keys and indexes that lead to it.
 pub fn references(document: &Value) -> Vec<(Vec<String>, Reference<'_>)> {
-    let (mut found, mut pending) = (Vec::new(), vec![(Vec::<String>::new(), document)]);
+    let mut found = Vec::new();
+    let mut pending = vec![(Vec::<String>::new(), document)];
     while let Some((parents, value)) = pending.pop() {
         for (key, child) in location::children(value) {
             if is_free_json(&parents, &key) {

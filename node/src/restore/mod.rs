@@ -92,7 +92,9 @@ impl Builder {
         file: impl AsRef<Path>,
         key: &crate::RecoveryKey,
     ) -> Result<Restored, Error> {
-        let (config, file, key) = (self.load()?, file.as_ref().to_owned(), key.0.clone());
+        let config = self.load()?;
+        let file = file.as_ref().to_owned();
+        let key = key.0.clone();
         // Most steps block their thread.
         let restoring = move || Handle::current().block_on(restore_file(&config, &file, &key));
         task::named("restore").spawn_blocking(restoring).await.map_err(failed)?
@@ -101,7 +103,8 @@ impl Builder {
 
 async fn restore_file(config: &Config, file: &Path, key: &RecoveryKey) -> Result<Restored, Error> {
     let about = |error: &dyn fmt::Display| failed(format!("{}: {error}", file.display()));
-    let (wrapping, cut) = (wiring::wrapping_keys(config)?, RestorePoint::End);
+    let wrapping = wiring::wrapping_keys(config)?;
+    let cut = RestorePoint::End;
     ensure_empty(&config.node.data_dir)?;
     let contents = inspect(file, key).map_err(|error| about(&error))?;
     contents.check(&cut).map_err(|error| about(&error))?;
@@ -188,8 +191,8 @@ async fn unpack_and_fork(
 /// Forks a restored cluster, and gives it the recovery key of its backup. The restored state may precede that key.
 async fn fork_with_key(runtime: &Runtime, key: &RecoveryKey) -> Result<ForkReport, Error> {
     let report = Tenants::of(runtime).fork_cluster(Cause::Restored).await.map_err(failed)?;
-    let (backups, recipient) =
-        (ClusterBackups::of(runtime.node()), key.recipient().map_err(failed)?);
+    let backups = ClusterBackups::of(runtime.node());
+    let recipient = key.recipient().map_err(failed)?;
     if backups.recovery_key().await.map_err(failed)? != Some(recipient.public) {
         backups.set_recovery_key(&Context::system(), &recipient, true).await.map_err(failed)?;
     }

@@ -93,7 +93,8 @@ fn update_shards(shards: &Shards) {
     gauge!("janua_replicas_differing").set(differing.count() as f64);
     let quarantined = shards.iter().filter(|shard| shard.quarantine_reason().is_some());
     gauge!("janua_replicas_quarantined").set(quarantined.count() as f64);
-    let (mut recovering, mut lost) = (0, 0);
+    let mut recovering = 0;
+    let mut lost = 0;
     for records in
         shards.iter().filter(|shard| shard.is_leader()).filter_map(|shard| shard.follow().ok())
     {

@@ -81,7 +81,8 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
     let clock: SharedClock = Arc::new(clock);
     let token = Secret::new(Purpose::OperatorToken, TenantNumber::CLUSTER, &clock.random());
     settings.local_token = Some(token.hash());
-    let (shards, capabilities) = (Arc::new(OnceLock::new()), capabilities(&builder));
+    let shards = Arc::new(OnceLock::new());
+    let capabilities = capabilities(&builder);
     let monitoring = Monitoring::new(&config, &clock, builder.metrics);
     let app = App::new(settings, monitoring.services(&shards), capabilities).map_err(failed)?;
 
@@ -230,7 +231,8 @@ impl Storage {
         clock: &SharedClock,
         hooks: Handlers,
     ) -> Result<(Runtime, Key), Error> {
-        let (directory, wrapping) = (&config.node.data_dir, &self.wrapping);
+        let directory = &config.node.data_dir;
+        let wrapping = &self.wrapping;
         // Rewrap only after all checks: a rejected start must leave the files unchanged.
         data_dir::rewrap(directory, wrapping, clock)?;
         // The records decide, not the directory: a crash can leave a directory without a founded
@@ -284,7 +286,8 @@ impl Storage {
         key: Key,
         clock: SharedClock,
     ) -> Result<Option<ClusterSecrets>, Error> {
-        let (directory, shards) = (&config.node.data_dir, &self.shards);
+        let directory = &config.node.data_dir;
+        let shards = &self.shards;
         let founds = self.identity.is_none();
         let keys = if founds { self.create_cluster(config, runtime).await? } else { None };
         let about = NodeOptions {

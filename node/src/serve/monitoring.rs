@@ -31,7 +31,8 @@ pub struct Monitoring {
 
 impl Monitoring {
     pub fn new(config: &Config, clock: &SharedClock, metrics: Option<RenderMetrics>) -> Arc<Self> {
-        let (clock, cluster_settings) = (clock.clone(), config.cluster_settings());
+        let clock = clock.clone();
+        let cluster_settings = config.cluster_settings();
         Arc::new(Self {
             cluster_settings,
             started: clock.now(),
@@ -43,7 +44,9 @@ impl Monitoring {
 
     /// Returns the services of the HTTP layer, which responds before the storage is open.
     pub fn services(self: &Arc<Self>, storage: &Arc<OnceLock<Arc<Shards>>>) -> Services {
-        let (storage, measured, sources) = (storage.clone(), storage.clone(), self.clone());
+        let measured = storage.clone();
+        let storage = storage.clone();
+        let sources = self.clone();
         Services {
             clock: self.clock.clone(),
             unready: Box::new(move || {
@@ -65,10 +68,13 @@ impl Monitoring {
     /// Connects the sources to the open node, and samples its load until the handle is dropped.
     pub fn start(self: Arc<Self>, app: &Arc<App>, shards: &Arc<Shards>) -> Option<Task> {
         self.app.get_or_init(|| Arc::downgrade(app));
-        let (membership, shards) = (app.membership().ok()?, shards.clone());
-        let (render, clock) = (self.metrics.clone(), self.clock.clone());
+        let membership = app.membership().ok()?;
+        let shards = shards.clone();
+        let render = self.metrics.clone();
+        let clock = self.clock.clone();
         membership.describe_by(Box::new(move || self.facts(&shards)));
-        let (membership, render) = (membership.clone(), render?);
+        let membership = membership.clone();
+        let render = render?;
         let sample = move || sampling::run(membership.clone(), render.clone(), clock.clone());
         Some(task::named("load sampling").spawn_restarting(sample))
     }
@@ -87,7 +93,8 @@ impl Monitoring {
     }
 
     fn facts(&self, shards: &Shards) -> NodeFacts {
-        let ((log, state), disk) = (shards.bytes(), shards.space().measure());
+        let (log, state) = shards.bytes();
+        let disk = shards.space().measure();
         let expires = self.certificate_expiry();
         let mut warnings = Vec::new();
         if let Some(app) = self.app() {
@@ -101,7 +108,8 @@ impl Monitoring {
                 warnings.extend(Certificates::of(runtime.node()).and_then(Certificates::warning));
             }
         }
-        let (room, disk_state) = (shards.room(), shards.space().state());
+        let room = shards.room();
+        let disk_state = shards.space().state();
         if let Some(room) =
             room.filter(|room| disk_state == SpaceState::Normal && room.left <= room.usable / 2)
         {

@@ -99,7 +99,8 @@ impl Histogram {
         if rank == 0.0 {
             return Duration::ZERO;
         }
-        let (mut lower, mut below) = (Duration::ZERO, 0.0);
+        let mut lower = Duration::ZERO;
+        let mut below = 0.0;
         for bound in self.0.keys().filter(|bound| **bound != Duration::MAX) {
             let count = new_up_to(bound);
             if count >= rank {

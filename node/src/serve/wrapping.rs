@@ -14,9 +14,11 @@ use crate::error::{Error, failed};
 /// because a file may be a pipe.
 pub fn wrapping_keys(config: &Config) -> Result<WrappingKeys, Error> {
     let storage = &config.storage;
-    let (file, secret) = (&storage.key_file, &storage.key_secret);
+    let file = &storage.key_file;
+    let secret = &storage.key_secret;
     let current = wrapping_key("key", file.as_deref(), secret.as_ref())?;
-    let (file, secret) = (&storage.previous_key_file, &storage.previous_key_secret);
+    let file = &storage.previous_key_file;
+    let secret = &storage.previous_key_secret;
     let previous = wrapping_key("previous_key", file.as_deref(), secret.as_ref())?;
     Ok(WrappingKeys { current, previous })
 }

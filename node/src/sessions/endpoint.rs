@@ -73,7 +73,8 @@ impl From<Standing> for Rights {
             },
             Standing::Rejected(organization, rule) => {
                 let code = Code::from(&rule);
-                let (code, message) = (code.as_str().into(), code.message().into());
+                let message = code.message().into();
+                let code = code.as_str().into();
                 Self::Rejected { organization: organization.to_string(), code, message }
             }
             Standing::Unselected => Self::Unselected,

@@ -342,8 +342,8 @@ where
     fn call(&mut self, request: Request<RequestBody>) -> Self::Future {
         // The request needs the service that is ready, so the clone stays here.
         let clone = self.inner.clone();
-        let (mut inner, Guard(rules)) =
-            (std::mem::replace(&mut self.inner, clone), self.guard.clone());
+        let mut inner = std::mem::replace(&mut self.inner, clone);
+        let Guard(rules) = self.guard.clone();
         Box::pin(async move {
             let (mut head, body) = request.into_parts();
             let caching = match rules.admit(&mut head).await {

@@ -63,7 +63,8 @@ impl Command for Create {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<AccessKey, ApplyError> {
         let Self { id, name, mut authority, expires, secret } = self;
-        let (owner, created) = (authority.owner(), context.now);
+        let owner = authority.owner();
+        let created = context.now;
         require_owner(context, owner)?;
         let latest = created.after(KeySettings::require_enabled(&context.view())?.max_ttl);
         let author = author(context, &authority, &secret)?;
@@ -132,7 +133,8 @@ fn author(
     if context.principal.is_server() {
         return Ok(None);
     }
-    let (session, view) = (context.session()?, context.view());
+    let session = context.session()?;
+    let view = context.view();
     if access::restriction(&view, session.user, session.connection)?.is_some() {
         return Err(Rejection::RestrictedSession.into());
     }

@@ -133,7 +133,9 @@ fn each_cause_removes_the_keys_that_depend_on_it() {
     ];
     for (index, (cause, remaining)) in causes.into_iter().enumerate() {
         let mut world = new_world();
-        let (name, description, none) = ("Robot".into(), String::new(), Permissions::default());
+        let name = "Robot".into();
+        let description = String::new();
+        let none = Permissions::default();
         let role = Role {
             id: CUSTOM,
             name,
@@ -174,7 +176,8 @@ fn thousands_of_keys_end_at_once_with_their_provider_and_do_not_return() {
     world.act(acting(2), create(3, with_role(VIEWER))).expect("a key");
     world.change(|context| {
         Ok((0..2000).try_for_each(|number| {
-            let (id, hash) = (AccessKeyId::new(0, number), SecretHash::of(&format!("{number}.")));
+            let id = AccessKeyId::new(0, number);
+            let hash = SecretHash::of(&format!("{number}."));
             let permissions = Permissions::default();
             let authority = Authority::User { user: user(1), organization: None, permissions };
             AccessKey { id, hash, authority, ..key.clone() }.save(context)
@@ -200,7 +203,8 @@ fn thousands_of_keys_end_at_once_with_their_provider_and_do_not_return() {
 
 #[test]
 fn earlier_keys_and_those_of_a_server_end_with_the_directory() {
-    let (mut world, connection) = (new_world(), LdapConnectionId::new(1, 1));
+    let mut world = new_world();
+    let connection = LdapConnectionId::new(1, 1);
     world.act(acting(2), create(1, personal("content:read"))).expect("a key");
     create_by_provider(&mut world, 2);
     let mut account = world.user(2);
@@ -217,7 +221,8 @@ fn earlier_keys_and_those_of_a_server_end_with_the_directory() {
 
 #[test]
 fn a_rotation_ends_the_former_secret_and_changes_the_author() {
-    let (mut world, owner) = (new_world(), Owner::Organization(org(1)));
+    let mut world = new_world();
+    let owner = Owner::Organization(org(1));
     world.act(acting(2), create(1, with_role(ADMIN))).expect("a key");
     world.act(acting(1), Rotate { owner, id: id(1), secret: secret(2) }).expect("a key");
     assert_eq!(world.notices().len(), 2);
@@ -229,7 +234,8 @@ fn a_rotation_ends_the_former_secret_and_changes_the_author() {
 
 #[test]
 fn a_secret_needs_a_recent_login_and_all_permissions_of_its_key() {
-    let (mut world, owner) = (new_world(), Owner::Organization(org(1)));
+    let mut world = new_world();
+    let owner = Owner::Organization(org(1));
     world.act(acting(1), create(1, with_role(OWNER))).expect("a key");
     let rotate = || Rotate { owner, id: id(1), secret: secret(2) };
     assert_eq!(world.act(acting(2), rotate()), Err(Rejection::OwnerRequired));
@@ -245,7 +251,8 @@ fn a_secret_needs_a_recent_login_and_all_permissions_of_its_key() {
 
 #[test]
 fn each_personal_secret_has_its_notice_or_is_refused() {
-    let (mut world, owner) = (new_world(), Owner::User(user(2)));
+    let mut world = new_world();
+    let owner = Owner::User(user(2));
     let rotate = |number| Rotate { owner, id: id(1), secret: secret(number) };
     world.propose_as(acting(2), create(1, personal("content:read"))).expect("a key");
     for number in 2..=20 {

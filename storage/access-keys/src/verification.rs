@@ -30,7 +30,8 @@ pub(crate) fn personal_key(
         return Ok(None);
     }
     let holder = key.holder();
-    let (methods, created) = (key.author.map(|author| author.methods), key.created);
+    let methods = key.author.map(|author| author.methods);
+    let created = key.created;
     Ok(key.authority.user().map(|user| PersonalKey { user, holder, methods, created }))
 }
 

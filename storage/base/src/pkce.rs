@@ -65,7 +65,8 @@ mod tests {
 
     #[test]
     fn a_challenge_is_answered_by_its_verifier_alone_and_none_by_none() {
-        let (right, wrong) = (Challenge::of("right"), Challenge::of("wrong"));
+        let right = Challenge::of("right");
+        let wrong = Challenge::of("wrong");
         assert!(Proof::Verifier(right).answers(Some(&right)));
         assert!(Proof::None.answers(None));
         for proof in [Proof::None, Proof::Verifier(wrong), Proof::Malformed] {

@@ -192,7 +192,8 @@ mod tests {
 
     #[test]
     fn a_counter_allows_a_burst_and_then_refills_evenly() {
-        let (rate, mut counter) = (Rate::new(3, HOUR), Counter::default());
+        let rate = Rate::new(3, HOUR);
+        let mut counter = Counter::default();
         for left in [2, 1, 0] {
             assert_eq!((counter.take(rate, NOW), counter.remaining(rate, NOW)), (Ok(()), left));
             assert_eq!(counter.full_at(), NOW.after(HOUR * (3 - left) / 3));
@@ -215,7 +216,8 @@ mod tests {
 
     #[test]
     fn a_high_rate_loses_nothing_to_rounding() {
-        let (rate, mut counter) = (Rate::new(1_000_000, HOUR), Counter::default());
+        let rate = Rate::new(1_000_000, HOUR);
+        let mut counter = Counter::default();
         (0..1000).for_each(|_| counter.take(rate, NOW).unwrap());
         assert_eq!(counter.remaining(rate, NOW), 999_000);
     }

@@ -172,7 +172,8 @@ mod tests {
         let is_valid = |text: &str| RefreshToken::parse(&Secret::given(text)).is_some();
         assert!(is_valid(&text) && !is_valid(&format!("{text}AAAA")));
         for (index, character) in text.char_indices() {
-            let (before, after) = (&text[..index], &text[index + 1..]);
+            let before = &text[..index];
+            let after = &text[index + 1..];
             let other = if character == '2' { '3' } else { '2' };
             assert!(!is_valid(&format!("{before}{other}{after}")) && !is_valid(before), "{index}");
         }

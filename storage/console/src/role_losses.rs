@@ -43,8 +43,11 @@ impl RoleLoss {
         after: &Administrator,
     ) -> Result<(), ApplyError> {
         if before.is_active && before.grants.iter().any(|grant| !after.grants.contains(grant)) {
-            let (sequence, actor) = (context.last_sequence()?, context.principal.name());
-            let (before, after, since) = (before.clone(), after.clone(), context.now);
+            let sequence = context.last_sequence()?;
+            let actor = context.principal.name();
+            let before = before.clone();
+            let after = after.clone();
+            let since = context.now;
             context.put::<Self>(
                 (before.id, sequence),
                 &Self { before, after, sequence, actor, since },

@@ -29,7 +29,8 @@ pub async fn run_at_normal_priority<T: Send + 'static>(
     if super::tests::simulation::host::is_simulated() {
         return run(work).await;
     }
-    let (runtime, (sender, result)) = (Handle::current(), oneshot::channel());
+    let runtime = Handle::current();
+    let (sender, result) = oneshot::channel();
     let thread = task::named("disk access").spawn_thread(move || {
         let _context = runtime.enter();
         reset_priority();

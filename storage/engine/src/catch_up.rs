@@ -69,8 +69,10 @@ impl CatchUp {
 impl Shard {
     /// Checks whether this node has a running replica that has caught up with a serving leader.
     pub fn has_caught_up(&self) -> bool {
-        let (is_member, is_placed) = (self.is_member(), *self.placed_here.borrow());
-        let (applied, serves) = (self.next_index(), self.serves());
+        let is_member = self.is_member();
+        let is_placed = *self.placed_here.borrow();
+        let applied = self.next_index();
+        let serves = self.serves();
         let mut catch_up = self.catch_up.lock();
         if serves {
             catch_up.record(applied);
@@ -140,7 +142,8 @@ mod tests {
     /// Reports 10,000 further entries four times a second. Returns the verdicts of a replica with these
     /// lags, counted in reports.
     async fn verdicts(lags: impl IntoIterator<Item = u64>) -> Vec<bool> {
-        let (mut catch_up, mut verdicts) = (CatchUp::default(), Vec::new());
+        let mut catch_up = CatchUp::default();
+        let mut verdicts = Vec::new();
         for (report, lag) in (1_000..).zip(lags) {
             tokio::time::advance(Duration::from_millis(250)).await;
             catch_up.record(report * 10_000);

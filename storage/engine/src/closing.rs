@@ -53,7 +53,8 @@ impl Shards {
         let is_verified =
             self.iter().all(|shard| shard.core.tree().map_or(true, |tree| tree.is_verified()));
         join_all(self.shards.iter().map(stop)).await;
-        let (store, log) = (self.store.clone(), self.log.clone());
+        let store = self.store.clone();
+        let log = self.log.clone();
         let directory = self.directory.lock().take();
         let closing = blocking::run(move || {
             runtime.end(Duration::from_secs(1));

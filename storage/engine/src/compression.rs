@@ -31,7 +31,8 @@ pub fn compress(content: &[u8]) -> io::Result<Vec<u8>> {
 
 /// Returns the content of the frame at the start of these bytes; `None` if it is invalid, incomplete or too long.
 pub fn decompress(frame: &[u8]) -> Option<Vec<u8>> {
-    let (mut decoder, mut content) = (Decoder::new(frame).ok()?, Vec::with_capacity(16 * 1024));
+    let mut decoder = Decoder::new(frame).ok()?;
+    let mut content = Vec::with_capacity(16 * 1024);
     decoder.by_ref().take(MAX_CONTENT as u64 + 1).read_to_end(&mut content).ok()?;
     let (_, is_complete) = decoder.finish();
     (is_complete.is_ok() && content.len() <= MAX_CONTENT).then_some(content)

@@ -61,8 +61,10 @@ impl Claim {
             }
         };
         let mark = read_all(&**disk, &dir.join(CLEAN)).map_err(unusable)?;
-        let (clean_log, clean_state) = (mark.is_some(), mark.as_deref() == Some(ALL));
-        let (disk, version) = (disk.clone(), version.into());
+        let clean_log = mark.is_some();
+        let clean_state = mark.as_deref() == Some(ALL);
+        let disk = disk.clone();
+        let version = version.into();
         let Self { dir, lock } = self;
         Ok(DataDirectory { disk, dir, shards, version, _lock: lock, clean_log, clean_state })
     }

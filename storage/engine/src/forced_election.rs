@@ -149,8 +149,10 @@ pub struct Win {
 impl Shard {
     /// Returns the state of this node's replica. Fails if it does not run.
     pub async fn replica_state(&self) -> Result<ReplicaState, Unavailable> {
-        let (running, serves) = (self.require_running()?, self.serves());
-        let (log, time) = (self.core.log.clone(), self.time_of_last_entry().map_err(unavailable)?);
+        let running = self.require_running()?;
+        let serves = self.serves();
+        let log = self.core.log.clone();
+        let time = self.time_of_last_entry().map_err(unavailable)?;
         let state = running.raft.with_raft_state(move |state| ReplicaState {
             term: state.vote_ref().leader_id.term,
             last: state.log_ids.last().copied(),

@@ -153,7 +153,8 @@ impl HeartbeatScheduler {
         if idle_heartbeat_due {
             self.next_idle_heartbeat = now + IDLE_HEARTBEAT;
         }
-        let (mut wake, mut work) = (None::<Instant>, Vec::new());
+        let mut wake = None::<Instant>;
+        let mut work = Vec::new();
         let mut again = |at: Instant| wake = Some(wake.map_or(at, |wake: Instant| wake.min(at)));
         for (shard, elections) in self.shards.iter().zip(&mut self.elections) {
             let Some(running) = shard.running() else { continue };

@@ -263,7 +263,8 @@ mod tests {
 
     #[test]
     fn a_late_answer_confirms_the_reads_before_its_request() {
-        let (lease, group) = (acknowledged(&[2], MAX_PROMISE), leader(&[1, 2, 3], 3));
+        let lease = acknowledged(&[2], MAX_PROMISE);
+        let group = leader(&[1, 2, 3], 3);
         assert!(lease.confirms(&group, TokioInstant::now() - MAX_PROMISE * 2));
         assert!(!lease.confirms(&group, TokioInstant::now() - MAX_PROMISE / 2));
     }

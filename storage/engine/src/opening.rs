@@ -82,7 +82,8 @@ impl Opening {
         let store = Store::open(&state, options.cache_bytes, options.shards)
             .map_err(|error| OpenError::unusable(&state, error))?;
         let store = store.with_space(space).with_classifier(components.logic.classifier());
-        let (store, changed) = (Arc::new(store), Arc::new(Notify::new()));
+        let store = Arc::new(store);
+        let changed = Arc::new(Notify::new());
         let data_versions = Arc::new(DataVersions::new(options.supported));
         data_versions.record_agreed(options.agreed);
         Ok(Self {
@@ -133,8 +134,10 @@ impl Opening {
         let unmade = |error: IdentityError| OpenError::unusable(&self.options.data_dir, error);
         let identity =
             Identity::new(&cluster.secrets, node, cluster.clock.system_time()).map_err(unmade)?;
-        let (process, handle) = (cluster.process.clone(), runtime.clone());
-        let (changed, data_versions) = (self.changed.clone(), self.data_versions.clone());
+        let process = cluster.process.clone();
+        let handle = runtime.clone();
+        let changed = self.changed.clone();
+        let data_versions = self.data_versions.clone();
         if !cluster.peers.is_empty() {
             cluster.clock.require_quorum();
         }
@@ -168,7 +171,8 @@ impl Opening {
             unused_after_rewrite: 0.into(),
         });
         let schedule = link.as_ref().zip(self.options.purge_within).map(|(link, within)| {
-            let (compactor, clock) = (compactor.clone(), link.clock().clone());
+            let compactor = compactor.clone();
+            let clock = link.clock().clone();
             task::named("compaction").on(threads.handle()).spawn_restarting(move || {
                 Schedule::open(compactor.clone(), within, clock.now()).run(clock.clone())
             })
@@ -307,7 +311,8 @@ async fn start_shard(prepared: Prepared, start: Start) -> Result<(), OpenError> 
 /// Requests a snapshot once the log has grown larger than the last one. So snapshots cause no more
 /// writes than the log.
 fn watch_growth(shard: &Arc<Shard>, min_bytes: u64) {
-    let (core, wanted) = (Arc::downgrade(&shard.core), shard.snapshot_wanted.clone());
+    let core = Arc::downgrade(&shard.core);
+    let wanted = shard.snapshot_wanted.clone();
     shard.core.log.on_growth(move |grown| {
         if core.upgrade().is_some_and(|core| core.wants_snapshot(grown, min_bytes)) {
             wanted.notify_one();

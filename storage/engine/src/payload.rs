@@ -28,7 +28,8 @@ impl Payload {
         if self.data_version <= supported {
             return Ok(());
         }
-        let (found, known) = (self.data_version.into(), supported.into());
+        let found = self.data_version.into();
+        let known = supported.into();
         Err(StorageError::Newer { what: "a log entry", found, known })
     }
 }

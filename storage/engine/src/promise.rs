@@ -37,7 +37,8 @@ struct StoredLimit {
 impl Promises {
     /// Assumes the longest promise that an earlier process can have acknowledged.
     pub fn open(log: Arc<Log>, shard: ShardId) -> Result<Self, StorageError> {
-        let (limit, now) = (log.promise_limit(shard)?.unwrap_or(MIN_LIMIT), Instant::now());
+        let limit = log.promise_limit(shard)?.unwrap_or(MIN_LIMIT);
+        let now = Instant::now();
         let stored = StoredLimit { limit, last_needed: now }.into();
         Ok(Self { log, shard, end: Mutex::new(now + limit), stored })
     }
@@ -56,7 +57,8 @@ impl Promises {
     /// Returns once the promises so far would survive a restart.
     pub async fn persist(&self) -> io::Result<()> {
         let mut stored = self.stored.lock().await;
-        let (end, now) = (self.end(), Instant::now());
+        let end = self.end();
+        let now = Instant::now();
         let mut needed = MIN_LIMIT;
         while now + needed < end {
             needed *= 2;

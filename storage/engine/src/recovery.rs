@@ -73,7 +73,8 @@ impl RecoveryTarget {
         let store = Store::open(&state, options.cache_bytes.min(CACHE_BYTES), options.shards)
             .map_err(|error| OpenError::unusable(&state, error))?;
         let store = store.with_classifier(logic.classifier());
-        let (logic, store) = (Arc::new(logic), Arc::new(store));
+        let logic = Arc::new(logic);
+        let store = Arc::new(store);
         Ok(Self { node: options.node, logic, disk, directory, log, store, snapshots })
     }
 
@@ -88,14 +89,16 @@ impl RecoveryTarget {
             SnapshotFile::open(&*self.disk, path)?.load(shard, &tree)?;
         }
         let timeline = self.logic.timeline(&|key| tree.get(key))?;
-        let (logic, time) = (self.logic.clone(), timeline.now());
+        let logic = self.logic.clone();
+        let time = timeline.now();
         Ok(RecoveringShard { shard, logic, tree, timeline, time, is_cut: false })
     }
 
     /// Finishes a shard: the new node is its only member, and its log begins after the recovered
     /// state.
     pub async fn finish(&self, target: RecoveringShard) -> Result<RecoveredShard, StorageError> {
-        let (shard, tree) = (target.shard, target.tree);
+        let shard = target.shard;
+        let tree = target.tree;
         let last = tree.meta().last_applied;
         let last = last.ok_or_else(|| StorageError::Damaged(format!("shard {shard} is empty")))?;
         let voters = vec![BTreeSet::from([self.node])];
@@ -177,7 +180,8 @@ impl RecoveringShard {
     /// Decision: each entry is committed alone, because one part of an import writes thousands of records. The tree
     /// collects small commits into batches of a bounded size.
     fn apply(&self, entry: &Entry) -> Result<(), StorageError> {
-        let (shard, next) = (self.shard, self.tree.next_index());
+        let shard = self.shard;
+        let next = self.tree.next_index();
         if entry.log_id.index() != next {
             return Err(StorageError::Damaged(format!(
                 "log entry {next} of shard {shard} is missing"

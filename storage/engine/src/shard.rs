@@ -69,7 +69,8 @@ pub(super) struct Running {
 
 impl Running {
     pub fn new(raft: Raft, clock: Option<Arc<NodeClock>>, fatal_state: &Arc<FatalState>) -> Self {
-        let (metrics, server_state) = (raft.metrics(), raft.server_metrics());
+        let metrics = raft.metrics();
+        let server_state = raft.server_metrics();
         let proposals = ProposalQueue::start(raft.clone(), fatal_state);
         Self { raft, metrics, server_state, clock, proposals, over: CancellationToken::new() }
     }
@@ -274,7 +275,8 @@ impl Shard {
     /// Returns once this node neither leads the shard nor keeps a replica of it. The leader may then stop sending
     /// entries at any time, without a notice.
     pub async fn replica_leaves(&self) {
-        let (mut placed, mut leadership) = (self.placed_here.subscribe(), self.leadership());
+        let mut placed = self.placed_here.subscribe();
+        let mut leadership = self.leadership();
         while !self.is_replica_leaving() {
             tokio::select! {
                 // The senders live as long as the shard.
@@ -290,7 +292,8 @@ impl Shard {
 
     /// Returns the nodes whose replicas differ from this one at the same log position.
     pub fn differing_nodes(&self) -> Vec<u64> {
-        let (me, findings) = (self.core.node, self.findings());
+        let me = self.core.node;
+        let findings = self.findings();
         let own = findings.differences().filter(|(pair, _)| pair.contains(&me));
         own.flat_map(|(pair, _)| pair).filter(|node| *node != me).collect()
     }

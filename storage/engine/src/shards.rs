@@ -87,7 +87,8 @@ impl Shards {
         let config = raft::config(opening.options.kept_entries)
             .map_err(|error| failed(error.to_string()))?;
         let link = cluster.as_ref().map(|cluster| opening.link(cluster, &runtime)).transpose()?;
-        let (node, founds) = (opening.options.node, opening.options.founds);
+        let node = opening.options.node;
+        let founds = opening.options.founds;
         let start = Start { node, config, link: link.clone(), founds };
         let opening = Arc::new(opening);
         let ids = (0..opening.options.shards).map(ShardId);
@@ -151,8 +152,11 @@ impl Shards {
         let Some(runtime) = runtime.as_ref().map(Threads::handle) else { return Ok(()) };
         let scheduler = HeartbeatScheduler::new(self.node, self.shards.clone(), self.link.clone());
         let named = |name| task::named(name).on(runtime);
-        let (log, link, compactor) = (self.log.clone(), self.link.clone(), self.compactor.clone());
-        let (space, shards) = (self.store.space().clone(), self.shards.clone());
+        let log = self.log.clone();
+        let link = self.link.clone();
+        let compactor = self.compactor.clone();
+        let space = self.store.space().clone();
+        let shards = self.shards.clone();
         space.allow_waiting(true);
         self.tasks.lock().extend([
             self.fatal_state.spawn_essential(named("heartbeats"), scheduler.run(changed)),

@@ -146,7 +146,8 @@ struct CopiedFiles {
 
 impl CopiedFiles {
     fn open(options: &Options, is_clean: bool) -> Result<Self, OpenError> {
-        let (disk, dir): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), &options.data_dir);
+        let disk: Arc<dyn Disk> = Arc::new(RealDisk);
+        let dir = &options.data_dir;
         let unusable = |error: io::Error| OpenError::unusable(dir, error);
         let open_log = |is_clean| Log::open(options, is_clean, &disk, &Arc::default());
         let mut log = open_log(is_clean);
@@ -160,7 +161,8 @@ impl CopiedFiles {
             fs::remove_dir_all(dir.join("log")).map_err(unusable)?;
             log = open_log(false);
         }
-        let (log, snapshots) = (Arc::new(log?), Snapshots::open(&disk, dir)?);
+        let log = Arc::new(log?);
+        let snapshots = Snapshots::open(&disk, dir)?;
         let store =
             Store::open(&dir.join("state"), CACHE_BYTES, options.shards).map_err(unusable)?;
         Ok(Self { log, is_log_cut, snapshots, store })
@@ -225,13 +227,15 @@ impl CopiedFiles {
         log: Option<&ShardLog>,
     ) -> Result<Option<StoppedReplica>, StorageError> {
         let mut timeline = snapshot_timeline(logic, shard, snapshot.as_ref())?;
-        let (mut start, mut voters) = (None, Vec::new());
+        let mut start = None;
+        let mut voters = Vec::new();
         if let Some(snapshot) = &snapshot {
             let meta = snapshot.meta(shard)?;
             start = meta.last_log_id;
             voters = meta.last_membership.membership().get_joint_config().clone();
         }
-        let (mut last, start_time) = (start, timeline.now());
+        let mut last = start;
+        let start_time = timeline.now();
         while let Some(entry) = entry_after(log, last) {
             last = Some(entry.log_id);
             match entry.payload {
@@ -289,7 +293,8 @@ fn copy_directory(from: &Path, to: &Path) -> io::Result<()> {
     private_dir(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        let (kind, target) = (entry.file_type()?, to.join(entry.file_name()));
+        let kind = entry.file_type()?;
+        let target = to.join(entry.file_name());
         if kind.is_dir() {
             copy_directory(&entry.path(), &target)?;
         } else if kind.is_file() {

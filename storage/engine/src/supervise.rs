@@ -64,7 +64,8 @@ impl Start {
     async fn attempt(&self, shard: &Shard) -> Result<(), StartFailure> {
         let core = &shard.core;
         // A request to an earlier instance may never have been processed.
-        let (log, machine) = (core.log.clone(), Machine::new(core.clone(), self.link.clone())?);
+        let log = core.log.clone();
+        let machine = Machine::new(core.clone(), self.link.clone())?;
         let network = Network::new(shard.id(), self.link.clone());
         *core.stopped.lock() = None;
         shard.liveness.record_start();
@@ -186,7 +187,8 @@ async fn follow(
     running: &Running,
     removal_requests: &mut mpsc::Receiver<ReplicaRemoval>,
 ) -> EndReason {
-    let (mut server_state, mut metrics) = (running.server_state.clone(), running.metrics.clone());
+    let mut server_state = running.server_state.clone();
+    let mut metrics = running.metrics.clone();
     let mut stood = None;
     loop {
         let Ok(tree) = shard.core.tree() else { return EndReason::Stop };
@@ -299,7 +301,8 @@ fn end_reason(metrics: &RaftMetrics<Types>) -> String {
 }
 
 fn leadership(server_state: &RaftServerMetrics<Types>, metrics: &RaftMetrics<Types>) -> Leadership {
-    let (term, leader) = (server_state.vote.leader_id.term, server_state.current_leader);
+    let term = server_state.vote.leader_id.term;
+    let leader = server_state.current_leader;
     let applied = metrics.last_applied.map(|applied| applied.leader_id.term);
     let leads = server_state.state == ServerState::Leader && applied == Some(term);
     Leadership { term, leader, leads, stopped: false }
@@ -341,7 +344,8 @@ async fn confirm_in_time(shard: &Shard, accepts_lease: bool) -> Result<(), Unava
 /// Decision: openraft's confirmation is checked against the lease's acknowledgements. It matches
 /// answers by their last entry, and so also counts later requests without entries as answered.
 async fn confirm(shard: &Shard, accepts_lease: bool) -> Result<(), Unavailable> {
-    let (running, arrived) = (shard.require_running()?, TokioInstant::now());
+    let running = shard.require_running()?;
+    let arrived = TokioInstant::now();
     let option = LinearizerOption::new(Some(Duration::ZERO), true);
     if let Err(error) = running.raft.ensure_linearizable(option).await {
         return Err(match error.forward_to_leader() {

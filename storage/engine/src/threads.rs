@@ -41,7 +41,8 @@ impl Threads {
             return Ok(Self { handle: Handle::current(), own: None });
         }
         let usual = rustix::process::getpriority_process(None)?;
-        let (started, all) = (AtomicUsize::new(0), Arc::new(Barrier::new(RAFT_THREADS + 1)));
+        let started = AtomicUsize::new(0);
+        let all = Arc::new(Barrier::new(RAFT_THREADS + 1));
         let ready = all.clone();
         let runtime = Builder::new_multi_thread()
             .worker_threads(RAFT_THREADS)

@@ -186,7 +186,8 @@ fn check_log(core: &Core) -> Result<(), StartFailure> {
     let mut next = applied.map_or(0, |id| id.index + 1);
     while last.is_some_and(|last| next <= last.index) {
         core.log.entries(next, next + CHUNK).map_err(|error| {
-            let (file, problem) = (core.log.damaged_file(), error.to_string());
+            let file = core.log.damaged_file();
+            let problem = error.to_string();
             StartFailure::Final(OpenError::EntryDamaged { file, problem })
         })?;
         next += CHUNK;

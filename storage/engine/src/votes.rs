@@ -32,7 +32,8 @@ impl Shard {
     ) -> Result<VoteResponse<Types>, String> {
         self.check_candidate(running, link, &request)?;
         let vote = running.raft.with_raft_state(|state| *state.vote_ref()).await;
-        let (vote, last) = (vote.map_err(|fatal| fatal.to_string())?, self.core.log.last());
+        let vote = vote.map_err(|fatal| fatal.to_string())?;
+        let last = self.core.log.last();
         Ok(VoteResponse::new(vote, last, request.last_log_id >= last && request.vote >= vote))
     }
 

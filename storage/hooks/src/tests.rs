@@ -81,7 +81,8 @@ fn the_login_of_a_registration_follows_its_decision() {
 #[test]
 fn a_password_moves_once_and_only_by_the_current_hook() {
     let mut world = new_world();
-    let (former, decider) = (set(&mut world, Point::Password), set(&mut world, Point::Password));
+    let former = set(&mut world, Point::Password);
+    let decider = set(&mut world, Point::Password);
     let migrate = |decider, is_new| {
         let user = NewUser { password: Some("$argon2id$".into()), ..new_user(1) };
         MigratePassword { decider, user, is_new }

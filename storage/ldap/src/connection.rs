@@ -113,7 +113,8 @@ impl Command for Create {
         if context.list::<LdapConnection>(())?.len() >= MAX_CONNECTIONS {
             return Err(Rejection::TooMany.into());
         }
-        let (created, updated) = (context.now, context.now);
+        let created = context.now;
+        let updated = context.now;
         LdapConnection { id, settings, bind_password, revision: 0, created, updated }
             .save(context, CREATED)
     }
@@ -151,7 +152,8 @@ impl Command for Update {
             ProviderEnd::switch(context, &id.to_string(), settings.enabled)?;
         }
         let bind_password = bind_password.unwrap_or(before.bind_password);
-        let (revision, updated) = (revision + 1, context.now);
+        let revision = revision + 1;
+        let updated = context.now;
         LdapConnection { settings, bind_password, revision, updated, ..before }
             .save(context, UPDATED)
     }

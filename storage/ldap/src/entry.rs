@@ -223,8 +223,10 @@ impl Entry {
         new_user: UserId,
         outcome: &mut EntryOutcome,
     ) -> Result<Option<EntryAccount>, ApplyError> {
-        let (view, identity) = (context.view(), self.identity(connection.id));
-        let (mut holder, mut email) = (imported::account(&view, &self.id)?, self.email.clone());
+        let view = context.view();
+        let identity = self.identity(connection.id);
+        let mut holder = imported::account(&view, &self.id)?;
+        let mut email = self.email.clone();
         if holder.is_none()
             && let Some(address) = &self.email
             && let Some(other) = view.user_by_email(address)?
@@ -380,7 +382,8 @@ impl Entry {
         let mut keys = Vec::from_iter(self.app_metadata.keys().map(|key| (size(key), key)));
         keys.sort_unstable();
         let mut mapped: usize = keys.iter().map(|(size, _)| size).sum();
-        let (mut text, mut problem) = (json::to_text(&after), None);
+        let mut text = json::to_text(&after);
+        let mut problem = None;
         while (text.len() > MAX_METADATA_BYTES || mapped > MAX_MAPPED_BYTES)
             && let Some((size, key)) = keys.pop()
         {

@@ -52,7 +52,8 @@ impl GroupEntry {
         context: &mut ApplyContext<'_, '_>,
         connection: LdapConnectionId,
     ) -> Result<GroupId, StorageError> {
-        let (own, id) = (self.group_id(connection), self.stored_id(&context.view(), connection)?);
+        let own = self.group_id(connection);
+        let id = self.stored_id(&context.view(), connection)?;
         if id != own && !context.contains::<GroupAlias>((connection, own))? {
             context.delete::<GroupAlias>((connection, id));
             context.put::<GroupAlias>((connection, own), &GroupAlias(id))?;
@@ -99,7 +100,8 @@ impl Command for ReserveGroup {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (id, connection) = (self.id(), self.connection);
+        let id = self.id();
+        let connection = self.connection;
         LdapConnection::find(&context.view(), connection)?;
         if context.contains::<Group>((Scope::Tenant, id))? {
             return Err(Rejection::NameTaken.into());

@@ -127,7 +127,8 @@ impl Settings {
 
     /// Changes the preset, and the values that have come from the former one.
     pub fn change_preset(&mut self, preset: Preset) {
-        let (old, new) = (Self::of(self.preset), Self::of(preset));
+        let old = Self::of(self.preset);
+        let new = Self::of(preset);
         let follow = |value: &mut String, old: String, new: String| {
             if *value == old {
                 *value = new;

@@ -217,7 +217,8 @@ impl Client {
             Some((server, allowed)) if !allowed.is_empty() => complete(scope, server, allowed),
             _ => scope.unwrap_or(scopes::OPENID).into(),
         };
-        let (requested, mut server) = (self.with_default_scopes(&requested), target.map(|it| it.0));
+        let requested = self.with_default_scopes(&requested);
+        let mut server = target.map(|it| it.0);
         if server.is_none() {
             server = self.default_server(view)?;
         }

@@ -317,7 +317,8 @@ impl Client {
         methods: Option<&[Method]>,
         address: Option<IpAddr>,
     ) -> Result<bool, StorageError> {
-        let (settings, rule) = (&self.settings, &self.settings.access);
+        let settings = &self.settings;
+        let rule = &self.settings.access;
         let is_allowed = match holder {
             KeyHolder::Member(_) | KeyHolder::Organization(_) if settings.sdk.is_none() => false,
             KeyHolder::Organization(id) => rule.admits_organization(id),

@@ -123,7 +123,9 @@ impl Approval {
         mut self,
         context: &mut ApplyContext<'_, '_>,
     ) -> Result<Authorization, ApplyError> {
-        let (session, view, now) = (context.session()?, context.view(), context.now);
+        let session = context.session()?;
+        let view = context.view();
+        let now = context.now;
         session.as_browser().ok_or(Rejection::InvalidToken)?;
         session.require_renewable(&view, now)?;
         if session.is_impersonated() {

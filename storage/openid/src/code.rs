@@ -71,7 +71,8 @@ impl Command for IssueCode {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (mut authorization, now) = (self.approval.accept(context)?, context.now);
+        let mut authorization = self.approval.accept(context)?;
+        let now = context.now;
         if self.binding.redirect_uri.ends_with(ForwardAuth::CALLBACK)
             && let Some(client) = context.get::<Client>(authorization.client)?
             && client.is_forward_callback(&self.binding.redirect_uri)

@@ -33,7 +33,9 @@ impl Client {
         user: &User,
         login: Option<(&Session, Option<IpAddr>)>,
     ) -> Result<Diagnosis, StorageError> {
-        let (settings, rule, id) = (&self.settings, &self.settings.access, user.profile.id);
+        let settings = &self.settings;
+        let rule = &self.settings.access;
+        let id = user.profile.id;
         let session = login.map(|(session, _)| session);
         let is_impersonated = session.is_some_and(Session::is_impersonated);
         let entry = rule.find_user(view, id, Some(user), is_impersonated)?;

@@ -160,7 +160,8 @@ impl LiveFamily {
         client: &Client,
         now: Timestamp,
     ) -> Result<bool, StorageError> {
-        let (login, session) = (&self.authorization, self.login());
+        let login = &self.authorization;
+        let session = self.login();
         let request = SessionRequest { session: &session, address: login.address, now };
         // The client of an organization accepts no token that names another one.
         let named = login.membership.map(|(id, _)| id);

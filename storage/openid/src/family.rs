@@ -143,7 +143,8 @@ impl NewFamily {
         authorization: Authorization,
         is_offline: bool,
     ) -> Result<Box<Issuance>, Failure> {
-        let (browser, now) = (authorization.browser, context.now);
+        let browser = authorization.browser;
+        let now = context.now;
         let checked = authorization.clone().check(&context.view(), browser, None, now);
         if checked.is_err() {
             authorization.record_refusal(context)?;
@@ -156,7 +157,8 @@ impl NewFamily {
 
         SessionClients::add(context, &live)?;
         let expires = if is_offline {
-            let (client_id, expires) = (live.client.client_id(), now.after(self.lifetimes.offline));
+            let client_id = live.client.client_id();
+            let expires = now.after(self.lifetimes.offline);
             let login = live.login().into_owned();
             let name = live.client.settings.name.clone();
             login.start_offline(context, self.id, client_id, name, expires, self.max)?.expires

@@ -91,7 +91,9 @@ impl Family {
         user: UserId,
         client: &Client,
     ) -> Result<(), StorageError> {
-        let (mut rejected, mut kept, mut servers) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let mut rejected = Vec::new();
+        let mut kept = Vec::new();
+        let mut servers = BTreeMap::new();
         let mut refused = Vec::new();
         for family in
             context.list::<Self>((user, client.id))?.into_iter().filter(|it| !it.is_refused)

@@ -227,7 +227,8 @@ impl Grant {
         }
         context.put::<ClientUser>((client, user), &ClientUser(user))?;
         update_expiry(context, client)?;
-        let (created, last_used) = (context.now, context.now);
+        let created = context.now;
+        let last_used = context.now;
         let (consents, resources, scopes) = Default::default();
         Ok(Self {
             id,

@@ -114,7 +114,8 @@ impl GroupList {
         if self.groups.has_overage {
             return Ok(());
         }
-        let (scope, limits) = (Scope::Organization(member.organization), self.limits);
+        let scope = Scope::Organization(member.organization);
+        let limits = self.limits;
         let groups =
             view.first_scim_groups_of(scope, member.user, limits.records.saturating_add(1))?;
         let mut bytes = 0;
@@ -183,7 +184,8 @@ impl LiveFamily {
         limits: GroupLimits,
         now: Timestamp,
     ) -> Result<(SystemRoles, Option<Member>), Failure> {
-        let (mut found, requested) = (SystemRoles::default(), self.authorization.organization);
+        let mut found = SystemRoles::default();
+        let requested = self.authorization.organization;
         if self.client.settings.organization.is_some() {
             let member = self.accepted_member(view, now)?;
             if let Some(Member { organization, role: RoleId::System(role), .. }) = member {

@@ -83,7 +83,8 @@ impl IdleCheck {
         context: &mut ApplyContext<'_, '_>,
         live: &LiveFamily,
     ) -> Result<(), StorageError> {
-        let (session, due) = ((live.session.user, live.session.id), live.ends);
+        let session = (live.session.user, live.session.id);
+        let due = live.ends;
         if due < live.session.expires
             && live.client.settings.backchannel_logout_uri.is_some()
             && context.get::<Self>(session)?.is_none_or(|check| due < check.due)

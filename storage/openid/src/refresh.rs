@@ -69,7 +69,8 @@ impl Family {
 
 impl Refresh {
     fn rotate(self, context: &mut ApplyContext<'_, '_>) -> Result<Box<Issuance>, Failure> {
-        let (view, now) = (context.view(), context.now);
+        let view = context.view();
+        let now = context.now;
         let mut family = Family::of_token(&view, self.client, &self.presented)?;
         let mut live = match family.renewable(&view, now) {
             Err(denied @ Failure::Denied(_)) => {

@@ -58,7 +58,8 @@ impl Serialize for SamlSnapshot<'_> {
             if *value == T::default() { Ok(()) } else { map.serialize_entry(name, value) }
         }
 
-        let (saml, mut map) = (self.0, serializer.serialize_map(None)?);
+        let saml = self.0;
+        let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("entityId", &saml.entity_id)?;
         map.serialize_entry("acsUrls", &saml.acs_urls)?;
         map.serialize_entry("certificates", &saml.certificates)?;

@@ -97,7 +97,8 @@ impl Command for AddSamlCertificate {
     type Reply = SamlCertificate;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<SamlCertificate, ApplyError> {
-        let (mut key, mut keys) = (self.key, SamlKeys::read(&context.view())?);
+        let mut key = self.key;
+        let mut keys = SamlKeys::read(&context.view())?;
         let mut present = keys.0.iter().map(|key| &key.certificate);
         if let Some(known) = present.find(|it| self.is_fallback || it.pem == key.certificate.pem) {
             return Ok(known.clone());

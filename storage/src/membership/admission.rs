@@ -29,7 +29,8 @@ impl Inner {
             let identity = self.identity.lock();
             let theirs = hello.cluster.unwrap_or(identity.cluster);
             if identity.supersedes.contains(&theirs) {
-                let (node, cluster) = (self.options.name.clone(), hex(&identity.cluster));
+                let node = self.options.name.clone();
+                let cluster = hex(&identity.cluster);
                 return Err(Refusal::Superseded { node, cluster });
             }
             if theirs != identity.cluster {
@@ -80,7 +81,8 @@ impl Inner {
         if self.all_nodes().unwrap_or_default().is_empty() {
             return ControlResponse::Unavailable("the cluster is being founded".into());
         }
-        let (name, node_version) = (join.name.clone(), join.version.data);
+        let name = join.name.clone();
+        let node_version = join.version.data;
         let too_old = || self.shards.data_versions().check_node(node_version).err();
         if let Some(problem) = too_old() {
             return ControlResponse::Rejected(problem.to_string());

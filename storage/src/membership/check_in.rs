@@ -152,7 +152,8 @@ impl CheckIn<'_> {
     fn evaluate(&self, responses: Vec<Response>) -> Result<u16, CheckInError> {
         let lone_founder =
             self.identity.filter(|identity| identity.founded && identity.peers.is_empty());
-        let (mut agreed, mut other) = (OLDEST, None);
+        let mut agreed = OLDEST;
+        let mut other = None;
         for Response { address, is_seed, result } in responses {
             match result {
                 Ok(_) => {}

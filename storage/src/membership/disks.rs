@@ -28,8 +28,10 @@ pub async fn run(inner: Arc<Inner>) {
 
 /// Records the state of this node's disk.
 async fn report(inner: &Inner) {
-    let (space, node) = (inner.shards.space(), inner.me());
-    let (mut states, mut records) = (space.changes(), inner.disks_changed.subscribe());
+    let space = inner.shards.space();
+    let node = inner.me();
+    let mut states = space.changes();
+    let mut records = inner.disks_changed.subscribe();
     let mut was_low = false;
     loop {
         let state = *states.borrow_and_update();
@@ -63,10 +65,11 @@ async fn report(inner: &Inner) {
 
 /// Passes the shortages of other voters to the shards. A node without a reserve leads nothing, unless a quorum needs it.
 async fn follow(inner: &Inner) {
-    let (mut states, mut records) =
-        (inner.shards.space().changes(), inner.disks_changed.subscribe());
+    let mut states = inner.shards.space().changes();
+    let mut records = inner.disks_changed.subscribe();
     loop {
-        let (state, low) = (*states.borrow_and_update(), inner.low_disks().unwrap_or_default());
+        let state = *states.borrow_and_update();
+        let low = inner.low_disks().unwrap_or_default();
         let is_peer = |node: u64| node != inner.me() && inner.link.is_up(node);
         let state_of = |node: u64| {
             let of_peer = is_peer(node).then(|| low.get(&node).copied().unwrap_or_default());
@@ -104,7 +107,8 @@ fn voter_state(
 impl Inner {
     /// Returns the state of each member with a recorded shortage, if the records can be read.
     fn low_disks(&self) -> Option<BTreeMap<u64, SpaceState>> {
-        let (records, nodes) = (self.shards.shard(ShardId(0)).follow().ok()?, self.nodes().ok()?);
+        let records = self.shards.shard(ShardId(0)).follow().ok()?;
+        let nodes = self.nodes().ok()?;
         let low = View::new(&records, TenantNumber::CLUSTER).list::<LowDisk>(()).ok()?;
         let low = low.into_iter().filter(|disk| nodes.iter().any(|node| node.id == disk.node));
         Some(low.map(|disk| (disk.node, disk.state)).collect())
@@ -113,8 +117,10 @@ impl Inner {
     /// Describes the shortage of this node, if it has one.
     pub(super) fn disk_problem(&self) -> Option<String> {
         let space = self.shards.space();
-        let (free, reserve) = (space.measure()?.free >> 20, space.reserve() >> 20);
-        let (state, has_log_space) = (space.state(), self.shards.shard(ShardId(0)).has_log_space());
+        let free = space.measure()?.free >> 20;
+        let reserve = space.reserve() >> 20;
+        let state = space.state();
+        let has_log_space = self.shards.shard(ShardId(0)).has_log_space();
         Some(format!(
             "the disk of {} is {}: {free} MiB are free, and the reserve is {reserve} MiB with storage.reserve_bytes; \
              only {} are accepted (insufficient_storage)",

@@ -19,8 +19,8 @@ const CHECK: Duration = Duration::from_millis(500);
 
 /// Runs until it is aborted.
 pub async fn run(inner: Arc<Inner>) {
-    let (mut nodes, mut leadership) =
-        (inner.known.subscribe(), inner.shards.shard(ShardId(0)).leadership());
+    let mut nodes = inner.known.subscribe();
+    let mut leadership = inner.shards.shard(ShardId(0)).leadership();
     // Times at which draining nodes first had no replica.
     let mut drained = BTreeMap::new();
     loop {

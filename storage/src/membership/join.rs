@@ -96,13 +96,17 @@ async fn send_to_members(
     message: Join,
     public_url: &str,
 ) -> Result<Option<Joined>, JoinError> {
-    let (address, supported) = (message.cluster_address.clone(), message.version.data);
+    let address = message.cluster_address.clone();
+    let supported = message.version.data;
     let hello = Hello { data: NEWEST, address, run: lobby.run, ..Hello::default() };
     let message = ControlRequest::Join { node: Box::new(message), public_url: public_url.into() };
-    let (mut backoff, mut logged, mut alone_since) = (BACKOFF.0, None, None);
+    let mut backoff = BACKOFF.0;
+    let mut logged = None;
+    let mut alone_since = None;
     loop {
         let identity = Identity::new(lobby.secrets, 0, (lobby.now)())?;
-        let (mut round, rank) = (Round::default(), (lobby.rank)());
+        let mut round = Round::default();
+        let rank = (lobby.rank)();
         let addresses = resolve_all(members, &mut round).await;
         for member in &addresses {
             match send_to_member(&identity, member, hello.clone(), &message).await {
@@ -218,8 +222,8 @@ mod tests {
 
     #[test]
     fn the_reason_of_a_member_is_reported_before_an_unreachable_address() {
-        let (silent, mut round) =
-            (io::Error::from(io::ErrorKind::ConnectionRefused), Round::default());
+        let silent = io::Error::from(io::ErrorKind::ConnectionRefused);
+        let mut round = Round::default();
         round.record("a:1", &silent, None);
         assert!(round.problem.1.starts_with("a:1"));
         round.report(Source::Member, "b:1: it does not reach the new node".into());

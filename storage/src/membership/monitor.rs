@@ -151,7 +151,8 @@ impl Inner {
         let known = self.known.borrow().clone().unwrap_or_default();
         let nodes = self.observe_nodes(&known);
         let mut view = LocalView { node: self.me(), nodes, without_quorum: Vec::new() };
-        let (now, mut observations) = (self.link.clock().now(), self.observations.lock());
+        let now = self.link.clock().now();
+        let mut observations = self.observations.lock();
         for shard in self.shards.iter() {
             self.observe_leader(shard, &mut observations, now);
             let voters = self.voters(shard, &known);
@@ -191,7 +192,8 @@ impl Inner {
 
     /// Returns the connections to the nodes that were not removed.
     pub(super) fn observe_nodes(&self, nodes: &[Node]) -> Vec<Reachability> {
-        let (now, mut observations) = (self.link.clock().now(), self.observations.lock());
+        let now = self.link.clock().now();
+        let mut observations = self.observations.lock();
         let observe = |node: &Node| {
             let is_reachable = self.link.is_up(node.id);
             duration(&mut observations.unreachable_since, node.id, !is_reachable);

@@ -27,7 +27,8 @@ pub async fn run(inner: Arc<Inner>) {
 }
 
 async fn watch(inner: &Arc<Inner>, shard: &Shard) {
-    let (mut checks, mut next_rebuild) = (interval(CHECK), Instant::now());
+    let mut checks = interval(CHECK);
+    let mut next_rebuild = Instant::now();
     checks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut leader = None;
     loop {
@@ -43,7 +44,9 @@ async fn watch(inner: &Arc<Inner>, shard: &Shard) {
         if shard.quarantine_reason().is_none() {
             continue;
         }
-        let (own, id, is_due) = (inner.clone(), shard.id(), Instant::now() >= next_rebuild);
+        let own = inner.clone();
+        let id = shard.id();
+        let is_due = Instant::now() >= next_rebuild;
         shard
             .remove_replica(async move { is_due && own.may_rebuild(id, leader).await }.boxed())
             .await;

@@ -37,9 +37,11 @@ struct LedGroup {
 
 /// Runs until it is aborted.
 pub async fn reconcile(inner: Arc<Inner>, shard: Arc<Shard>) {
-    let (mut nodes, mut rebalances) = (inner.known.subscribe(), inner.rebalances.subscribe());
+    let mut nodes = inner.known.subscribe();
+    let mut rebalances = inner.rebalances.subscribe();
     let mut shard_map = inner.shard_map.subscribe();
-    let (mut leadership, mut leader_changes) = (shard.leadership(), inner.link.leader_changes());
+    let mut leadership = shard.leadership();
+    let mut leader_changes = inner.link.leader_changes();
     let mut led = None;
     loop {
         let rebalance_requested = rebalances.has_changed().unwrap_or(false);

@@ -98,7 +98,8 @@ impl Inner {
         let Ok(shard) = self.shard(id) else {
             return Err(RecoveryError::Rejected(format!("the cluster has no shard {id}")));
         };
-        let (nodes, findings) = (self.known.borrow().clone().unwrap_or_default(), shard.findings());
+        let nodes = self.known.borrow().clone().unwrap_or_default();
+        let findings = shard.findings();
         let mut sides = findings.sides();
         sides.extend(findings.losers().into_iter().filter(|node| self.link.is_up(*node)));
         let name = |node: u64| name_of(&nodes, node);
@@ -232,7 +233,8 @@ impl Inner {
     ) -> Result<Hashes, Unavailable> {
         let records = self.shard(shard)?.read_at(position).await?;
         let scan = move || {
-            let (mut page, mut bytes) = (Hashes::default(), 0);
+            let mut page = Hashes::default();
+            let mut bytes = 0;
             // The key of each record is greater than one zero byte.
             let after = after.max(vec![0]);
             let scanned = records.scan(&[], Some(after.as_slice()), &mut |key, value| {

@@ -78,7 +78,8 @@ pub(super) fn watch(inner: &Arc<Inner>) {
 async fn follow_nodes(inner: Arc<Inner>) {
     // The records may be older than an address that a node has reported since the start.
     let mut known_addresses = inner.identity.lock().peers.clone();
-    let (shard, mut position) = (inner.shards.shard(ShardId(0)), 0);
+    let shard = inner.shards.shard(ShardId(0));
+    let mut position = 0;
     loop {
         // A replica that is being rebuilt passes through all earlier states.
         let is_current = !shard.is_outdated() && shard.applied_position() >= position;

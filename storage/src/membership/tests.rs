@@ -214,7 +214,8 @@ impl Member {
             ticket: SecretHash::of(name),
             replace: false,
         };
-        let (port, secrets) = (&port, &secrets());
+        let port = &port;
+        let secrets = &secrets();
         let lobby = Lobby { port, secrets, run: 0, now: &now, rank: &|| None };
         let joined = join(std::slice::from_ref(&self.address), &lobby, message, "").await;
         joined.map(|joined| joined.expect("a cluster"))
@@ -402,7 +403,8 @@ async fn old_and_new_nodes_stay_equal_if_a_rule_changes_with_a_version() {
 async fn a_node_without_data_detects_a_member_that_returns() {
     let port = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = port.local_addr().expect("an address").to_string();
-    let (port, secrets) = (&port, &secrets());
+    let port = &port;
+    let secrets = &secrets();
     let lobby = Lobby { port, secrets, run: 0, now: &now, rank: &|| None };
     let returning = identity(2, BTreeMap::from([(1, address)]));
     let check_in = CheckIn {

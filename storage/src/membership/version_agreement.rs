@@ -39,8 +39,10 @@ pub struct ClusterSettings {
 
 /// Runs until it is aborted.
 pub async fn agree(inner: Arc<Inner>) {
-    let (mut nodes, shard) = (inner.known.subscribe(), inner.shards.shard(ShardId(0)).clone());
-    let (mut leadership, mut connections) = (shard.leadership(), inner.link.leader_changes());
+    let mut nodes = inner.known.subscribe();
+    let shard = inner.shards.shard(ShardId(0)).clone();
+    let mut leadership = shard.leadership();
+    let mut connections = inner.link.leader_changes();
     loop {
         let known = nodes.borrow_and_update().clone().unwrap_or_default();
         let leads = leadership.borrow_and_update().leads;
@@ -169,8 +171,8 @@ impl Inner {
         if is_known && without_room == previous.exclusions.without_room {
             return None;
         }
-        let (exclusions, shards) =
-            (Exclusions { absent, without_room }, self.shards.iter().count());
+        let exclusions = Exclusions { absent, without_room };
+        let shards = self.shards.iter().count();
         task::named("placement")
             .spawn_blocking(move || planner::plan(&previous, topology, exclusions, shards))
             .await

@@ -192,7 +192,8 @@ pub fn inspect(file: &Path, key: &RecoveryKey) -> Result<ArchiveSummary, Archive
     }
     let signer = verify_signer(archive, &cluster)?;
     if cluster.data_version > DATA_VERSION {
-        let (found, known) = (cluster.data_version, DATA_VERSION);
+        let found = cluster.data_version;
+        let known = DATA_VERSION;
         return Err(ArchiveError::Newer { found, known });
     }
     if shards.len() == usize::from(cluster.shards) && current.is_none() {
@@ -229,7 +230,8 @@ async fn unpack_shards(
 ) -> Result<Vec<RecoveredShard>, RestoreError> {
     let mut archive = open(file, key)?;
     let head = cluster(&mut archive)?;
-    let (mut reached, mut open) = (Vec::new(), Vec::new());
+    let mut reached = Vec::new();
+    let mut open = Vec::new();
     while let Some(shard) = next_shard(&mut archive, &head, restore_point, target, received)? {
         // A finished shard frees its memory.
         if increments.is_empty() {
@@ -264,11 +266,12 @@ impl Unpacked {
         restore_point: &RestorePoint,
         scratch: &Path,
     ) -> Result<Self, RestoreError> {
-        let (mut archive, mut shards) = (open(file, key)?, Vec::new());
+        let mut archive = open(file, key)?;
+        let mut shards = Vec::new();
         let head = cluster(&mut archive)?;
         let options = Options { shards: head.shards, ..Options::new(scratch) };
-        let (target, received) =
-            (RecoveryTarget::begin(&options, StateMachine)?, scratch.join("received"));
+        let target = RecoveryTarget::begin(&options, StateMachine)?;
+        let received = scratch.join("received");
         while let Some(shard) = next_shard(&mut archive, &head, restore_point, &target, &received)?
         {
             shards.push(shard);

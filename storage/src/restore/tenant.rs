@@ -112,7 +112,8 @@ fn read_from_cluster(
         Unpacked::new(file, &summary.increments, key, selection.restore_point, selection.scratch)?;
     // The file may have been replaced since its inspection.
     selection.require_trusted(unpacked.signer.clone())?;
-    let (head, mut copies) = (&unpacked.head, Vec::new());
+    let head = &unpacked.head;
+    let mut copies = Vec::new();
     for (shard, records) in (0..).map(ShardId).zip(&unpacked.shards) {
         let found = copies_in(records, shard, selection.name)?;
         copies.extend(found.into_iter().map(|(rank, tenant)| (rank, tenant, shard, records)));

@@ -67,7 +67,8 @@ impl Record for Webhook {
     type Key<'a> = WebhookId;
 
     fn quota_share(key: &[u8], value: &[u8]) -> Result<Option<QuotaShare>, StorageError> {
-        let (owner, bytes) = (record::decode::<Self>(value)?.organization, key.len() + value.len());
+        let owner = record::decode::<Self>(value)?.organization;
+        let bytes = key.len() + value.len();
         Ok(owner.map(|organization| QuotaShare { organization, bytes }))
     }
 }

@@ -64,7 +64,8 @@ impl Webhook {
 
     /// Returns the size of the backlog and the time of its first event; `None` if it is empty.
     pub fn backlog(&self, view: &View<'_>) -> Result<Option<(u64, Timestamp)>, StorageError> {
-        let (filter, cursor) = (self.filter(), Cursor::load(view, self.id)?);
+        let filter = self.filter();
+        let cursor = Cursor::load(view, self.id)?;
         let count = view.count_events(&filter, cursor.position)?;
         if count == 0 {
             return Ok(None);

@@ -305,7 +305,8 @@ fn the_first_proof_of_an_address_disables_the_webhooks_of_its_account() {
     let event = event.expect("an event");
     assert_eq!((event.organization, event.ip_address), (Some(org(1)), None));
     let mail = world.notices().pop().expect("a mail");
-    let (key, id) = ("mail.item_webhook".into(), WebhookId::new(1, 1).to_string());
+    let key = "mail.item_webhook".into();
+    let id = WebhookId::new(1, 1).to_string();
     assert_eq!(mail.sections[0].items, [Item::Text { key, id, user: None }]);
 }
 
@@ -331,7 +332,8 @@ fn the_recorded_log_replays_to_its_digests() {
 #[test]
 fn a_lost_failure_switches_the_webhook_off() {
     let mut world = World::with_webhook();
-    let (cursor, deliveries) = (Some(at(1)), Vec::new());
+    let cursor = Some(at(1));
+    let deliveries = Vec::new();
     let report = DeliveryReport {
         tenant: TENANT,
         webhook: HOOK,

@@ -90,7 +90,8 @@ async fn a_removal_ends_setup_links_and_lists_the_keys_and_tokens_that_continue(
     let node = Node::start().await;
     let operator = Administrator::with_role(&node, "operator").await;
     let ada = Administrator::with_role(&node, "admin").await;
-    let (acme, bank) = (create_organization(&node).await, create_organization(&node).await);
+    let acme = create_organization(&node).await;
+    let bank = create_organization(&node).await;
     let link = issue(&ada, &acme, "ada@home.example").await;
     Visitor::open(&node, &link).await.submit("/ui/setup", &[("action", "issue-scim-token")]).await;
     ada.send(Method::POST, &format!("{bank}/scim/token"), json!({})).await.expect_ok(201);

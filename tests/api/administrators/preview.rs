@@ -55,7 +55,8 @@ async fn a_preview_shows_unsaved_branding_and_is_inert() {
 #[tokio::test]
 async fn only_an_operator_previews_a_mail_of_the_outbox() {
     let node = Node::start().await;
-    let (alice, _) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let _ = node.register("bob").await;
     let outbox = node.operator(Method::GET, "/admin/outbox", None).await.expect_ok(200);
     let mail = &outbox.data()["mails"][1];
     let query = format!("page=outbox&tenant=default&id={}", mail["id"].as_str().expect("an id"));

@@ -5,7 +5,8 @@ use super::*;
 #[tokio::test]
 async fn an_administrator_sees_only_the_granted_tenants() {
     let node = Node::start().await;
-    let (acme, other) = (node.create_tenant("acme").await, node.create_tenant("other").await);
+    let acme = node.create_tenant("acme").await;
+    let other = node.create_tenant("other").await;
     let ada = Administrator::create(&node, json!([grant("viewer", &acme)])).await;
     let tenants = ada.get("/admin/tenants").await.expect_ok(200);
     assert_eq!(column(&tenants, "tenants", "id"), [acme.as_str()]);
@@ -25,7 +26,8 @@ async fn an_administrator_sees_only_the_granted_tenants() {
 #[tokio::test]
 async fn nobody_grants_more_than_they_hold() {
     let node = Node::start().await;
-    let (acme, other) = (node.create_tenant("acme").await, node.create_tenant("other").await);
+    let acme = node.create_tenant("acme").await;
+    let other = node.create_tenant("other").await;
     let grants = json!([grant("admin", "default"), grant("viewer", &acme)]);
     let admin = Administrator::create(&node, grants).await;
     for (wanted, status) in [

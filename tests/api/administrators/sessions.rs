@@ -114,7 +114,8 @@ async fn with_an_admin_listener_console_and_cookie_work_only_there() {
 
 #[tokio::test]
 async fn a_stranger_cannot_lock_an_administrator_out_of_the_browser_of_the_setup() {
-    let (node, email) = (Node::start().await, "ada@example.com");
+    let node = Node::start().await;
+    let email = "ada@example.com";
     let body = json!({ "email": email, "grants": [{ "role": "operator" }] });
     let invited = node.operator(Method::POST, ADMINISTRATORS, Some(body)).await.expect_ok(201);
     let mut owner = Visitor::open(&node, path_of(&invited.text_of("link.url"))).await;

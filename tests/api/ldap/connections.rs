@@ -57,8 +57,8 @@ async fn each_failed_step_of_a_test_at_slapd_names_what_to_change() {
     let (node, slapd) = tokio::join!(ldap::start_node(), Slapd::start());
     slapd.add_user("ada");
     slapd.add_group("staff", &[user_dn("ada")]);
-    let (tls, nowhere) =
-        ([format!("ldaps://localhost:{}", slapd.tls_port)], "ou=x,dc=corp,dc=example");
+    let tls = [format!("ldaps://localhost:{}", slapd.tls_port)];
+    let nowhere = "ou=x,dc=corp,dc=example";
     for (change, password, failed, text) in [
         (json!({ "urls": tls, "caCertificate": slapd.certificate }), PASSWORD, "", "staff"),
         (json!({ "urls": ["ldap://127.0.0.1:1"] }), PASSWORD, "connect", "urls"),

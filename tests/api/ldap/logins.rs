@@ -67,7 +67,8 @@ async fn a_login_at_slapd_creates_and_updates_the_account_of_its_entry() {
 #[tokio::test]
 async fn an_entry_receives_exactly_the_binds_that_the_lockout_allows() {
     let node = ldap::start_node().await;
-    let ((directory, path), dn) = (connect(&node).await, user_dn("ada"));
+    let (directory, path) = connect(&node).await;
+    let dn = user_dn("ada");
     for (answer, status, code) in [
         ((49, "error, data 533, v1"), 403, "account_suspended"),
         ((49, "data 701"), 403, "account_suspended"),
@@ -137,7 +138,9 @@ async fn the_account_of_a_directory_has_no_other_way_in() {
         issuer.known_as("acme", Node::with("outbound.allow_private_addresses", true)).start().await;
     node.configure(json!({ "redirectUrls": [PAGE] })).await;
     let (_directory, _) = connect(&node).await;
-    let (ada, email, new) = (session(&node, "ada").await, "ada@corp.example", "A-second-river-41!");
+    let ada = session(&node, "ada").await;
+    let email = "ada@corp.example";
+    let new = "A-second-river-41!";
     let id = ada.me().await.text_of("id");
     let user = format!("/users/{id}");
     let claims = json!({ "sub": "1", "email": email, "email_verified": true });
@@ -177,7 +180,8 @@ async fn the_account_of_a_directory_has_no_other_way_in() {
 #[tokio::test]
 async fn a_directory_that_hangs_delays_no_local_login_and_reaches_no_hook() {
     let (node, backend) = tokio::join!(ldap::start_node(), WebhookReceiver::start());
-    let ((first, _), (second, _)) = (connect(&node).await, connect(&node).await);
+    let (first, _) = connect(&node).await;
+    let (second, _) = connect(&node).await;
     let local = node.register("local").await;
     backend.respond_with(|_| json!({ "decision": "deny" }));
     node.manage(Method::PUT, "/hooks/password", json!({ "url": backend.url() }))
@@ -207,7 +211,8 @@ async fn a_directory_that_hangs_delays_no_local_login_and_reaches_no_hook() {
 #[tokio::test]
 async fn passkeys_and_sessions_depend_on_the_entry_and_its_connection() {
     let node = ldap::start_node().await;
-    let ((directory, path), api) = (connect(&node).await, &node.api);
+    let (directory, path) = connect(&node).await;
+    let api = &node.api;
     let change = async |body: Value| node.manage(Method::PATCH, &path, body).await.expect_ok(200);
     let ada = session(&node, "ada").await;
     let (mut key, _) = ada.register_passkey().await;
@@ -257,7 +262,8 @@ async fn max_staleness_bounds_every_renewal_while_runs_fail() {
     let node = ldap::start_node().await;
     node.configure(json!({ "accessKeys": { "enabled": true } })).await;
     let (directory, path) = connect(&node).await;
-    let (id, ada) = (path.trim_start_matches("/ldap-connections/"), session(&node, "ada").await);
+    let id = path.trim_start_matches("/ldap-connections/");
+    let ada = session(&node, "ada").await;
     let key = ada.post("/users/me/access-keys", json!({ "name": "CI" })).await.text_of("key");
     let is_key_valid = async || {
         let verified = node.manage(Method::POST, "/access-keys/verify", json!({ "key": key }));

@@ -9,7 +9,8 @@ use super::runs::{groups, summary};
 #[tokio::test]
 #[ignore = "needs slapd"]
 async fn slapd_is_followed_through_changes_and_failures() {
-    let (node, slapd) = (ldap::start_node().await, Slapd::start().await);
+    let node = ldap::start_node().await;
+    let slapd = Slapd::start().await;
     ["ada", "bob", "eve"].into_iter().for_each(|name| slapd.add_user(name));
     slapd.add_group("inner", &[user_dn("ada"), group_dn("outer")]);
     slapd.add_group("outer", &[user_dn("bob"), group_dn("inner")]);
@@ -43,10 +44,11 @@ async fn slapd_is_followed_through_changes_and_failures() {
     slapd.process.signal("CONT");
 
     // The unspecified address reaches this machine, and is no loopback address. It therefore needs StartTLS.
-    let (start_tls, tls) =
-        (format!("ldap://0.0.0.0:{}", slapd.port), format!("ldaps://localhost:{}", slapd.tls_port));
-    let (trusted, service, eve) =
-        (Some(&slapd.certificate), (BIND_DN, BIND_PASSWORD), user_dn("eve"));
+    let start_tls = format!("ldap://0.0.0.0:{}", slapd.port);
+    let tls = format!("ldaps://localhost:{}", slapd.tls_port);
+    let trusted = Some(&slapd.certificate);
+    let service = (BIND_DN, BIND_PASSWORD);
+    let eve = user_dn("eve");
     for (url, authority, (dn, password), error) in [
         (&start_tls, trusted, service, "null"),
         (&tls, trusted, service, "null"),
@@ -64,9 +66,11 @@ async fn slapd_is_followed_through_changes_and_failures() {
 #[tokio::test]
 #[ignore = "needs slapd"]
 async fn a_run_and_a_login_read_each_kind_of_member_and_groups_outside_the_base() {
-    let (node, slapd) = (ldap::start_node().await, Slapd::start().await);
+    let node = ldap::start_node().await;
+    let slapd = Slapd::start().await;
     ["ada", "bob"].into_iter().for_each(|name| slapd.add_user(name));
-    let (ada, outside) = (user_dn("ada"), "cn=team,dc=corp,dc=example");
+    let ada = user_dn("ada");
+    let outside = "cn=team,dc=corp,dc=example";
     for (dn, fields) in [
         (group_dn("unique"), format!("groupOfUniqueNames\nuniqueMember: {ada}")),
         (group_dn("posix"), "posixGroup\ngidNumber: 7\nmemberUid: ada".into()),
@@ -93,15 +97,16 @@ async fn a_run_and_a_login_read_each_kind_of_member_and_groups_outside_the_base(
 #[tokio::test]
 #[ignore = "needs slapd"]
 async fn a_run_and_a_login_find_the_same_dynamic_groups() {
-    let (node, slapd) = (ldap::start_node().await, Slapd::start().await);
+    let node = ldap::start_node().await;
+    let slapd = Slapd::start().await;
     ["ada", "bob"].into_iter().for_each(|name| slapd.add_user(name));
     let set_title = |name: &str, title: &str| {
         let dn = user_dn(name);
         slapd.modify(&format!("dn: {dn}\nchangetype: modify\nreplace: title\ntitle: {title}"));
     };
     set_title("ada", "pilot");
-    let (outside, url) =
-        ("cn=crew,dc=corp,dc=example", "ldap:///dc=corp,dc=example??sub?(title=pilot)");
+    let outside = "cn=crew,dc=corp,dc=example";
+    let url = "ldap:///dc=corp,dc=example??sub?(title=pilot)";
     for dn in [group_dn("pilots"), outside.into()] {
         slapd.modify(&format!("dn: {dn}\nobjectClass: groupOfURLs\nmemberURL: {url}"));
     }
@@ -122,7 +127,8 @@ async fn a_run_and_a_login_find_the_same_dynamic_groups() {
 #[tokio::test]
 #[ignore = "needs slapd"]
 async fn the_uid_of_a_colleague_joins_no_group_and_costs_the_colleague_none() {
-    let (node, slapd) = (ldap::start_node().await, Slapd::start().await);
+    let node = ldap::start_node().await;
+    let slapd = Slapd::start().await;
     let dn = |name: &str| user_dn(name).replace("uid=", "cn=");
     for (name, uids) in [("ada", "ada"), ("eve", "eve"), ("joe", "joe"), ("kim", "k\nuid: kim")] {
         slapd.modify(&format!(

@@ -10,7 +10,8 @@ use super::runs::groups;
 
 #[tokio::test]
 async fn active_directory_accepts_each_name_of_a_user() {
-    let (node, directory) = (ldap::start_node().await, ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ScriptedDirectory::start().await;
     directory.add_user("ada");
     directory.set(&user_dn("ada"), "mail", &["a.quill@mail.example"]);
     directory.set(&user_dn("ada"), "userPrincipalName", &["quill@upn.example"]);
@@ -31,9 +32,11 @@ async fn active_directory_accepts_each_name_of_a_user() {
 
 #[tokio::test]
 async fn a_password_that_must_change_gives_no_session() {
-    let (node, directory) = (ldap::start_node().await, ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ScriptedDirectory::start().await;
     directory.add_user("ada");
-    let (ada, mut body) = (user_dn("ada"), directory.connection());
+    let ada = user_dn("ada");
+    let mut body = directory.connection();
     body["preset"] = json!("freeIpa");
     body["users"]["filter"] = json!("(objectClass=user)");
     body["attributes"] = json!({ "id": "objectGUID", "username": "sAMAccountName" });
@@ -55,7 +58,8 @@ async fn a_password_that_must_change_gives_no_session() {
 
 #[tokio::test]
 async fn the_second_entry_with_an_email_address_has_none() {
-    let (node, directory) = (ldap::start_node().await, ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ScriptedDirectory::start().await;
     let settings = json!({ "settings": { "usernames": { "emailOptional": true } } });
     node.manage(Method::PATCH, "/tenant", settings).await.expect_ok(200);
     ["ada", "ada-admin"].into_iter().for_each(|name| directory.add_user(name));
@@ -68,7 +72,8 @@ async fn the_second_entry_with_an_email_address_has_none() {
 
 #[tokio::test]
 async fn an_imported_account_waits_for_the_entry_with_its_id() {
-    let (node, directory) = (ldap::start_node().await, ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ScriptedDirectory::start().await;
     ["ada", "eve"].into_iter().for_each(|name| directory.add_user(name));
     directory.set(&user_dn("ada"), "mail", &["new@corp.example"]);
     directory.set(&user_dn("eve"), "mail", &["old@corp.example"]);
@@ -88,7 +93,8 @@ async fn an_imported_account_waits_for_the_entry_with_its_id() {
 
 #[tokio::test]
 async fn one_document_creates_a_connection_and_admits_its_future_group() {
-    let (node, directory) = (ldap::start_node().await, ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ScriptedDirectory::start().await;
     ["ada", "eve"].into_iter().for_each(|name| directory.add_user(name));
     directory.add_group("staff", &[user_dn("ada")]);
     directory.add_group("staff2", &[user_dn("eve")]);
@@ -120,7 +126,8 @@ async fn one_document_creates_a_connection_and_admits_its_future_group() {
 
 #[tokio::test]
 async fn a_login_reads_more_groups_than_the_size_limit_of_a_search() {
-    let (node, directory) = (ldap::start_node().await, ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ScriptedDirectory::start().await;
     directory.add_user("ada");
     ldap::connect(&node, directory.connection()).await;
     (0..25).for_each(|number| directory.add_group(&format!("g{number}"), &[user_dn("ada")]));

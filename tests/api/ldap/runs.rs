@@ -29,7 +29,8 @@ pub async fn groups(node: &Node) -> Value {
 
 /// Connects a directory with the users `u0` to `u24`, who are the group `staff`.
 async fn start() -> (Node, ScriptedDirectory, String) {
-    let (node, directory) = (ldap::start_node().await, ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ScriptedDirectory::start().await;
     (0..25).for_each(|number| directory.add_user(&format!("u{number}")));
     directory.add_group("staff", &(0..25).map(dn).collect::<Vec<_>>());
     let id = ldap::connect(&node, directory.connection()).await;
@@ -77,7 +78,8 @@ async fn only_the_directory_changes_its_groups() {
     let (node, directory, id) = start().await;
     let staff = read(&node, "/groups").await["groups"][0]["id"].as_str().expect("an id").to_owned();
     let user = ldap::log_in(&node, "u0").await.text_of("user.id");
-    let (path, member) = (format!("/groups/{staff}"), format!("/groups/{staff}/members/{user}"));
+    let path = format!("/groups/{staff}");
+    let member = format!("/groups/{staff}/members/{user}");
     assert_eq!(read(&node, &path).await["source"], id);
     for (method, path) in [
         (Method::PATCH, &path),

@@ -53,7 +53,9 @@ async fn parallel_guesses_are_counted_exactly() {
         tokens.push(alice.enter_password().await);
     }
     let answers = concurrently(32, |number| {
-        let (api, token, code) = (node.api.clone(), tokens[number].clone(), app.wrong_code());
+        let api = node.api.clone();
+        let token = tokens[number].clone();
+        let code = app.wrong_code();
         async move { api.send_code(&token, &code).await.status }
     });
     let answers = answers.await;
@@ -87,7 +89,8 @@ async fn a_code_is_single_use_across_tokens() {
     let token = alice.enter_password().await;
     node.api.send_code(&token, &app.last_code()).await.expect_error(401, "invalid_mfa_code");
     node.api.send_code(&token, &app.code().await).await.expect_ok(200);
-    let (token, spent) = (alice.enter_password().await, app.last_code());
+    let token = alice.enter_password().await;
+    let spent = app.last_code();
     node.api.send_code(&token, &spent).await.expect_error(401, "invalid_mfa_code");
     node.restart().await;
     node.api.send_code(&token, &spent).await.expect_error(401, "invalid_mfa_code");
@@ -115,7 +118,9 @@ async fn one_of_many_concurrent_uses_of_a_code_is_accepted() {
 /// Returns the number of sessions from one code that is sent with several tokens at once.
 async fn admitted(node: &Node, method: &'static str, tokens: &[String], code: &str) -> usize {
     let answers = concurrently(tokens.len(), |number| {
-        let (api, token, code) = (node.api.clone(), tokens[number].clone(), code.to_owned());
+        let api = node.api.clone();
+        let token = tokens[number].clone();
+        let code = code.to_owned();
         async move { api.send_factor(&token, method, "code", code.into()).await }
     });
     let answers = answers.await;
@@ -143,8 +148,10 @@ async fn a_backup_code_is_single_use_in_every_spelling() {
 #[tokio::test]
 async fn a_backup_code_is_its_owner_s_alone() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
-    let (of_alice, _) = (alice.enrol_app().await, bob.enrol_app().await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
+    let of_alice = alice.enrol_app().await;
+    let _ = bob.enrol_app().await;
     let token = bob.enter_password().await;
     let answer = node.api.send_backup_code(&token, &of_alice.backup_codes[0]).await;
     answer.expect_error(401, "invalid_mfa_code");

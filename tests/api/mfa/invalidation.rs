@@ -84,7 +84,8 @@ async fn pending_logins_are_invalidated_by_changes_of_the_user() {
         let alice = node.register_verified(&format!("alice-{number}")).await;
         let mut app: App = alice.enrol_app().await;
         let token = alice.enter_password().await;
-        let (code, link) = (code_of(&node, &alice).await, link_to(&node, &alice).await);
+        let code = code_of(&node, &alice).await;
+        let link = link_to(&node, &alice).await;
         change(&node, &alice).await;
         let shown = node.api.send_code(&token, &app.code().await).await;
         assert_eq!((shown.status, shown.code()), (401, "invalid_token"), "a factor after {name}");
@@ -95,7 +96,8 @@ async fn pending_logins_are_invalidated_by_changes_of_the_user() {
     }
     // Without a change, all of them are valid.
     let bob = node.register_verified("bob").await;
-    let (code, link) = (code_of(&node, &bob).await, link_to(&node, &bob).await);
+    let code = code_of(&node, &bob).await;
+    let link = link_to(&node, &bob).await;
     bob.session.put("/users/me", json!({ "firstName": "Bob" })).await.expect_ok(200);
     node.api.post("/auth/oauth/exchange", json!({ "code": code })).await.expect_ok(200);
     node.api.get(&format!("/auth/magic-link/verify?token={link}")).await.expect_ok(200);

@@ -9,7 +9,8 @@ async fn a_server_resets_a_lost_second_factor() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let lost = alice.enrol_app().await;
-    let (waiting, guessing) = (alice.enter_password().await, alice.enter_password().await);
+    let waiting = alice.enter_password().await;
+    let guessing = alice.enter_password().await;
     for _ in 0..5 {
         node.api.send_code(&guessing, &lost.wrong_code()).await;
     }

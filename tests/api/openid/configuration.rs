@@ -30,7 +30,8 @@ fn client(node: &Node, id: &str, secret: &str) -> OAuthClient {
 
 #[tokio::test]
 async fn a_configured_client_refers_to_resources_of_the_same_document() {
-    let (node, key) = (Node::start().await, ClientKey::generate("ci"));
+    let node = Node::start().await;
+    let key = ClientKey::generate("ci");
     let mut document = json!({
         "source": "git",
         "groups": { "admins": {} },
@@ -190,7 +191,8 @@ async fn a_configured_client_takes_a_generated_id_but_inherits_nothing() {
 
 #[tokio::test]
 async fn disabling_a_configured_issuer_ends_its_tokens_for_ever() {
-    let (node, key) = (Node::start().await, ClientKey::generate("ci"));
+    let node = Node::start().await;
+    let key = ClientKey::generate("ci");
     create_api(&node).await;
     let mut document = json!({
         "trustedIssuers": { "ci": { "issuer": PLATFORM, "jwks": { "keys": [key.jwk] } } },
@@ -200,7 +202,8 @@ async fn disabling_a_configured_issuer_ends_its_tokens_for_ever() {
     let fields = json!({ "authMethod": "federated_jwt", "federation": federation });
     merge(&mut document["clients"]["job"], &fields);
     apply(&node, "", &document).await.expect_ok(200);
-    let (job, token) = (client(&node, "job", ""), key.workload_token(&json!({})));
+    let job = client(&node, "job", "");
+    let token = key.workload_token(&json!({}));
     let server = OAuthClient::create(&node, json!({ "introspects": [API] })).await;
     let old = job.post_as_workload(&token, &[CLIENT_CREDENTIALS]).await;
     assert!(server.is_active(old.member("access_token")).await);
@@ -225,7 +228,8 @@ async fn disabling_a_configured_issuer_ends_its_tokens_for_ever() {
 async fn an_id_that_is_gone_refuses_no_document() {
     let node = Node::start().await;
     create_api(&node).await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let mapping = json!([{ "group": "dev", "groupId": "grp_01jhmz5ajs9p9tbgc0n4d5x9xq" }]);
     let mut document = json!({
         "clients": { "job": service() },

@@ -18,7 +18,8 @@ async fn a_secret_is_accepted_in_the_header_or_the_body() {
     let node = Node::start().await;
     create_api(&node).await;
     let client = create_service(&node, json!({})).await;
-    let (id, secret) = (("client_id", &*client.id), ("client_secret", &*client.secret));
+    let id = ("client_id", &*client.id);
+    let secret = ("client_secret", &*client.secret);
     let in_body =
         |fields: &[_]| form(&node.api, "token", &[fields, &[CLIENT_CREDENTIALS]].concat());
     let encoded = OAuthClient { id: client.id.replace('_', "%5F"), ..client.clone() };
@@ -57,11 +58,12 @@ async fn a_token_of_client_credentials_is_for_one_resource_and_ends_alone() {
     let request = async |field| client.post("token", &[CLIENT_CREDENTIALS, field]).await;
     request(("scope", "openid write")).await.expect_oauth_error(400, "invalid_scope");
     request(("resource", ISSUER)).await.expect_oauth_error(400, "invalid_target");
-    let (first, second) =
-        (request(("scope", "read write")).await, request(("resource", API)).await);
+    let first = request(("scope", "read write")).await;
+    let second = request(("resource", API)).await;
     assert_eq!((first.member("scope"), &first.body["expires_in"]), ("read", &json!(300)));
     assert!(first.body.get("refresh_token").is_none());
-    let (first, second) = (first.member("access_token"), second.member("access_token"));
+    let first = first.member("access_token");
+    let second = second.member("access_token");
     assert!(part(first, 1)["sub"] == client.id && part(first, 1)["aud"] == API);
     client.userinfo(first).await.expect_oauth_error(403, "insufficient_scope");
     assert!(server.is_active(first).await && !stranger.is_active(first).await);
@@ -107,7 +109,8 @@ async fn an_unknown_key_reloads_the_jwks_uri_once_a_minute() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
     let published = Arc::new(Mutex::new(Value::Null));
-    let (mut server, shared) = (JoinSet::new(), published.clone());
+    let mut server = JoinSet::new();
+    let shared = published.clone();
     server.spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
             assert!(stream.read(&mut [0; 4096]).await.unwrap() > 0);
@@ -132,7 +135,8 @@ async fn a_bound_token_needs_a_new_proof_of_its_key() {
     let node = Node::start().await;
     let client = OAuthClient::create(&node, json!({ "requireDpop": true })).await;
     let mut browser = node.signed_in(&node.register("alice").await).await;
-    let (key, other) = (ClientKey::generate("a"), ClientKey::generate("b"));
+    let key = ClientKey::generate("a");
+    let other = ClientKey::generate("b");
     let code = client.code(&mut browser, &[]).await;
     answer(client.redemption(&code)).await.expect_oauth_error(400, "invalid_dpop_proof");
     for changes in [json!({ "htm": "GET" }), json!({ "htu": API }), json!({ "iat": now() - 90 })] {

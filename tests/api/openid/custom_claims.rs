@@ -69,10 +69,12 @@ async fn a_claim_follows_its_targets_its_scope_and_the_organization() {
         ],
     });
     let client = OAuthClient::create(&node, fields).await;
-    let (mut browser, names) = (node.signed_in(&alice).await, "by team groups preferred_username");
+    let mut browser = node.signed_in(&alice).await;
+    let names = "by team groups preferred_username";
     let tokens = client.tokens(&mut browser, "openid profile groups organization read").await;
     let own = client.post("token", &[CLIENT_CREDENTIALS]).await;
-    let (access, own) = (tokens.member("access_token"), own.member("access_token"));
+    let access = tokens.member("access_token");
+    let own = own.member("access_token");
     let plain = client.tokens(&mut browser, "openid").await;
     let body = json!({ "userId": alice.id, "clientId": "wiki", "organizationId": acme });
     let preview = node.manage(Method::POST, "/claims/preview", body).await.expect_ok(200);
@@ -113,8 +115,8 @@ async fn user_input_displaces_no_claim_and_an_organization_receives_no_groups() 
     let login = json!({ "email": "ada@example.com", "password": PASSWORD });
     let mut user = login.clone();
     user["metadata"] = json!({ "bio": "x".repeat(4080) });
-    let (user, group) =
-        (create("/users", user).await, create("/groups", json!({ "name": "a,b" })).await);
+    let user = create("/users", user).await;
+    let group = create("/groups", json!({ "name": "a,b" })).await;
     node.manage(Method::PUT, &format!("/groups/{group}/members/{user}"), json!({})).await;
     let claims = json!([
         { "name": "bio", "value": "user.metadata.bio", "userInput": true },

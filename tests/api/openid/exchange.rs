@@ -57,7 +57,8 @@ async fn an_exchanged_token_keeps_its_user_and_names_each_acting_client() {
     let mut scene = Scene::start().await;
     let subject = scene.subject().await;
     let Scene { app, agent, organization, .. } = &scene;
-    let (mut token, mut act) = (subject.clone(), Value::Null);
+    let mut token = subject.clone();
+    let mut act = Value::Null;
     for _ in 0..4 {
         let response = agent.exchange(&token, API).await;
         assert_eq!(response.member("issued_token_type"), ACCESS_TOKEN_TYPE);
@@ -109,7 +110,8 @@ async fn an_exchange_leaves_a_log_line_without_its_tokens() {
     let mut scene = Scene::start().await;
     let subject = scene.subject().await;
     let Scene { node, agent, .. } = &scene;
-    let (token, claims) = (exchanged(agent, &subject).await, part(&subject, 1));
+    let token = exchanged(agent, &subject).await;
+    let claims = part(&subject, 1);
     let user = claims["sub"].as_str().expect("a user");
     node.log.wait_for(&format!("client={} user={user} from={MCP:?} to={API:?}", agent.id)).await;
     let log = node.log.text();
@@ -192,8 +194,8 @@ async fn a_chain_of_exchanges_ends_for_good_with_a_right_of_any_acting_client() 
     let foreign = node.register("bob").await.session.creates_organization("Other").await;
     let mut fields = rights();
     fields["organizationId"] = json!(organization);
-    let (second, path) =
-        (OAuthClient::create(node, fields).await, format!("/clients/{}", agent.id));
+    let second = OAuthClient::create(node, fields).await;
+    let path = format!("/clients/{}", agent.id);
     for loss in [
         json!({ "enabled": false }),
         json!({ "exchanges": [] }),

@@ -73,7 +73,8 @@ async fn an_access_token_of_the_type_jwt_and_an_id_token_do_not_pass_for_each_ot
     let ada = node.register("ada").await;
     let mut browser = node.signed_in(&ada).await;
     let tokens = client.tokens(&mut browser, "openid email").await;
-    let (access, identity) = (tokens.member("access_token"), tokens.member("id_token"));
+    let access = tokens.member("access_token");
+    let identity = tokens.member("id_token");
     assert_eq!(part(access, 0)["typ"], "JWT");
     assert!(part(access, 1)["email"] == ada.email && part(access, 1)["email_verified"] == false);
     assert!(client.is_active(access).await && !client.is_active(identity).await);
@@ -137,7 +138,8 @@ async fn a_service_without_resources_receives_a_token_for_the_issuer() {
 
 #[tokio::test]
 async fn a_client_that_must_push_names_only_the_issuer_in_its_assertion() {
-    let (node, mut key) = (Node::start().await, ClientKey::generate("a"));
+    let node = Node::start().await;
+    let mut key = ClientKey::generate("a");
     key.jwk["use"] = json!("jwt-svid");
     let fields = json!({
         "authMethod": "private_key_jwt", "jwks": { "keys": [key.jwk] }, "requirePar": true,

@@ -45,7 +45,8 @@ async fn only_the_cookie_of_a_completed_login_passes_in_both_dialects() {
 
         let [_, binding] = site.authorize(&mut browser, "/", "").await;
         let [_, foreign] = site.authorize(&mut browser, "/", "").await;
-        let (long, mut cookie) = (format!("/a?{}", "x".repeat(5000)), String::new());
+        let long = format!("/a?{}", "x".repeat(5000));
+        let mut cookie = String::new();
         let longest = &long[..1200];
         for (uri, page) in
             [("/a?b=%2F", "/a?b=%2F"), ("@evil.example", "/"), (longest, longest), (&*long, "/a")]
@@ -164,8 +165,8 @@ async fn a_denial_ends_the_cookie_and_only_a_trusted_proxy_names_the_address() {
         let setup = Node::with("http.trusted_proxies", proxies).with("limits.oauth", "20/hour");
         let node = setup.start().await;
         let ada = node.register_verified("ada").await;
-        let (group, mut browser) =
-            (group_of(&node, "staff", &ada).await, node.signed_in(&ada).await);
+        let group = group_of(&node, "staff", &ada).await;
+        let mut browser = node.signed_in(&ada).await;
         let access =
             json!({ "allow": { "groupIds": [group] }, "allowedIpRanges": ["127.0.0.0/8"] });
         let site = ProxiedSite::create(&node, json!({ "access": access })).await;
@@ -262,7 +263,8 @@ async fn an_organization_adds_groups_only_at_its_own_client_and_without_spaces()
 #[tokio::test]
 async fn an_ended_cookie_does_not_use_up_the_limit_of_its_user() {
     let node = Node::with("limits.oauth", "20/hour").start().await;
-    let (ada, site) = (node.register("ada").await, ProxiedSite::create(&node, json!({})).await);
+    let ada = node.register("ada").await;
+    let site = ProxiedSite::create(&node, json!({})).await;
     let ended = site.log_in(&mut node.signed_in(&ada).await).await;
     ada.session.delete("/sessions").await.expect_ok(200);
     let cookie = site.log_in(&mut node.signed_in(&ada).await).await;
@@ -285,8 +287,8 @@ async fn a_script_passes_with_a_personal_access_key_if_the_client_accepts_one() 
         .await;
     let staff = group_of(&node, "team:dev", &ada).await;
     let key = ada.session.post("/users/me/access-keys", json!({ "name": "Script" })).await;
-    let (path, key) =
-        (format!("/users/{}/access-keys/{}", ada.id, key.text_of("id")), key.text_of("key"));
+    let path = format!("/users/{}/access-keys/{}", ada.id, key.text_of("id"));
+    let key = key.text_of("key");
     let site = ProxiedSite::create(&node, json!({})).await;
     let call =
         async |key: &str| site.check("/", "", &[("Authorization", &format!("Bearer {key}"))]).await;
@@ -322,7 +324,8 @@ async fn a_script_passes_with_a_personal_access_key_if_the_client_accepts_one() 
 #[tokio::test]
 async fn the_header_of_a_denied_scope_is_empty() {
     let node = Node::start().await;
-    let (ada, site) = (node.register("ada").await, ProxiedSite::create(&node, json!({})).await);
+    let ada = node.register("ada").await;
+    let site = ProxiedSite::create(&node, json!({})).await;
     let profile = json!({ "emailVerified": true, "firstName": "Ada" });
     node.manage(Method::PATCH, &format!("/users/{}", ada.id), profile).await.expect_ok(200);
     group_of(&node, "staff", &ada).await;

@@ -20,7 +20,8 @@ async fn add_group(node: &Node, organization: &str, user: &User, name: &str) {
 async fn an_organization_chooses_no_name_with_foreign_authority() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
-    let (session, acme) = (&alice.session, alice.session.creates_organization("Acme").await);
+    let session = &alice.session;
+    let acme = alice.session.creates_organization("Acme").await;
     let role = |name| json!({ "name": name, "permissions": ["content:read"] });
     session.post("/roles", role("Admin")).await.expect_error(409, "role_name_reserved");
     let created = session.post("/roles", role("x,consoleAdmin")).await.expect_ok(201);
@@ -54,7 +55,8 @@ async fn a_login_without_a_second_factor_never_shows_a_group_that_requires_one()
     let create = async |name: &str| {
         node.manage(Method::POST, "/groups", json!({ "name": name })).await.text_of("id")
     };
-    let (staff, admins) = (create("staff").await, create("admins").await);
+    let staff = create("staff").await;
+    let admins = create("admins").await;
     node.configure(json!({ "login": { "mfaGroupIds": [admins] } })).await;
     let client = OAuthClient::create(&node, json!({})).await;
     for (name, is_introspected) in [("alice", false), ("bob", true)] {
@@ -113,7 +115,8 @@ async fn the_largest_token_is_accepted_and_userinfo_has_all_groups() {
 #[tokio::test]
 async fn a_token_and_its_introspection_read_the_ip_ranges_of_few_organizations() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let mut all = Vec::new();
     for number in 0..6 {
         let id = bob.session.creates_organization(&format!("Customer {number}")).await;

@@ -9,7 +9,8 @@ async fn a_client_has_defaults_and_its_secret_is_shown_once() {
     let node = Node::start().await;
     let body = json!({ "name": "App", "redirectUris": [CALLBACK] });
     let created = node.manage(Method::POST, "/clients", body).await.expect_ok(201);
-    let (id, secret) = (created.text_of("id"), created.text_of("secret"));
+    let id = created.text_of("id");
+    let secret = created.text_of("secret");
     assert!(id.starts_with("cli_") && secret.starts_with("jcs_"));
     let path = format!("/clients/{id}");
     let shown = node.manage(Method::GET, &path, Value::Null).await.expect_ok(200);
@@ -142,7 +143,8 @@ async fn no_role_of_an_organization_holds_a_permission_for_clients() {
 #[tokio::test]
 async fn a_user_and_a_server_list_and_revoke_grants() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let client = OAuthClient::create(&node, json!({})).await;
     let mut browser = node.signed_in(&alice).await;
     let tokens = client.tokens(&mut browser, "openid offline_access").await;

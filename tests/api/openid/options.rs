@@ -75,13 +75,15 @@ async fn a_reused_client_id_inherits_nothing() {
 #[tokio::test]
 async fn tokens_follow_the_options_of_their_client() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
-    let (receiver, alice) = (WebhookReceiver::start().await, node.register("alice").await);
+    let receiver = WebhookReceiver::start().await;
+    let alice = node.register("alice").await;
     let fields = json!({
         "subject": "externalId", "defaultScopes": ["email", "groups"], "audienceIncludesClient": true,
         "rotatesRefreshTokens": false, "backchannelLogoutUri": receiver.url(),
     });
     let client = OAuthClient::create(&node, fields).await;
-    let (mut browser, user) = (node.signed_in(&alice).await, format!("/users/{}", alice.id));
+    let mut browser = node.signed_in(&alice).await;
+    let user = format!("/users/{}", alice.id);
     let ends = [
         (&*alice.id, Method::PATCH, json!({ "externalId": "4711" })),
         ("4711", Method::DELETE, Value::Null),

@@ -130,7 +130,8 @@ async fn the_host_selects_among_realms_of_the_same_name() {
 #[tokio::test]
 async fn tokens_and_the_profile_have_the_fields_of_keycloak() {
     let realm = Realm::start().await;
-    let (full, bare) = (realm.tokens("openid profile email").await, realm.tokens("openid").await);
+    let full = realm.tokens("openid profile email").await;
+    let bare = realm.tokens("openid").await;
     for (name, kind) in [("access_token", "Bearer"), ("id_token", "ID")] {
         let claims = part(full.member(name), 1);
         assert_eq!(
@@ -142,8 +143,8 @@ async fn tokens_and_the_profile_have_the_fields_of_keycloak() {
     let profile = async |token: &str| {
         answer(account().bearer_auth(token).header("Origin", "https://app.example")).await
     };
-    let (claims, found) =
-        (part(full.member("id_token"), 1), profile(full.member("access_token")).await);
+    let claims = part(full.member("id_token"), 1);
+    let found = profile(full.member("access_token")).await;
     assert_eq!(found.header("access-control-allow-credentials"), "true");
     assert_eq!(found.member("username"), claims["preferred_username"]);
     assert_eq!(found.member("email"), claims["email"]);
@@ -154,7 +155,8 @@ async fn tokens_and_the_profile_have_the_fields_of_keycloak() {
 
 #[tokio::test]
 async fn a_proof_names_the_present_or_the_former_path() {
-    let (realm, key) = (Realm::start().await, ClientKey::generate("a"));
+    let realm = Realm::start().await;
+    let key = ClientKey::generate("a");
     for (path, status) in [
         (&*format!("{PROTOCOL}/token"), 200),
         ("/tenants/default/oauth/token", 200),
@@ -173,7 +175,8 @@ async fn a_proof_names_the_present_or_the_former_path() {
 #[tokio::test]
 async fn a_refresh_token_ends_the_session_only_for_its_first_party_client() {
     let realm = Realm::start().await;
-    let (node, client) = (&realm.node, &realm.client);
+    let node = &realm.node;
+    let client = &realm.client;
     let offline = realm.tokens("openid offline_access").await;
     let other = OAuthClient::create(node, json!({})).await;
     realm.log_out(&other, &offline).await.expect_oauth_error(400, "invalid_grant");
@@ -181,7 +184,8 @@ async fn a_refresh_token_ends_the_session_only_for_its_first_party_client() {
     realm.log_out(&thief, &offline).await.expect_oauth_error(401, "invalid_client");
 
     for is_first_party in [false, true] {
-        let (tokens, path) = (realm.tokens("openid").await, format!("/clients/{}", client.id));
+        let tokens = realm.tokens("openid").await;
+        let path = format!("/clients/{}", client.id);
         node.manage(Method::PATCH, &path, json!({ "firstParty": is_first_party }))
             .await
             .expect_ok(200);

@@ -41,7 +41,8 @@ async fn a_denied_standard_scope_ends_and_returns_only_with_a_new_login() {
     let mut browser = node.signed_in(&node.register("alice").await).await;
     let client = OAuthClient::create(&node, json!({})).await;
     let deny = async |scopes: Value| {
-        let (path, body) = (format!("/clients/{}", client.id), json!({ "deniedScopes": scopes }));
+        let path = format!("/clients/{}", client.id);
+        let body = json!({ "deniedScopes": scopes });
         node.manage(Method::PATCH, &path, body).await.expect_ok(200);
     };
     let all = "openid email offline_access";
@@ -71,7 +72,8 @@ async fn userinfo_and_introspection_omit_the_claims_of_a_lost_scope() {
     let client = OAuthClient::create(&node, json!({})).await;
     let all = "openid email profile groups organization";
     let tokens = client.tokens(&mut node.signed_in(&alice).await, all).await;
-    let (token, path) = (tokens.member("access_token"), format!("/clients/{}", client.id));
+    let token = tokens.member("access_token");
+    let path = format!("/clients/{}", client.id);
     let claims = [
         ("email", "email"),
         ("profile", "updated_at"),

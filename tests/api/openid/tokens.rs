@@ -20,8 +20,10 @@ async fn tokens_and_userinfo_have_the_claims_of_their_scopes() {
     let mut browser = node.signed_in(&alice).await;
     let tokens = client.tokens(&mut browser, "openid profile email phone groups unknown").await;
     assert_eq!(tokens.member("scope"), "openid profile email phone groups");
-    let (id_token, access_token) = (tokens.member("id_token"), tokens.member("access_token"));
-    let (identity, info) = (part(id_token, 1), client.userinfo(access_token).await.body);
+    let id_token = tokens.member("id_token");
+    let access_token = tokens.member("access_token");
+    let identity = part(id_token, 1);
+    let info = client.userinfo(access_token).await.body;
     let expected = json!({
         "sub": alice.id, "name": "alice", "preferred_username": "alice", "nickname": "alice",
         "updated_at": info["updated_at"].as_u64().unwrap(), "email": alice.email,
@@ -71,7 +73,8 @@ async fn no_token_is_accepted_as_another_kind() {
         node.api.refresh(token).await.expect_error(401, "invalid_token");
     }
     let session = &alice.session;
-    let (forged, renamed) = (format!("{access}AA"), format!("o{}", session.refresh_token));
+    let forged = format!("{access}AA");
+    let renamed = format!("o{}", session.refresh_token);
     for token in [identity, &session.access_token, &session.refresh_token, &renamed, &forged] {
         client.userinfo(token).await.expect_oauth_error(401, "invalid_token");
         client.refresh(token).await.expect_oauth_error(400, "invalid_grant");

@@ -7,7 +7,8 @@ use super::*;
 
 #[tokio::test]
 async fn a_workload_authenticates_with_exactly_its_claims_until_its_issuer_is_deleted() {
-    let (node, key) = (Node::start().await, ClientKey::generate("a"));
+    let node = Node::start().await;
+    let key = ClientKey::generate("a");
     create_api(&node).await;
     let jwks = json!({ "keys": [key.jwk] });
     let trust = async |body| node.manage(Method::POST, "/trusted-issuers", body).await;
@@ -44,7 +45,8 @@ async fn a_workload_authenticates_with_exactly_its_claims_until_its_issuer_is_de
         attempt(&token).await.expect_oauth_error(401, "invalid_client");
     }
 
-    let (issuer, own) = (format!("/trusted-issuers/{id}"), format!("/clients/{}", client.id));
+    let issuer = format!("/trusted-issuers/{id}");
+    let own = format!("/clients/{}", client.id);
     for (path, change, status) in [
         (&issuer, json!({ "issuer": API }), 400),
         (&own, json!({ "grantTypes": ["authorization_code"] }), 400),
@@ -55,7 +57,8 @@ async fn a_workload_authenticates_with_exactly_its_claims_until_its_issuer_is_de
     }
     let valid = key.workload_token(&json!({ "exp": now() + 4000 }));
     let server = OAuthClient::create(&node, json!({ "introspects": [API] })).await;
-    let (first, second) = (attempt(&valid).await, attempt(&valid).await);
+    let first = attempt(&valid).await;
+    let second = attempt(&valid).await;
     assert!(server.is_active(first.member("access_token")).await);
     node.log.wait_for(&format!(r#"client={} issuer={id} subject="job""#, client.id)).await;
     assert!(!node.log.text().contains(&valid));
@@ -72,7 +75,8 @@ async fn a_workload_authenticates_with_exactly_its_claims_until_its_issuer_is_de
 async fn the_keys_of_a_workload_come_from_a_url_or_from_the_document_of_its_own_issuer() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
     create_api(&node).await;
-    let (platform, key) = (WebhookReceiver::start().await, ClientKey::generate("a"));
+    let platform = WebhookReceiver::start().await;
+    let key = ClientKey::generate("a");
     let [own, other, keys] = ["own", "other", "keys"].map(|name| platform.url_of(name));
     let document = json!({ "issuer": own, "jwks_uri": keys, "keys": [key.jwk] });
     platform.respond_with(move |_| document.clone());

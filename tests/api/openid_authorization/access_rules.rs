@@ -66,7 +66,8 @@ async fn a_refused_user_sees_a_page_and_the_client_an_error() {
 #[tokio::test]
 async fn a_lost_membership_is_announced_and_its_return_restores_no_token() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
-    let (receiver, alice) = (WebhookReceiver::start().await, node.register("alice").await);
+    let receiver = WebhookReceiver::start().await;
+    let alice = node.register("alice").await;
     let organization = node.register("owner").await.session.creates_organization("acme").await;
     let group =
         node.manage(Method::POST, "/groups", json!({ "name": "Staff" })).await.text_of("id");
@@ -104,7 +105,8 @@ async fn a_lost_membership_is_announced_and_its_return_restores_no_token() {
 async fn the_login_and_the_approval_must_come_from_an_allowed_network() {
     let node = Node::with("http.trusted_proxies", "127.0.0.0/8").start().await;
     let mut tab = Tab::signed_in(&node, &node.register("alice").await).await;
-    let (login, approval) = ("127.0.0.0/8", "203.0.113.7");
+    let login = "127.0.0.0/8";
+    let approval = "203.0.113.7";
     for ranges in [&[login][..], &[approval], &[login, approval]] {
         let settings = json!({ "access": { "allowedIpRanges": ranges } });
         let notes = Application::create(&node, settings).await;

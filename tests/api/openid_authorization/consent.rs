@@ -9,7 +9,8 @@ use super::{Application, PAGE, scene, with_form};
 #[tokio::test]
 async fn consent_is_asked_once_for_each_scope_and_resource() {
     let (node, _, alice, mut tab) = scene(json!({})).await;
-    let (api, logo) = ("https://api.example", "https://cdn.example/logo.png");
+    let api = "https://api.example";
+    let logo = "https://cdn.example/logo.png";
     let scopes = json!([{ "name": "notes:list" }, { "name": "notes:read", "description": "Read your notes" }]);
     let resource = json!({ "name": "Notes API", "identifier": api, "scopes": scopes });
     answer(node.server(Method::POST, "/resource-servers").json(&resource)).await.expect_ok(201);
@@ -65,7 +66,8 @@ async fn a_native_client_always_asks_and_a_first_party_never() {
 async fn consent_is_valid_only_from_its_page_and_for_its_user() {
     let (node, notes, _, mut tab) = scene(json!({ "firstParty": false })).await;
     tab.open(&notes.address(&[])).await;
-    let (of_alice, address) = (tab.page().clone(), tab.0.link(PAGE));
+    let of_alice = tab.page().clone();
+    let address = tab.0.link(PAGE);
     let forged = with_form(tab.0.request(Method::POST, &address), "decision=allow".into());
     let rejected = answer(forged).await;
     assert_eq!((rejected.status, rejected.header("cross-origin-opener-policy")), (403, ""));

@@ -30,7 +30,8 @@ impl Device {
 #[tokio::test]
 async fn a_user_enters_the_code_signs_in_and_decides() {
     let (node, tv, alice, _) = scene(json!({ "grantTypes": [GRANT], "authMethod": "none" })).await;
-    let (device, form) = (Device::start(&tv).await, format!("{OAUTH}/device"));
+    let device = Device::start(&tv).await;
+    let form = format!("{OAUTH}/device");
     let mut tab = Tab::new(&node).await;
     tab.open(device.get("verification_uri")).await;
     tab.submit(&form, &[("user_code", "BBBB-BBBB")]).await;
@@ -101,7 +102,8 @@ async fn a_client_with_offline_groups_gives_a_device_its_own_session_only_with_t
 #[tokio::test]
 async fn every_entered_code_counts_as_a_login_attempt() {
     let node = Node::with("limits.authentication", "2/min").start().await;
-    let (mut tab, form) = (Tab::new(&node).await, format!("{OAUTH}/device"));
+    let mut tab = Tab::new(&node).await;
+    let form = format!("{OAUTH}/device");
     for _ in 0..3 {
         tab.open(&form).await;
     }

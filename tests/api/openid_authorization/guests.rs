@@ -51,7 +51,8 @@ struct Scene {
 impl Scene {
     async fn new() -> Self {
         let node = Node::with("outbound.allow_private_addresses", true).start().await;
-        let (acme, issuer) = (Customer::create(&node, "acme").await, Issuer::start().await);
+        let acme = Customer::create(&node, "acme").await;
+        let issuer = Issuer::start().await;
         node.verifies_domain(&acme.id, &acme.domain).await;
         acme.connect(&issuer, json!({})).await;
         let notes = Application::create(&node, json!({})).await;

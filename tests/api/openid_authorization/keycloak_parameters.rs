@@ -36,7 +36,8 @@ async fn an_action_opens_its_page_and_the_response_says_what_has_happened() {
         tab.open(&notes.address(&fields)).await;
         assert_eq!(status(&tab).unwrap(), "error");
     }
-    let (agent, path) = (Application::register(&node).await, format!("/users/{}", alice.id));
+    let agent = Application::register(&node).await;
+    let path = format!("/users/{}", alice.id);
     node.manage(Method::PATCH, &path, json!({ "emailVerified": true })).await.expect_ok(200);
     tab.open(&agent.address(&[("kc_action", "delete_account")])).await;
     tab.expect_consent();
@@ -46,7 +47,8 @@ async fn an_action_opens_its_page_and_the_response_says_what_has_happened() {
 async fn a_hint_leads_to_its_provider_and_an_unknown_one_to_the_sign_in_page() {
     let issuer = Issuer::start().await;
     let node = issuer.known_as("acme", Node::prepare()).start().await;
-    let (notes, mut tab) = (Application::create(&node, json!({})).await, Tab::new(&node).await);
+    let notes = Application::create(&node, json!({})).await;
+    let mut tab = Tab::new(&node).await;
     tab.open(&notes.address(&[("kc_idp_hint", "other")])).await;
     tab.expect_form("/ui/sign-in");
 

@@ -59,7 +59,8 @@ async fn a_thief_prevents_neither_a_revocation_nor_a_logout() {
     let node = Node::with("limits.api", "8/hour").with("limits.oauth", "4/hour").start().await;
     let notes = Application::create(&node, json!({ "authMethod": "none" })).await;
     let mut tab = Tab::signed_in(&node, &node.register("alice").await).await;
-    let (first, second) = (notes.tokens(&mut tab, &[]).await, notes.tokens(&mut tab, &[]).await);
+    let first = notes.tokens(&mut tab, &[]).await;
+    let second = notes.tokens(&mut tab, &[]).await;
     while notes.is_active(&first).await {}
     for token in [first.get("refresh_token"), second.get("access_token")] {
         for status in [200, 429] {

@@ -42,8 +42,8 @@ impl Scene {
         let shop = json!({ "name": "Shop", "clientId": "shop", "sdk": { "origin": SHOP } });
         node.manage(Method::POST, "/clients", shop).await.expect_ok(201);
         let grants = json!({ "grantTypes": ["authorization_code", "refresh_token", DEVICE_GRANT] });
-        let (client, customer) =
-            (Application::create(&node, grants).await, Customer::create(&node, "corp").await);
+        let client = Application::create(&node, grants).await;
+        let customer = Customer::create(&node, "corp").await;
         node.verifies_domain(&customer.id, "example.com").await;
         let connection = customer.connect(&issuer, json!({})).await.text_of("id");
         Self { node, issuer, client, customer, connection }
@@ -119,8 +119,10 @@ impl<'a> Cell<'a> {
     }
 
     async fn log_in_by_api(&mut self, steps: &[&str]) {
-        let (scene, email) = (self.scene, &self.email);
-        let (node, api) = (&scene.node, &scene.node.api);
+        let scene = self.scene;
+        let email = &self.email;
+        let node = &scene.node;
+        let api = &scene.node.api;
         let first = match self.method {
             "password" => api.login(email, PASSWORD).await,
             "link" => api.post("/auth/magic-link/verify", node.magic_link(email).await).await,
@@ -168,7 +170,8 @@ impl<'a> Cell<'a> {
     }
 
     async fn present_first_factor(&mut self, tab: &mut Tab) {
-        let (scene, email) = (self.scene, self.email.as_str());
+        let scene = self.scene;
+        let email = self.email.as_str();
         let fields = [("email", email), ("password", PASSWORD)];
         match self.method {
             "password" => tab.submit("/ui/sign-in", &fields).await,

@@ -47,8 +47,8 @@ async fn a_signed_in_user_verifies_the_address_and_returns() {
 #[tokio::test]
 async fn a_magic_link_returns_only_in_the_browser_that_has_requested_it() {
     let node = Node::start().await;
-    let (notes, alice) =
-        (Application::create(&node, json!({})).await, node.register_verified("alice").await);
+    let notes = Application::create(&node, json!({})).await;
+    let alice = node.register_verified("alice").await;
     for is_same_browser in [true, false] {
         let mut tab = Tab::new(&node).await;
         tab.open(&notes.address(&[])).await;
@@ -89,7 +89,8 @@ async fn a_login_through_a_provider_returns_with_the_longest_state() {
     let issuer = Issuer::start().await;
     let node = issuer.known_as("acme", Node::prepare()).start().await;
     let notes = Application::create(&node, json!({ "requireVerifiedEmail": true })).await;
-    let (mut tab, state) = (Tab::new(&node).await, "&".repeat(2048));
+    let mut tab = Tab::new(&node).await;
+    let state = "&".repeat(2048);
     tab.open(&notes.address(&[("state", &state), ("nonce", &"n".repeat(512))])).await;
     tab.submit("/ui/provider", &[]).await;
     let claims = json!({ "sub": "alice-1", "email": "alice@example.com", "email_verified": true });
@@ -105,7 +106,8 @@ async fn a_demand_for_a_new_login_reaches_the_provider() {
     let node = issuer.known_as("acme", Node::prepare()).start().await;
     let notes = Application::create(&node, json!({})).await;
     let alice = node.register("alice").await;
-    let (stranger, signed_in) = (Tab::new(&node).await, Tab::signed_in(&node, &alice).await);
+    let stranger = Tab::new(&node).await;
+    let signed_in = Tab::signed_in(&node, &alice).await;
     for (browser, demand, is_sent) in [
         (&stranger, ("prompt", ""), false),
         (&stranger, ("prompt", "login"), true),

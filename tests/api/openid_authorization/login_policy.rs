@@ -50,7 +50,8 @@ async fn a_new_rule_of_a_group_stops_earlier_sessions_until_the_user_enrols() {
 async fn only_a_server_trusts_the_mfa_of_an_issuer() {
     let scene = Scene::start().await;
     let Scene { node, customer, connection, .. } = &scene;
-    let (path, trust) = (format!("/connections/{connection}"), json!({ "trustMfa": true }));
+    let path = format!("/connections/{connection}");
+    let trust = json!({ "trustMfa": true });
     customer
         .send(Method::PATCH, &path, trust.clone())
         .await

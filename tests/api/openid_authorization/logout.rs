@@ -13,11 +13,13 @@ pub(super) fn address(fields: Fields<'_>) -> String {
 #[tokio::test]
 async fn two_applications_and_the_account_page_need_one_login_and_one_logout() {
     let (node, notes, alice, _) = scene(json!({})).await;
-    let (wiki, mut tab) = (Application::create(&node, json!({})).await, Tab::new(&node).await);
+    let wiki = Application::create(&node, json!({})).await;
+    let mut tab = Tab::new(&node).await;
     for is_on_account_page in [false, true] {
         tab.open(&notes.address(&[])).await;
         tab.sign_in(&alice).await;
-        let (first, second) = (notes.redeem(&tab).await, wiki.tokens(&mut tab, &[]).await);
+        let first = notes.redeem(&tab).await;
+        let second = wiki.tokens(&mut tab, &[]).await;
         tab.open("/ui/applications").await;
         tab.0.expect_heading("Applications");
         assert!(notes.is_active(&first).await && wiki.is_active(&second).await);

@@ -44,10 +44,12 @@ async fn a_request_that_fits_into_no_head_continues_by_a_page() {
 #[ignore = "needs xmlsec1"]
 async fn a_saml_login_returns_with_the_longest_state() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
-    let (provider, acme) = (Provider::start().await, Customer::create(&node, "acme").await);
+    let provider = Provider::start().await;
+    let acme = Customer::create(&node, "acme").await;
     node.verifies_domain(&acme.id, &acme.domain).await;
     let connection = acme.connect_saml(json!({ "metadataUrl": provider.metadata_url() })).await;
-    let (notes, mut tab) = (Application::create(&node, json!({})).await, Tab::new(&node).await);
+    let notes = Application::create(&node, json!({})).await;
+    let mut tab = Tab::new(&node).await;
     tab.open(&notes.address(&[])).await;
     tab.submit("/ui/sign-in", &[("email", "alice@acme.example")]).await;
     let login = Login::at(tab.destination().parse().unwrap(), &node.api, &connection);

@@ -107,7 +107,8 @@ impl Application {
     /// Returns the parameters of a valid request, with changes. An empty value counts as absent.
     fn query(&self, changes: Fields<'_>) -> String {
         // With the longest values, `Visitor` checks the size of the response heads in every flow.
-        let (state, nonce) = (unreserved(2048), unreserved(512));
+        let state = unreserved(2048);
+        let nonce = unreserved(512);
         let mut fields = BTreeMap::from([
             ("client_id", self.id.as_str()),
             ("response_type", "code"),
@@ -142,7 +143,8 @@ impl Application {
 
     /// Exchanges the code with which the browser returns.
     async fn redeem(&self, tab: &Tab) -> Tokens {
-        let (code, grant) = (tab.code(), "authorization_code");
+        let code = tab.code();
+        let grant = "authorization_code";
         let fields = [
             ("grant_type", grant),
             ("code", &code),
@@ -329,8 +331,8 @@ impl Tab {
 /// Starts a node with a client, and signs a user in.
 async fn scene(settings: Value) -> (Node, Application, User, Tab) {
     let node = Node::start().await;
-    let (application, alice) =
-        (Application::create(&node, settings).await, node.register("alice").await);
+    let application = Application::create(&node, settings).await;
+    let alice = node.register("alice").await;
     let tab = Tab::signed_in(&node, &alice).await;
     (node, application, alice, tab)
 }

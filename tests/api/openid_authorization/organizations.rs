@@ -86,7 +86,8 @@ async fn the_rules_of_the_organization_apply_to_the_request() {
 async fn single_sign_on_serves_managed_members_and_restricts_guests() {
     let dns = DnsServer::start().await;
     let node = customers::prepare(&dns).start().await;
-    let (acme, issuer) = (Customer::create(&node, "acme").await, Issuer::start().await);
+    let acme = Customer::create(&node, "acme").await;
+    let issuer = Issuer::start().await;
     acme.publish_and_verify_domain(&dns).await;
     let connection = acme.connect(&issuer, json!({})).await.text_of("id");
     acme.configure(json!({ "ssoRequired": true })).await;
@@ -98,7 +99,8 @@ async fn single_sign_on_serves_managed_members_and_restricts_guests() {
             .await;
     };
 
-    let (mut tab, email) = (Tab::new(&node).await, format!("bob@{}", acme.domain));
+    let mut tab = Tab::new(&node).await;
+    let email = format!("bob@{}", acme.domain);
     tab.open(&notes.address(&[SCOPE])).await;
     tab.submit("/ui/sign-in", &[("email", &email)]).await;
     approve(&mut tab, "bob", &email).await;

@@ -105,7 +105,8 @@ async fn the_longest_state_returns_unchanged_to_every_kind_of_redirect_uri() {
         "https://app.example/?a=%20b",
     ];
     let (node, notes, alice, _) = scene(json!({ "redirectUris": registered })).await;
-    let (state, nonce) = ("é &=+%\"<".repeat(227) + "12345", "n".repeat(512));
+    let state = "é &=+%\"<".repeat(227) + "12345";
+    let nonce = "n".repeat(512);
     assert_eq!(state.len(), 2048);
     for uri in registered.map(|uri| uri.replace("127.0.0.1", "127.0.0.1:4711")) {
         let mut tab = Tab::new(&node).await;

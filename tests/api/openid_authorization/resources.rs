@@ -9,7 +9,8 @@ const MAIL: &str = "https://mail.example";
 
 #[tokio::test]
 async fn a_scope_or_an_audience_selects_the_resource() {
-    let (node, mut resources) = (Node::start().await, Vec::new());
+    let node = Node::start().await;
+    let mut resources = Vec::new();
     for (identifier, own, algorithm) in [(FILES, "files", None), (MAIL, "mail", Some("RS256"))] {
         let body = json!({
             "name": own, "identifier": identifier, "scopes": [{ "name": own }, { "name": "read" }],

@@ -85,8 +85,8 @@ async fn a_self_registered_client_learns_no_membership_before_consent() {
 #[tokio::test]
 async fn a_consent_ends_with_a_password_reset() {
     let node = Node::start().await;
-    let (agent, alice) =
-        (Application::register(&node).await, node.register_verified("alice").await);
+    let agent = Application::register(&node).await;
+    let alice = node.register_verified("alice").await;
     let consents = async |mut tab: Tab| {
         tab.open(&agent.address(&[])).await;
         tab.expect_consent();
@@ -169,7 +169,8 @@ async fn a_client_is_described_by_the_document_at_its_id() {
         id: format!("{}{path}", server.base),
         secret: String::new(),
     };
-    let (agent, mut tab) = (at("/client"), signed_in(&node).await);
+    let agent = at("/client");
+    let mut tab = signed_in(&node).await;
     tab.open(&agent.address(&[])).await;
     tab.expect_problem("invalid_client");
     node.configure(json!({ "openidProvider": { "clientMetadataDocuments": true } })).await;
@@ -202,7 +203,8 @@ async fn a_client_is_described_by_the_document_at_its_id() {
 #[tokio::test]
 async fn a_document_is_not_fetched_from_a_private_address() {
     let fetches = Arc::new(AtomicUsize::new(0));
-    let (server, node) = (documents(fetches.clone()).await, Node::start().await);
+    let server = documents(fetches.clone()).await;
+    let node = Node::start().await;
     node.configure(json!({ "openidProvider": { "clientMetadataDocuments": true } })).await;
     let mut tab = Tab::new(&node).await;
     for base in [server.base.clone(), server.base.replace("http://127.0.0.1", "https://localhost")]

@@ -10,8 +10,8 @@ const FORM_POST: (&str, &str) = ("response_mode", "form_post");
 
 async fn scene() -> (Node, Application, User, Tab) {
     let node = Node::start().await;
-    let (agent, alice) =
-        (Application::register(&node).await, node.register_verified("alice").await);
+    let agent = Application::register(&node).await;
+    let alice = node.register_verified("alice").await;
     let tab = Tab::signed_in(&node, &alice).await;
     (node, agent, alice, tab)
 }

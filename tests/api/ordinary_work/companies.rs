@@ -25,7 +25,8 @@ async fn post_with_key(node: &Node, key: &str, path: &str) -> Response {
 #[tokio::test]
 async fn an_admin_is_refused_the_scim_token_when_she_asks_for_it() {
     let node = start_node().await;
-    let (acme, admin) = (Company::create(&node, "acme").await, node.register("admin").await);
+    let acme = Company::create(&node, "acme").await;
+    let admin = node.register("admin").await;
     node.adds_member(&acme.customer.id, &admin, "admin").await;
     for resource in ["scim/token", "setup-links"] {
         let refused = admin.session.post(&acme.path(resource), json!({})).await;
@@ -117,15 +118,16 @@ async fn renames_work_after_the_backend_has_replaced_the_key_of_its_own_director
 async fn a_company_changes_its_domain_and_its_early_employees_keep_their_accounts() {
     let node = start_node().await;
     let acme = Company::create(&node, "acme").await;
-    let (ada, bob) =
-        (Person::new("Ada", "ada@acme.example"), Person::new("Bob", "bob@acme.example"));
+    let ada = Person::new("Ada", "ada@acme.example");
+    let bob = Person::new("Bob", "bob@acme.example");
     // The directory moves Ada. Bob is known only to the connection.
     let ada_id = acme.entra().assign(&ada).await;
     let session = acme.sign_in(&ada, &ada_id).await;
     let bob_id = acme.try_sign_in(&bob).await.expect_ok(200).text_of("user.id");
 
     node.verifies_domain(&acme.customer.id, "apex.example").await;
-    let (ada, bob) = (ada.at("ada@apex.example"), bob.at("bob@apex.example"));
+    let ada = ada.at("ada@apex.example");
+    let bob = bob.at("bob@apex.example");
     acme.entra().rename(&ada_id, &ada).await;
     acme.sign_in(&bob, &bob_id).await;
     acme.remove_domain("acme.example").await;
@@ -139,8 +141,8 @@ async fn a_company_changes_its_domain_and_its_early_employees_keep_their_account
 #[tokio::test]
 async fn a_company_is_bought_and_its_employees_keep_their_accounts() {
     let node = start_node().await;
-    let (acme, buyer) =
-        (Company::create(&node, "acme").await, Company::create(&node, "buyer").await);
+    let acme = Company::create(&node, "acme").await;
+    let buyer = Company::create(&node, "buyer").await;
     let ada = Person::new("Ada", "ada@acme.example");
     let id = acme.okta().assign(&ada).await;
     let (mut passkey, _) = acme.sign_in(&ada, &id).await.register_passkey().await;
@@ -186,11 +188,13 @@ async fn a_company_changes_from_okta_to_entra_and_its_employees_keep_their_accou
 
 #[tokio::test]
 async fn a_founder_confirms_on_her_phone_resets_her_password_and_keeps_invitations_and_webhook() {
-    let (node, receiver) = (start_node().await, WebhookReceiver::start().await);
+    let node = start_node().await;
+    let receiver = WebhookReceiver::start().await;
     let founder = node.register("founder").await;
     let verification = node.mail_to(&founder.email).await;
     let id = founder.session.creates_organization("Acme").await;
-    let (invites, colleague) = (format!("/organizations/{id}/invites"), "colleague@acme.example");
+    let invites = format!("/organizations/{id}/invites");
+    let colleague = "colleague@acme.example";
     founder.session.post(&invites, json!({ "email": colleague })).await.expect_ok(201);
     let webhook = json!({ "url": receiver.url(), "events": ["organization.member_added"] });
     founder.session.post("/webhooks", webhook).await.expect_ok(201);

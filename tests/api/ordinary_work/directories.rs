@@ -104,7 +104,8 @@ impl Entra {
 
     /// Sends a new user.
     pub async fn create(&self, person: &Person) -> Response {
-        let (first, last) = (&person.first_name, &person.last_name);
+        let first = &person.first_name;
+        let last = &person.last_name;
         let user = json!({
             "schemas": [USER, ENTERPRISE],
             "externalId": person.id,

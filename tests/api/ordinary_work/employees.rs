@@ -27,7 +27,8 @@ async fn confirm(node: &Node, session: &Session, email: &str) {
 #[tokio::test]
 async fn okta_rehires_an_employee_who_finds_her_account_and_her_role() {
     let node = start_node().await;
-    let (acme, ada) = (Company::create(&node, "acme").await, ada());
+    let acme = Company::create(&node, "acme").await;
+    let ada = ada();
     let id = acme.okta().assign(&ada).await;
     acme.okta().push_group("Admin", &id).await;
     let session = acme.sign_in(&ada, &id).await;
@@ -43,7 +44,8 @@ async fn okta_rehires_an_employee_who_finds_her_account_and_her_role() {
 #[tokio::test]
 async fn entra_restores_an_employee_from_the_recycle_bin() {
     let node = start_node().await;
-    let (acme, ada) = (Company::create(&node, "acme").await, ada());
+    let acme = Company::create(&node, "acme").await;
+    let ada = ada();
     let id = acme.entra().assign(&ada).await;
     let session = acme.sign_in(&ada, &id).await;
 
@@ -80,9 +82,11 @@ async fn an_employee_marries_and_keeps_her_account_whether_okta_or_her_login_is_
 #[tokio::test]
 async fn two_employees_swap_their_addresses_and_each_keeps_their_own_account() {
     let node = start_node().await;
-    let (acme, ada) = (Company::create(&node, "acme").await, ada());
+    let acme = Company::create(&node, "acme").await;
+    let ada = ada();
     let bob = Person::new("Bob", "bob@acme.example");
-    let (ada_id, bob_id) = (acme.okta().assign(&ada).await, acme.okta().assign(&bob).await);
+    let ada_id = acme.okta().assign(&ada).await;
+    let bob_id = acme.okta().assign(&bob).await;
     acme.sign_in(&ada, &ada_id).await;
     acme.sign_in(&bob, &bob_id).await;
 
@@ -100,11 +104,13 @@ async fn two_employees_swap_their_addresses_and_each_keeps_their_own_account() {
 #[tokio::test]
 async fn a_new_employee_receives_the_address_that_okta_has_taken_from_a_former_one() {
     let node = start_node().await;
-    let (acme, former) = (Company::create(&node, "acme").await, ada());
+    let acme = Company::create(&node, "acme").await;
+    let former = ada();
     let former_id = acme.okta().assign(&former).await;
     acme.sign_in(&former, &former_id).await;
     acme.okta().patch(&former_id, json!({ "active": false })).await;
-    let (new, former) = (Person::new("Adam", &former.email), former.at("ada.left@acme.example"));
+    let new = Person::new("Adam", &former.email);
+    let former = former.at("ada.left@acme.example");
     acme.okta().update(&former_id, &former).await.expect_status(200);
 
     let id = acme.okta().assign(&new).await;
@@ -117,7 +123,8 @@ async fn a_new_employee_receives_the_address_that_okta_has_taken_from_a_former_o
 #[tokio::test]
 async fn a_new_employee_receives_the_address_of_a_former_one_when_entra_has_deleted_her() {
     let node = start_node().await;
-    let (acme, former) = (Company::create(&node, "acme").await, ada());
+    let acme = Company::create(&node, "acme").await;
+    let former = ada();
     let former_id = acme.entra().assign(&former).await;
     acme.sign_in(&former, &former_id).await;
     acme.entra().delete_softly(&former_id, &former).await;
@@ -158,7 +165,8 @@ async fn a_contractor_becomes_an_employee_and_keeps_her_account() {
 
 #[tokio::test]
 async fn an_employee_who_had_registered_before_okta_came_keeps_her_password_and_her_session() {
-    let (node, ada) = (start_node().await, ada());
+    let node = start_node().await;
+    let ada = ada();
     let (id, session) = register(&node, &ada.email, true).await;
     let own = format!("/organizations/{}", session.creates_organization("Side project").await);
 
@@ -172,7 +180,8 @@ async fn an_employee_who_had_registered_before_okta_came_keeps_her_password_and_
 
 #[tokio::test]
 async fn an_employee_receives_her_account_although_a_stranger_had_registered_her_address() {
-    let (node, ada) = (start_node().await, ada());
+    let node = start_node().await;
+    let ada = ada();
     let (id, stranger) = register(&node, &ada.email, false).await;
 
     let acme = Company::create(&node, "acme").await;
@@ -186,7 +195,8 @@ async fn an_employee_receives_her_account_although_a_stranger_had_registered_her
 #[tokio::test]
 async fn okta_synchronizes_a_password_that_later_updates_leave_alone() {
     let node = start_node().await;
-    let (acme, ada) = (Company::create(&node, "acme").await, ada());
+    let acme = Company::create(&node, "acme").await;
+    let ada = ada();
     let id = acme.okta().assign(&ada).await;
     acme.okta().patch(&id, json!({ "password": PASSWORD })).await;
     let login = node.api.login(&ada.email, PASSWORD).await.expect_ok(200);
@@ -206,12 +216,14 @@ async fn okta_synchronizes_a_password_that_later_updates_leave_alone() {
 #[tokio::test]
 async fn entra_moves_an_employee_to_another_department_and_her_role_follows_her_groups() {
     let node = start_node().await;
-    let (acme, ada) = (Company::create(&node, "acme").await, ada());
+    let acme = Company::create(&node, "acme").await;
+    let ada = ada();
     acme.map_roles(json!({ "IT": "admin", "Sales": "viewer" })).await;
     let entra = acme.entra();
-    let (id, manager) =
-        (entra.assign(&ada).await, entra.assign(&Person::new("Bob", "bob@acme.example")).await);
-    let (sales, it) = (entra.create_group("Sales", "1").await, entra.create_group("IT", "2").await);
+    let id = entra.assign(&ada).await;
+    let manager = entra.assign(&Person::new("Bob", "bob@acme.example")).await;
+    let sales = entra.create_group("Sales", "1").await;
+    let it = entra.create_group("IT", "2").await;
     entra.change_members(&sales, "Add", &id).await;
     let session = acme.sign_in(&ada, &id).await;
     assert_eq!(acme.role_in(&session).await, "viewer");
@@ -232,11 +244,12 @@ async fn entra_moves_an_employee_to_another_department_and_her_role_follows_her_
 #[tokio::test]
 async fn a_group_that_is_mapped_by_its_object_id_keeps_its_role_when_entra_renames_it() {
     let node = start_node().await;
-    let (acme, ada) = (Company::create(&node, "acme").await, ada());
+    let acme = Company::create(&node, "acme").await;
+    let ada = ada();
     let object_id = "8aa1a0c0-c4c3-4bc0-b4a5-2ef676900159";
     acme.map_roles(json!({ object_id: "admin" })).await;
-    let (id, group) =
-        (acme.entra().assign(&ada).await, acme.entra().create_group("IT", object_id).await);
+    let id = acme.entra().assign(&ada).await;
+    let group = acme.entra().create_group("IT", object_id).await;
     acme.entra().change_members(&group, "Add", &id).await;
     acme.entra().rename_group(&group, "Platform").await;
     assert_eq!(acme.role_in(&acme.sign_in(&ada, &id).await).await, "admin");
@@ -245,7 +258,8 @@ async fn a_group_that_is_mapped_by_its_object_id_keeps_its_role_when_entra_renam
 #[tokio::test]
 async fn a_group_that_okta_renames_keeps_its_members_and_gives_the_role_of_its_new_name() {
     let node = start_node().await;
-    let (acme, ada) = (Company::create(&node, "acme").await, ada());
+    let acme = Company::create(&node, "acme").await;
+    let ada = ada();
     acme.map_roles(json!({ "Interns": "viewer", "Leads": "admin" })).await;
     let id = acme.okta().assign(&ada).await;
     let group = acme.okta().push_group("Interns", &id).await;

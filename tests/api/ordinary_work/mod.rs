@@ -43,7 +43,8 @@ struct Person {
 
 impl Person {
     fn new(first_name: &str, email: &str) -> Self {
-        let (id, last_name) = (format!("id-of-{first_name}"), "Example".into());
+        let id = format!("id-of-{first_name}");
+        let last_name = "Example".into();
         Self { id, first_name: first_name.into(), last_name, email: email.into() }
     }
 
@@ -65,7 +66,8 @@ struct Company<'a> {
 impl<'a> Company<'a> {
     /// Creates the company `NAME` with the domain `NAME.example`.
     async fn create(node: &'a Node, name: &str) -> Self {
-        let (customer, issuer) = (Customer::create(node, name).await, Issuer::start().await);
+        let customer = Customer::create(node, name).await;
+        let issuer = Issuer::start().await;
         node.verifies_domain(&customer.id, &customer.domain).await;
         let connection = customer.connect(&issuer, json!({})).await.text_of("id");
         let mut company = Self { node, customer, issuer, connection, token: String::new() };

@@ -63,7 +63,8 @@ async fn single_sign_on_and_scim_need_a_grant_before_any_outgoing_call() {
 #[tokio::test]
 async fn without_the_feature_a_webhook_can_only_be_read_disabled_and_deleted() {
     let (node, acme) = start().await;
-    let (owner, new) = (&acme.owner.session, json!({ "url": CLOSED, "events": ["*"] }));
+    let owner = &acme.owner.session;
+    let new = json!({ "url": CLOSED, "events": ["*"] });
     let id = owner.post("/webhooks", new.clone()).await.expect_ok(201).text_of("id");
     let path = format!("/webhooks/{id}");
     node.configure(json!({ "organizations": { "selfService": [] } })).await;

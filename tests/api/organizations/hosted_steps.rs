@@ -53,8 +53,8 @@ async fn an_application_receives_the_login_after_the_steps_of_the_organization()
     }
 
     alice.session.sets_rules(&acme, json!({ "mfaRequired": true })).await.expect_ok(200);
-    let (mut visitor, mut earlier) =
-        (sign_in(&node, &alice, "").await, sign_in(&node, &alice, "acme").await);
+    let mut visitor = sign_in(&node, &alice, "").await;
+    let mut earlier = sign_in(&node, &alice, "acme").await;
     visitor.expect_heading("Choose an organization");
     visitor.submit(CONTINUE, &[("organization", &acme)]).await;
     visitor.submit(CONTINUE, &[]).await;

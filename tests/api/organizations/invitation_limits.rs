@@ -19,7 +19,8 @@ fn expect_limit(response: Response, bucket: &str) {
 #[tokio::test]
 async fn invitations_count_for_the_organization_and_for_the_user() {
     let node = Node::with("limits.invitations", "3/hour").start().await;
-    let (alice, bob) = (node.register_verified("alice").await.session, node.register("bob").await);
+    let alice = node.register_verified("alice").await.session;
+    let bob = node.register("bob").await;
     let acme = alice.creates_organization("Acme").await;
     node.adds_member(&acme, &bob, "admin").await;
 
@@ -27,8 +28,8 @@ async fn invitations_count_for_the_organization_and_for_the_user() {
     let path = format!("/organizations/{acme}/invites");
     let resend = format!("{path}/{}/resend", invited.text_of("inviteId"));
     let resent = alice.post(&resend, json!({})).await.expect_ok(200);
-    let (links, it) =
-        (format!("/organizations/{acme}/setup-links"), json!({ "email": "it@example.com" }));
+    let links = format!("/organizations/{acme}/setup-links");
+    let it = json!({ "email": "it@example.com" });
     let link = alice.post(&links, it.clone()).await.expect_ok(201);
     for (response, remaining) in [(invited, "2"), (resent, "1"), (link, "0")] {
         assert_eq!(response.header("x-ratelimit-bucket"), "invitations");
@@ -52,7 +53,8 @@ async fn invitations_count_for_the_organization_and_for_the_user() {
 #[tokio::test]
 async fn a_stranger_cannot_use_up_the_invitations_of_an_address() {
     let node = Node::with("limits.email_verification", "2/hour").start().await;
-    let (stranger, helper) = (node.register("mallory").await.session, node.register("eve").await);
+    let stranger = node.register("mallory").await.session;
+    let helper = node.register("eve").await;
     let hostile = stranger.creates_organization("Hostile").await;
     node.adds_member(&hostile, &helper, "admin").await;
     for _ in 0..2 {

@@ -83,8 +83,9 @@ async fn a_newcomer_registers_by_an_invitation() {
 #[tokio::test]
 async fn a_user_accepts_in_a_session_of_the_invited_address() {
     let node = Node::start().await;
-    let (alice, bob, carol) =
-        (node.register("alice").await, node.register("bob").await, node.register("carol").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
+    let carol = node.register("carol").await;
     let organization = alice.session.creates_organization("Acme").await;
     let token = node.invites(&organization, &bob.email, "admin").await;
     let with_password = json!({ "token": token, "password": PASSWORD });
@@ -210,7 +211,8 @@ async fn an_invitation_with_a_deleted_role_makes_a_viewer() {
 #[tokio::test]
 async fn the_verified_owner_of_an_address_lists_its_invitations() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register_verified("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register_verified("bob").await;
     let squatter = node.register("carol").await;
     let acme = alice.session.creates_organization("Acme").await;
     let bank = alice.session.creates_organization("Bank").await;

@@ -125,7 +125,8 @@ async fn an_update_merges_its_settings() {
 #[tokio::test]
 async fn lists_are_filtered_and_paged() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     for name in ["Acme", "Beta", "Gamma"] {
         alice.session.creates_organization(name).await;
     }
@@ -165,7 +166,8 @@ async fn members_are_searched_changed_and_removed() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let organization = alice.session.creates_organization("Acme").await;
-    let (bob, carol) = (node.register("bob").await, node.register("carol").await);
+    let bob = node.register("bob").await;
+    let carol = node.register("carol").await;
     node.adds_member(&organization, &bob, "admin").await;
     node.adds_member(&organization, &carol, "member").await;
     carol.session.put("/users/me", json!({ "firstName": "Ana", "lastName": "López" })).await;
@@ -213,7 +215,8 @@ async fn members_are_searched_changed_and_removed() {
 #[tokio::test]
 async fn an_organization_keeps_an_owner() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let organization = alice.session.creates_organization("Acme").await;
     node.adds_member(&organization, &bob, "member").await;
     let path = format!("/organizations/{organization}");

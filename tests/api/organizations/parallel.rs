@@ -10,11 +10,13 @@ const ACCEPT: &str = "/organizations/invites/accept";
 #[tokio::test]
 async fn parallel_acceptances_of_one_invitation_create_one_member() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let organization = alice.session.creates_organization("Acme").await;
     let token = node.invites(&organization, &bob.email, "member").await;
     let answers = concurrently(64, |_| {
-        let (session, body) = (bob.session.clone(), json!({ "token": token }));
+        let session = bob.session.clone();
+        let body = json!({ "token": token });
         async move { session.post(ACCEPT, body).await }
     });
     let answers = answers.await;
@@ -23,7 +25,8 @@ async fn parallel_acceptances_of_one_invitation_create_one_member() {
     assert_eq!((accepted, used), (1, 63));
     let newcomer = node.invites(&organization, "carol@example.com", "member").await;
     let answers = concurrently(64, |_| {
-        let (api, body) = (node.api.clone(), json!({ "token": newcomer, "password": PASSWORD }));
+        let api = node.api.clone();
+        let body = json!({ "token": newcomer, "password": PASSWORD });
         async move { api.post(ACCEPT, body).await }
     });
     let accepted = answers.await.iter().filter(|answer| answer.status == 200).count();
@@ -45,8 +48,8 @@ async fn parallel_demotions_leave_an_owner() {
     }
     let answers = concurrently(owners.len(), |number| {
         // Each owner demotes the next one, or leaves.
-        let (session, next) =
-            (owners[number].session.clone(), &owners[(number + 1) % owners.len()]);
+        let session = owners[number].session.clone();
+        let next = &owners[(number + 1) % owners.len()];
         let path = if number % 2 == 0 {
             format!("/organizations/{organization}/members/{}/role", next.id)
         } else {
@@ -72,7 +75,8 @@ async fn parallel_registrations_through_two_invitations_create_one_user() {
         tokens.push(node.invites(&organization, "bob@example.com", "member").await);
     }
     let answers = concurrently(32, |number| {
-        let (api, token) = (node.api.clone(), tokens[number % 2].clone());
+        let api = node.api.clone();
+        let token = tokens[number % 2].clone();
         async move { api.post(ACCEPT, json!({ "token": token, "password": PASSWORD })).await }
     });
     let answers = answers.await;

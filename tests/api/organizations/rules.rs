@@ -51,7 +51,8 @@ async fn members_need_a_second_factor_where_it_is_required() {
 #[tokio::test]
 async fn single_sign_on_replaces_passwords() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let organization = alice.session.creates_organization("Acme").await;
     node.verifies_domain(&organization, "example.com").await;
     node.adds_member(&organization, &bob, "member").await;

@@ -89,7 +89,8 @@ async fn a_reset_ends_pending_changes_unused_links_and_undo_links() {
 async fn a_reset_ends_what_the_account_has_issued_and_leaves_what_others_have() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
     node.configure(json!({ "accessKeys": { "enabled": true } })).await;
-    let (alice, bob) = (node.register_verified("alice").await, node.register_verified("bob").await);
+    let alice = node.register_verified("alice").await;
+    let bob = node.register_verified("bob").await;
     let id = alice.session.creates_organization("Acme").await;
     node.adds_member(&id, &bob, "owner").await;
     let issue = async |by: &User, path: &str, body: Value| {
@@ -131,7 +132,8 @@ async fn a_reset_ends_what_the_account_has_issued_and_leaves_what_others_have() 
 #[tokio::test]
 async fn a_reset_keeps_the_address_its_flag_and_the_memberships_and_sends_one_mail() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register_verified("alice").await, node.register("bob").await);
+    let alice = node.register_verified("alice").await;
+    let bob = node.register("bob").await;
     let id = bob.session.creates_organization("Acme").await;
     let invitation = json!({ "token": node.invites(&id, &alice.email, "member").await });
     alice.session.post("/organizations/invites/accept", invitation).await.expect_ok(200);

@@ -119,7 +119,8 @@ async fn a_directory_verifies_and_resets_by_a_new_address_or_password_and_not_by
 #[tokio::test]
 async fn a_deleted_employee_with_a_second_organization_leaves_the_account_to_her_successor() {
     let acme = Company::start().await;
-    let (node, email) = (&acme.node, "sales@example.com");
+    let node = &acme.node;
+    let email = "sales@example.com";
     let owner = node.register_verified("private").await;
     let undo = change_address(node, &owner, email).await;
     let (mut passkey, _) = owner.session.register_passkey().await;

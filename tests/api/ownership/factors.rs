@@ -220,7 +220,8 @@ async fn a_group_that_gives_no_access_yet_demands_the_passkey() {
     let alice = node.register_verified("alice").await;
     let (mut passkey, _) = alice.session.register_passkey().await;
     require_mfa_by_group(&node, &alice.id).await;
-    let (path, email) = (format!("/users/{}", alice.id), "new@example.com");
+    let path = format!("/users/{}", alice.id);
+    let email = "new@example.com";
     node.manage(Method::PATCH, &path, json!({ "email": email })).await.expect_ok(200);
 
     let login = node.api.login(email, PASSWORD).await.expect_ok(200);

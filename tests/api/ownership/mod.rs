@@ -101,7 +101,8 @@ async fn a_stranger_s_passkey_does_not_outlive_the_reset_of_an_owner_who_had_ope
     let (mut after, _) = mallory.session.register_passkey().await;
     let forgotten = json!({ "email": mallory.email });
     node.api.post("/auth/password/forgot", forgotten).await.expect_ok(200);
-    let (token, password) = (node.mail_to(&mallory.email).await.token(), "A-second-river-41!");
+    let token = node.mail_to(&mallory.email).await.token();
+    let password = "A-second-river-41!";
     let body = json!({ "token": token, "newPassword": password });
     node.api.post("/auth/password/reset", body).await.expect_ok(200);
     let notice = node.mail_to(&mallory.email).await;

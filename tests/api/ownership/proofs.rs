@@ -187,7 +187,8 @@ async fn a_session_of_another_account_proves_nothing() {
 async fn a_restricted_session_proves_nothing() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
     node.configure(json!({ "redirectUrls": [PAGE] })).await;
-    let (acme, issuer) = (Customer::create(&node, "acme").await, Issuer::start().await);
+    let acme = Customer::create(&node, "acme").await;
+    let issuer = Issuer::start().await;
     node.verifies_domain(&acme.id, &acme.domain).await;
     let connection = acme.connect(&issuer, json!({})).await.text_of("id");
     for way in Mailed::ALL {
@@ -279,7 +280,8 @@ async fn an_undo_link_deletes_no_account_that_the_backend_has_created() {
 #[tokio::test]
 async fn the_reader_of_a_mistyped_address_gets_no_way_into_the_corrected_account() {
     let node = Node::start().await;
-    let (user, correct) = (node.register("aad").await, "ada@example.com");
+    let user = node.register("aad").await;
+    let correct = "ada@example.com";
     let magic_link = node.magic_link(&user.email).await;
     user.session.put("/users/me", json!({ "email": correct })).await.expect_ok(200);
     let body = json!({ "token": node.mail_to(correct).await.token() });

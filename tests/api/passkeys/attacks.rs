@@ -38,7 +38,8 @@ async fn a_challenge_for_one_token_is_no_good_with_another() {
     let alice = node.register("alice").await;
     let (mut key, _) = alice.session.register_passkey().await;
     alice.enrol_app().await;
-    let (one, other) = (alice.enter_password().await, alice.enter_password().await);
+    let one = alice.enter_password().await;
+    let other = alice.enter_password().await;
     let options = node.api.begin_passkey_login(json!({ "tempToken": one })).await;
     let signed = key.sign(&options);
     let answer = node.api.send_factor(&other, "passkey", "credential", signed.clone()).await;
@@ -52,10 +53,12 @@ async fn a_challenge_for_one_token_is_no_good_with_another() {
 #[tokio::test]
 async fn an_address_without_a_passkey_is_answered_like_one_with() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     alice.session.register_passkey().await;
     let begin = async |email: &str| node.api.begin_passkey_login(json!({ "email": email })).await;
-    let (with, without) = (begin(&alice.email).await, begin(&bob.email).await);
+    let with = begin(&alice.email).await;
+    let without = begin(&bob.email).await;
     let unknown = begin("nobody@example.com").await;
     for options in [&with, &without, &unknown] {
         let allowed = options["allowCredentials"].as_array().expect("a list");
@@ -78,7 +81,8 @@ async fn an_address_without_a_passkey_is_answered_like_one_with() {
 #[tokio::test]
 async fn a_challenge_for_one_address_is_not_answered_by_the_passkey_of_another() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     alice.session.register_passkey().await;
     let (mut of_bob, _) = bob.session.register_passkey().await;
     for email in [alice.email.as_str(), "nobody@example.com"] {
@@ -111,7 +115,8 @@ async fn one_of_many_concurrent_responses_is_accepted() {
     let (mut key, _) = alice.session.register_passkey().await;
     let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     let answers = concurrently(64, |_| {
-        let (api, signed) = (node.api.clone(), signed.clone());
+        let api = node.api.clone();
+        let signed = signed.clone();
         async move { api.complete_passkey_login(signed).await }
     });
     let answers = answers.await;
@@ -123,7 +128,8 @@ async fn one_of_many_concurrent_responses_is_accepted() {
 #[tokio::test]
 async fn a_registration_is_completed_by_the_session_that_began_it() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let elsewhere = alice.log_in().await;
     let options = alice.session.begin_passkey_registration().await;
     let credential = Authenticator::new().create_passkey(&options);
@@ -256,7 +262,8 @@ async fn a_counter_grows_whichever_of_two_answers_comes_first() {
 #[tokio::test]
 async fn both_ids_denote_the_same_bytes() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let (mut key, _) = alice.session.register_passkey().await;
     let (mut other, _) = bob.session.register_passkey().await;
     let of_bob = other.sign(&node.api.begin_passkey_login(json!({})).await);
@@ -304,7 +311,8 @@ async fn a_credential_must_be_whole() {
 #[tokio::test]
 async fn a_credential_belongs_to_one_account() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let (mut key, _) = alice.session.register_passkey().await;
     let again = alice.session.begin_passkey_registration().await;
     let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);

@@ -204,7 +204,8 @@ async fn passkeys_are_listed_renamed_and_removed() {
 #[tokio::test]
 async fn passkeys_are_their_owner_s_alone() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let (_, id) = alice.session.register_passkey().await;
     let path = format!("/passkeys/{id}");
     bob.session.delete(&path).await.expect_error(404, "resource_not_found");

@@ -12,8 +12,10 @@ const GROUPS_LINK: &str = "http://schemas.microsoft.com/claims/groups.link";
 
 /// Returns address, first name, last name and role.
 async fn profile(session: &Session) -> Value {
-    let (me, listed) = (session.me().await, session.get("/organizations").await);
-    let (me, role) = (me.data(), &listed.data()["organizations"][0]["userRole"]);
+    let me = session.me().await;
+    let listed = session.get("/organizations").await;
+    let me = me.data();
+    let role = &listed.data()["organizations"][0]["userRole"];
     json!([me["email"], me["firstName"], me["lastName"], role])
 }
 
@@ -56,7 +58,8 @@ async fn the_subject_is_the_name_id_unless_that_is_transient() {
         let assertion = Assertion { name_id, name_id_format, attributes, ..scene.assertion("") };
         scene.sign_in(assertion).await
     };
-    let (renamed, bob) = ("liddell@acme.example", "bob@acme.example");
+    let renamed = "liddell@acme.example";
+    let bob = "bob@acme.example";
     for (format, (first, first_email), (second, second_email), address) in [
         ("persistent", ("a-1", Some(ALICE)), ("a-1", Some(renamed)), renamed),
         ("transient", ("t-1", Some(bob)), ("t-2", Some(bob)), bob),

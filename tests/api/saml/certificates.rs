@@ -21,8 +21,10 @@ async fn restart_after(scene: &Scene, time: Duration) {
 #[ignore = "needs xmlsec1"]
 async fn only_signing_certificates_of_the_provider_are_trusted_even_if_expired() {
     let scene = Scene::start().await;
-    let (provider, expired) = (&scene.provider, SigningKey::expiring_in(-1));
-    let (encrypting, foreign) = (SigningKey::generate(), SigningKey::generate());
+    let provider = &scene.provider;
+    let expired = SigningKey::expiring_in(-1);
+    let encrypting = SigningKey::generate();
+    let foreign = SigningKey::generate();
     let xml = provider.metadata_with(&[
         expired.descriptor(Some("signing")),
         provider.key.descriptor(None),
@@ -45,7 +47,8 @@ async fn only_signing_certificates_of_the_provider_are_trusted_even_if_expired()
 #[ignore = "needs xmlsec1"]
 async fn an_unknown_key_causes_at_most_four_reads_of_the_metadata_in_a_minute() {
     let scene = Scene::start().await;
-    let (provider, next) = (&scene.provider, SigningKey::generate());
+    let provider = &scene.provider;
+    let next = SigningKey::generate();
     scene.sign_in(scene.assertion(ALICE)).await.unwrap();
     assert_eq!(provider.metadata_reads(), 1);
     provider.publish(Some(provider.metadata_with(&[next.descriptor(None)])));
@@ -62,7 +65,8 @@ async fn an_unknown_key_causes_at_most_four_reads_of_the_metadata_in_a_minute() 
 #[ignore = "needs xmlsec1"]
 async fn the_stored_values_remain_while_the_metadata_is_unavailable_or_foreign() {
     let scene = Scene::start().await;
-    let (provider, next) = (&scene.provider, SigningKey::generate());
+    let provider = &scene.provider;
+    let next = SigningKey::generate();
     let rolled_over = provider.metadata_with(&[next.descriptor(None)]);
     let foreign = rolled_over.replace(&provider.entity_id(), "https://other.example");
     for published in [None, Some(foreign)] {
@@ -86,7 +90,8 @@ async fn the_stored_values_remain_while_the_metadata_is_unavailable_or_foreign()
 #[ignore = "needs xmlsec1"]
 async fn the_metadata_is_read_again_after_six_hours() {
     let scene = Scene::with(prepare().with_fault_injection(), Provider::start().await).await;
-    let (provider, next) = (&scene.provider, SigningKey::generate());
+    let provider = &scene.provider;
+    let next = SigningKey::generate();
     provider.publish(Some(provider.metadata_with(&[next.descriptor(None)])));
     restart_after(&scene, 6 * HOUR).await;
     wait::until("the connection has the new certificate", async || {

@@ -62,7 +62,8 @@ async fn a_disabled_connection_publishes_its_values_before_it_has_metadata() {
 #[ignore = "needs xmlsec1"]
 async fn a_connection_shows_the_values_of_its_only_source_of_metadata() {
     let scene = Scene::start().await;
-    let (provider, shown) = (&scene.provider, scene.shown().await);
+    let provider = &scene.provider;
+    let shown = scene.shown().await;
     assert_eq!(shown, scene.connection.0);
     assert_eq!(shown["metadataUrl"], provider.metadata_url());
     assert_eq!(shown["idpEntityId"], provider.entity_id());
@@ -84,12 +85,14 @@ async fn a_connection_shows_the_values_of_its_only_source_of_metadata() {
 #[ignore = "needs xmlsec1"]
 async fn an_unusable_connection_is_rejected_with_the_field() {
     let scene = Scene::start().await;
-    let (acme, provider) = (&scene.acme, &scene.provider);
+    let acme = &scene.acme;
+    let provider = &scene.provider;
     let create = async |mut fields: Value| {
         fields["type"] = "saml".into();
         acme.send(Method::POST, "/connections", fields).await
     };
-    let (xml, url) = (provider.metadata(), provider.metadata_url());
+    let xml = provider.metadata();
+    let url = provider.metadata_url();
     let descriptor = &xml[xml.find("<IDPSSO").unwrap()..xml.find("</EntityDescriptor>").unwrap()];
     for unusable in [
         "no XML".into(),
@@ -153,7 +156,8 @@ async fn large_metadata_with_unknown_and_outdated_parts_is_accepted() {
 #[tokio::test]
 #[ignore = "needs xmlsec1"]
 async fn a_provider_needs_a_public_address_and_https_by_default() {
-    let (node, provider) = (Node::start().await, Provider::start().await);
+    let node = Node::start().await;
+    let provider = Provider::start().await;
     let acme = Customer::create(&node, "acme").await;
     for (field, value) in
         [("metadataUrl", provider.metadata_url()), ("metadataXml", provider.metadata())]

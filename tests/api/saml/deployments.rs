@@ -39,8 +39,8 @@ async fn a_provider_with_only_http_post_receives_a_form() {
 #[ignore = "needs xmlsec1"]
 async fn only_a_server_sets_the_names_of_a_former_service_provider() {
     let scene = Scene::start().await;
-    let (entity, alias) =
-        ("urn:auth0:example:acme", "https://old.example/callback?connection=acme");
+    let entity = "urn:auth0:example:acme";
+    let alias = "https://old.example/callback?connection=acme";
     let path = format!("/organizations/{}{}", scene.acme.id, scene.connection.path());
     let patch = |body: Value| answer(scene.node.server(Method::PATCH, &path).json(&body));
     let former =

@@ -10,7 +10,8 @@ use super::{ALICE, prepare};
 #[tokio::test]
 #[ignore = "needs curl and xmlsec1"]
 async fn the_commands_of_the_guide_lead_to_a_login() {
-    let (node, provider) = (prepare().start().await, Provider::start().await);
+    let node = prepare().start().await;
+    let provider = Provider::start().await;
     node.configure(json!({ "redirectUrls": [APPLICATION] })).await;
     let acme = Customer::create(&node, "acme").await;
     let mut result = json!({});

@@ -16,7 +16,8 @@ async fn an_address_leads_to_the_provider_with_a_minimal_request() {
     let found = scene.node.api.post("/auth/sso/discover", json!({ "email": ALICE })).await;
     assert_eq!(found.expect_ok(200).text_of("connectionId"), scene.connection.text("id"));
     let login = Login::start_with(&scene.node.api, &scene.connection, "&login_hint=alice").await;
-    let (url, request) = (&login.url, login.request());
+    let url = &login.url;
+    let request = login.request();
     assert!(url.as_str().starts_with(&format!("{}&", scene.provider.sso_url())), "{url}");
     assert!((1..=80).contains(&login.relay_state().len()), "{url}");
     assert_eq!(parameter(url, "Signature"), "");
@@ -126,7 +127,8 @@ async fn a_login_code_needs_the_verifier_of_its_challenge() {
 #[ignore = "needs xmlsec1"]
 async fn a_login_and_a_spent_assertion_id_survive_a_restart() {
     let scene = Scene::start().await;
-    let (mut login, assertion) = (scene.start_login().await, scene.assertion(ALICE));
+    let mut login = scene.start_login().await;
+    let assertion = scene.assertion(ALICE);
     let response = login.answered_by(assertion.clone()).signed_by(&scene.provider.key);
     let posted = login.post(&response).await;
     scene.node.restart().await;

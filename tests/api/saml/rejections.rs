@@ -47,7 +47,8 @@ fn fault(scene: &Scene, reason: &str, mut assertion: Assertion) -> (String, Vec<
 async fn a_rejected_response_ends_the_flow_changes_no_account_and_shows_its_reason() {
     let scene = Scene::start().await;
     scene.sign_in(scene.assertion(ALICE).with(&[("firstName", "Alice")])).await.unwrap();
-    let (users, started_at) = (scene.read("/users").await, OffsetDateTime::now_utc());
+    let users = scene.read("/users").await;
+    let started_at = OffsetDateTime::now_utc();
     let reasons = "structure status signature algorithm issuer audience recipient time request";
     for (reason, email) in reasons.split(' ').zip([ALICE, "bob@acme.example"].iter().cycle()) {
         let mut login = scene.start_login().await;

@@ -35,7 +35,8 @@ async fn test_login(scene: &Scene, visitor: &mut Visitor, to: &Connection, asser
 #[ignore = "needs xmlsec1"]
 async fn an_administrator_sets_up_saml_by_a_link() {
     let scene = Scene::start().await;
-    let (provider, bank) = (&scene.provider, Customer::create(&scene.node, "bank").await);
+    let provider = &scene.provider;
+    let bank = Customer::create(&scene.node, "bank").await;
     scene.node.verifies_domain(&bank.id, &bank.domain).await;
     let only_connection = async || {
         let listed = bank.send(Method::GET, "/connections", Value::Null).await.expect_ok(200);

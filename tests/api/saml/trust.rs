@@ -16,7 +16,8 @@ use super::{ALICE, Scene, expect_error, expect_no_login, user_id};
 #[ignore = "needs xmlsec1"]
 async fn the_provider_of_another_organization_reaches_no_account() {
     let scene = Scene::start().await;
-    let (api, theirs) = (&scene.node.api, Provider::start().await);
+    let api = &scene.node.api;
+    let theirs = Provider::start().await;
     let rival =
         Customer { domain: "acme.example".into(), ..Customer::create(&scene.node, "rival").await };
     rival.add_domain().await;
@@ -50,7 +51,8 @@ async fn the_provider_of_another_organization_reaches_no_account() {
 #[ignore = "needs xmlsec1"]
 async fn a_response_for_another_tenant_is_rejected_although_the_provider_is_the_same() {
     let scene = Scene::start().await;
-    let (api, provider) = (&scene.node.api, &scene.provider);
+    let api = &scene.node.api;
+    let provider = &scene.provider;
     let body = json!({ "slug": "other", "settings": { "redirectUrls": [APPLICATION] } });
     let tenant = scene.node.operator(Method::POST, "/admin/tenants", Some(body)).await;
     let create = async |path: &str, body| {
@@ -79,7 +81,8 @@ async fn a_response_for_another_tenant_is_rejected_although_the_provider_is_the_
 #[ignore = "needs xmlsec1"]
 async fn a_connection_satisfies_the_requirement_of_single_sign_on() {
     let scene = Scene::start().await;
-    let (node, acme) = (&scene.node, &scene.acme);
+    let node = &scene.node;
+    let acme = &scene.acme;
     let member = node.register_verified("member").await;
     expect_error(scene.sign_in(scene.assertion(&member.email)).await, "email_domain_not_allowed");
     node.adds_member(&acme.id, &member, "member").await;
@@ -96,7 +99,8 @@ async fn a_connection_satisfies_the_requirement_of_single_sign_on() {
 #[ignore = "needs xmlsec1"]
 async fn a_guest_links_the_connection_and_receives_a_restricted_session() {
     let scene = Scene::start().await;
-    let (api, guest) = (&scene.node.api, scene.node.register("guest").await);
+    let api = &scene.node.api;
+    let guest = scene.node.register("guest").await;
     let own = guest.session.creates_organization("Own").await;
     scene.node.adds_member(&scene.acme.id, &guest, "admin").await;
     let path = format!("/organizations/{}{}", scene.acme.id, scene.connection.path());

@@ -35,7 +35,8 @@ async fn a_soft_deletion_deactivates_and_leaves_the_address() {
     for email in ["bob@example.com".to_owned(), format!("{}@example.com", "x".repeat(50))] {
         let user = create(&acme, json!({ "userName": email })).await;
         let name = format!("{DELETED}{email}");
-        let (rename, off) = (replace("userName", &*name), replace("active", "False"));
+        let rename = replace("userName", &*name);
+        let off = replace("active", "False");
         let deleted = directory.patch(&user, json!([rename, off])).await.expect_status(200);
         assert_eq!(deleted.body["userName"], name);
         assert_eq!(account(&node, &user).await, [&email, "suspended"]);
@@ -55,7 +56,8 @@ async fn a_soft_deletion_deactivates_and_leaves_the_address() {
 async fn a_deactivation_applies_beside_invalid_values() {
     let node = Node::start().await;
     let acme = Acme::new(&node, "alice").await;
-    let (directory, user) = (&acme.directory, acme.directory.create_user("bob").await);
+    let directory = &acme.directory;
+    let user = acme.directory.create_user("bob").await;
     for invalid in [
         replace("title.x", "y"),
         replace("name", 1),
@@ -84,7 +86,8 @@ async fn a_rejected_password_is_dropped_and_a_repeated_one_ends_no_session() {
     let node = Node::start().await;
     node.configure(json!({ "passwords": { "minLength": 12 } })).await;
     let acme = Acme::new(&node, "alice").await;
-    let (email, placeholder) = ("bob@example.com", "1mz050nq");
+    let email = "bob@example.com";
+    let placeholder = "1mz050nq";
     let bob = |password: &str| json!({ "userName": email, "title": password.len(), "password": password });
     let user = create(&acme, bob(placeholder)).await;
     node.api.login(email, placeholder).await.expect_error(401, "invalid_credentials");
@@ -119,7 +122,8 @@ async fn a_member_who_joined_earlier_is_adopted_once() {
 async fn paths_ignore_case_and_attributes_keep_their_types() {
     let node = Node::start().await;
     let acme = Acme::new(&node, "alice").await;
-    let (directory, user) = (&acme.directory, acme.directory.create_user("bob").await);
+    let directory = &acme.directory;
+    let user = acme.directory.create_user("bob").await;
     let lower = user.to_lowercase();
     for path in
         ["/users", "/users/", &lower, "/GROUPS", "/serviceproviderconfig", "/resourcetypes/User"]

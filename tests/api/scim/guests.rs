@@ -79,8 +79,8 @@ async fn a_resource_of_the_largest_size_is_deactivated_by_sending_it_back() {
     let acme = Acme::without_domain(&node, "alice").await;
     let bob = node.register("bob").await;
     node.adds_member(&acme.id, &bob, "member").await;
-    let (user, mut resource) =
-        (format!("/Users/{}", bob.id), json!({ "userName": "a@b.co", "active": true }));
+    let user = format!("/Users/{}", bob.id);
+    let mut resource = json!({ "userName": "a@b.co", "active": true });
     resource["title"] = "x".repeat(65_520 - resource.to_string().len()).into();
     acme.directory.put(&user, resource).await.expect_status(200);
     let path = format!("/scim/v2{user}");
@@ -96,10 +96,12 @@ async fn no_caller_changes_the_account_of_a_guest_until_the_domain_is_verified()
     let acme = Acme::without_domain(&node, "alice").await;
     let bob = node.register_verified("bob").await;
     node.adds_member(&acme.id, &bob, "member").await;
-    let (user, password) = (format!("/Users/{}", bob.id), "tulip-Gravel-91-orbit");
+    let user = format!("/Users/{}", bob.id);
+    let password = "tulip-Gravel-91-orbit";
     let change = json!([{ "op": "replace", "path": "password", "value": password }]);
     acme.directory.patch(&user, change.clone()).await.expect_status(200);
-    let (path, body) = (format!("/scim/v2{user}"), json!({ "Operations": change }));
+    let path = format!("/scim/v2{user}");
+    let body = json!({ "Operations": change });
     node.server_within(&acme.id, Method::PATCH, &path, body).await.expect_status(200);
     bob.guess(password).await.expect_error(401, "invalid_credentials");
     node.verifies_domain(&acme.id, "example.com").await;

@@ -95,7 +95,8 @@ async fn parallel_changes_lose_no_update() {
     let directory = directory(&node).await;
     let path = directory.create_user("ada").await;
     let changes = janua_tests::concurrently(24, |number| {
-        let (directory, path) = (directory.clone(), path.clone());
+        let directory = directory.clone();
+        let path = path.clone();
         async move {
             let phone = json!([{ "value": number.to_string(), "type": "other" }]);
             let operation = json!({ "op": "add", "path": "phoneNumbers", "value": phone });

@@ -59,7 +59,8 @@ async fn a_directory_has_its_own_rate_limit() {
 #[tokio::test]
 async fn a_directory_sees_only_the_members_of_its_organization() {
     let node = Node::start().await;
-    let (acme, other) = (Acme::new(&node, "alice").await, Acme::without_domain(&node, "bob").await);
+    let acme = Acme::new(&node, "alice").await;
+    let other = Acme::without_domain(&node, "bob").await;
     let carol = acme.directory.create_user("carol").await;
     let group = acme.directory.create_group("Developers", &[&carol]).await;
     for path in [&carol, &group, &format!("/Users/{}", acme.owner.id)] {
@@ -183,7 +184,8 @@ async fn an_organization_shows_the_state_of_its_directory() {
     };
     assert_eq!(state().await, json!([true, false, 0, 0]));
     let directory = &acme.directory;
-    let (bob, carol) = (directory.create_user("bob").await, directory.create_user("carol").await);
+    let bob = directory.create_user("bob").await;
+    let carol = directory.create_user("carol").await;
     let group = directory.create_group("Sales", &[&bob]).await;
     let deactivate = json!([{ "op": "replace", "path": "active", "value": false }]);
     directory.patch(&bob, deactivate).await.expect_status(200);

@@ -11,7 +11,8 @@ use super::{id, scene};
 #[tokio::test]
 async fn a_connection_is_created_changed_and_deleted_without_showing_its_secret() {
     let (node, _dns) = scene().await;
-    let (acme, issuer) = (Customer::create(&node, "acme").await, Issuer::start().await);
+    let acme = Customer::create(&node, "acme").await;
+    let issuer = Issuer::start().await;
     let created = acme.connect(&issuer, json!({ "roleMapping": { "staff": "viewer" } })).await;
     let connection = created.data().clone();
     assert!(!created.text.contains(SECRET), "{}", created.text);

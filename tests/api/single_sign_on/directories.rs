@@ -103,7 +103,8 @@ async fn a_tenant_role_reaches_mapped_groups_and_new_ones_with_its_name() {
     acme.sign_in(json!({ "groups": ["Finance"] })).await.expect("a session");
     assert_eq!(acme.role().await, "books");
 
-    let (owner, form) = (&acme.customer.owner, "/ui/organization/member");
+    let owner = &acme.customer.owner;
+    let form = "/ui/organization/member";
     let mut visitor = Visitor::open(&acme.node, "/ui/sign-in").await;
     visitor.submit("/ui/sign-in", &[("email", &owner.email), ("password", &owner.password)]).await;
     visitor.go_to(&format!("{form}?user={}", acme.alice)).await;
@@ -125,7 +126,8 @@ async fn a_tenant_role_reaches_mapped_groups_and_new_ones_with_its_name() {
 #[tokio::test]
 async fn a_login_reads_the_groups_from_the_claim_of_the_connection() {
     let acme = Acme::start(json!({ "roleMapping": { "IT": "admin", "Visitors": "viewer" } })).await;
-    let (path, nested) = ("realm_access.roles", json!({ "roles": ["IT"] }));
+    let path = "realm_access.roles";
+    let nested = json!({ "roles": ["IT"] });
     for (claim, sent, role) in [
         (None, json!({ "groups": ["IT"] }), "admin"),
         (None, json!({ "_claim_names": { "groups": "src1" } }), "admin"),
@@ -181,7 +183,8 @@ async fn neither_an_outage_of_userinfo_nor_the_member_form_changes_the_source_of
     acme.sign_in(json!({})).await.expect("a session");
     assert_eq!(acme.role().await, "admin");
 
-    let (owner, form) = (&acme.customer.owner, "/ui/organization/member");
+    let owner = &acme.customer.owner;
+    let form = "/ui/organization/member";
     let mut visitor = Visitor::open(&acme.node, "/ui/sign-in").await;
     visitor.submit("/ui/sign-in", &[("email", &owner.email), ("password", &owner.password)]).await;
     visitor.go_to(&format!("{form}?user={}", acme.alice)).await;
@@ -232,7 +235,8 @@ async fn no_login_makes_a_former_owner_an_owner_again() {
         }
     }
 
-    let (member, board) = (format!("/members/{}", acme.alice), json!({ "groups": ["Board"] }));
+    let member = format!("/members/{}", acme.alice);
+    let board = json!({ "groups": ["Board"] });
     for role in ["owner", "member"] {
         let path = format!("{member}/role");
         acme.customer.send(Method::POST, &path, json!({ "role": role })).await.expect_ok(200);

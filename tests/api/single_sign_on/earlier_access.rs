@@ -30,8 +30,8 @@ async fn the_address_of_a_login_activates_no_group_of_the_former_address() {
     let (node, dns) = scene().await;
     let (corp, issuer, connection) = connected(&node, &dns, "corp").await;
     let registered = node.api.registration(&format!("hire@{}", corp.domain), PASSWORD).await;
-    let (user, session) =
-        (registered.text_of("user.id"), Session::of(&node.api, registered.data()));
+    let user = registered.text_of("user.id");
+    let session = Session::of(&node.api, registered.data());
     let members = format!("/organizations/{}/members", corp.id);
     node.manage(Method::POST, &members, json!({ "userId": user, "role": "member" }))
         .await

@@ -32,7 +32,8 @@ async fn provision(node: &Node, corp: &Customer, name: &str) -> User {
 async fn a_former_manager_neither_signs_in_to_an_account_nor_changes_it() {
     let (node, dns) = scene().await;
     let (corp, issuer, connection) = connected(&node, &dns, "corp").await;
-    let (ada, claims) = (provision(&node, &corp, "ada").await, corp.employee("ada"));
+    let ada = provision(&node, &corp, "ada").await;
+    let claims = corp.employee("ada");
     sign_in(&node, &issuer, &connection, &claims).await.expect("a login").expect_ok(200);
     node.verifies_domain(&corp.id, "kept.example").await;
     remove_domain(&corp).await;
@@ -81,7 +82,8 @@ async fn a_session_from_the_connection_becomes_restricted_with_the_domain_or_the
 async fn login_methods_invitations_and_suspensions_outlast_the_domain() {
     let (node, dns) = scene().await;
     let (corp, issuer, connection) = connected(&node, &dns, "corp").await;
-    let (ada, bob) = (provision(&node, &corp, "ada").await, provision(&node, &corp, "bob").await);
+    let ada = provision(&node, &corp, "ada").await;
+    let bob = provision(&node, &corp, "bob").await;
     let inactive = json!({ "userName": bob.email, "active": false });
     scim(&corp, Method::PUT, &format!("/{}", bob.id), inactive).await.expect_status(200);
     let login = sign_in(&node, &issuer, &connection, &corp.employee("ada")).await;

@@ -77,7 +77,8 @@ async fn the_provider_of_one_organization_does_not_act_for_a_guest_elsewhere() {
     start_link(&guest.session, &connection).await.expect_error(403, "insufficient_permissions");
     node.adds_member(&acme.id, &guest, "member").await;
     acme.configure(json!({ "ssoRequired": true })).await;
-    let (path, claims) = (format!("/organizations/{}", acme.id), json!({ "sub": "guest" }));
+    let path = format!("/organizations/{}", acme.id);
+    let claims = json!({ "sub": "guest" });
     guest.log_in().await.get(&path).await.expect_error(403, "sso_required");
     link(&guest.session, &issuer, &connection, &claims).await;
 
@@ -123,7 +124,8 @@ async fn an_administrator_connects_no_provider() {
 async fn an_embedded_node_accepts_a_restricted_session_only_on_request() {
     let (node, dns) = scene().await;
     let (acme, issuer, connection) = connected(&node, &dns, "acme").await;
-    let (guest, claims) = (node.register("guest").await, json!({ "sub": "guest" }));
+    let guest = node.register("guest").await;
+    let claims = json!({ "sub": "guest" });
     node.adds_member(&acme.id, &guest, "member").await;
     link(&guest.session, &issuer, &connection, &claims).await;
     let entered = sign_in(&node, &issuer, &connection, &claims).await.expect("a code");
@@ -133,12 +135,14 @@ async fn an_embedded_node_accepts_a_restricted_session_only_on_request() {
     let builder = janua::Node::builder().set("node.data_dir", node.data_dir().display());
     let builder = builder.set("cluster.shards", node.setup().setting("cluster.shards").unwrap());
     let embedded = builder.set("cluster.listen", "127.0.0.1:0").start().await.expect("a node");
-    let (sessions, client) = (embedded.sessions(), [127, 0, 0, 1].into());
+    let sessions = embedded.sessions();
+    let client = [127, 0, 0, 1].into();
     assert_eq!(sessions.check_token(&token, client).await, Err(janua::SessionError::Restricted));
     let session = sessions.allow_restricted().check_token(&token, client).await.expect("a session");
     assert_eq!(session.organization.as_ref().map(|own| &own.id), Some(&acme.id));
     assert_eq!(session.restricted_to.as_ref(), Some(&acme.id));
-    let (tenant, sessions) = (embedded.tenant("default"), embedded.sessions().allow_restricted());
+    let tenant = embedded.tenant("default");
+    let sessions = embedded.sessions().allow_restricted();
     let changes = janua::api::OrganizationChanges::default().allowed_ip_ranges(&["127.0.0.0/8"]);
     tenant.organizations().update(&acme.id, changes).await.expect("a change");
     assert!(sessions.check_token(&token, client).await.is_ok());

@@ -33,7 +33,8 @@ async fn an_address_leads_to_the_provider_of_its_organization() {
 #[tokio::test]
 async fn a_domain_may_have_letters_beyond_ascii() {
     let (node, dns) = scene().await;
-    let (name, ascii) = ("b\u{fc}cher.example", "xn--bcher-kva.example");
+    let name = "b\u{fc}cher.example";
+    let ascii = "xn--bcher-kva.example";
     let acme = Customer { domain: name.into(), ..Customer::create(&node, "acme").await };
     let added = acme.add_domain().await;
     assert_eq!(added.text_of("txtName"), format!("_janua-challenge.{ascii}"));
@@ -96,10 +97,8 @@ async fn the_token_of_one_issuer_is_rejected_by_the_connection_of_another() {
     // A code of one provider, sent to the callback of the other connection.
     let (_, to_acme) = start_login(&node, &connection).await;
     let (_, to_bank) = start_login(&node, &other).await;
-    let (back, foreign) = (
-        acmes.approve(&to_acme, &acme.employee("alice")),
-        banks.approve(&to_bank, &acme.employee("alice")),
-    );
+    let back = acmes.approve(&to_acme, &acme.employee("alice"));
+    let foreign = banks.approve(&to_bank, &acme.employee("alice"));
     let mixed = json!({
         "code": parameter(&foreign, "code"), "state": parameter(&back, "state"), "iss": banks.base(),
     });

@@ -146,7 +146,8 @@ async fn concurrent_callbacks_of_a_new_user_create_one_account() {
     }
     let api = node.api.clone();
     let answers = concurrently(bodies.len(), |number| {
-        let (api, body) = (api.clone(), bodies[number].clone());
+        let api = api.clone();
+        let body = bodies[number].clone();
         async move { api.post("/auth/oauth/acme/callback", body).await.expect_ok(200) }
     });
     let answers = answers.await;
@@ -171,9 +172,10 @@ async fn disabled_registration_applies_to_providers() {
 #[tokio::test]
 async fn a_second_factor_follows_a_provider_whoever_has_verified_the_address() {
     let (node, issuer) = scene().await;
-    let (by_herself, by_backend) =
-        (node.register_verified("ann").await, node.register("ben").await);
-    let (path, verified) = (format!("/users/{}", by_backend.id), json!({ "emailVerified": true }));
+    let by_herself = node.register_verified("ann").await;
+    let by_backend = node.register("ben").await;
+    let path = format!("/users/{}", by_backend.id);
+    let verified = json!({ "emailVerified": true });
     node.manage(reqwest::Method::PATCH, &path, verified).await.expect_ok(200);
     for user in [by_herself, by_backend] {
         let mut app = user.enrol_app().await;

@@ -43,7 +43,8 @@ async fn claims_that_are_used_may_have_several_forms() {
     {
         let email = format!("user{at}@example.com");
         let user = changed(&alice(), json!({ "sub": format!("user-{at}"), "email": email }));
-        let (claim, sent) = (name, value.clone());
+        let claim = name;
+        let sent = value.clone();
         issuer.sign(Signature::Own, move |claims| claims[claim] = sent.clone());
         let answer = sign_in(&node, &issuer, &user).await;
         assert_eq!(answer.status, 200, "{name}: {value}: {}", answer.text);

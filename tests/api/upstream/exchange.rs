@@ -87,7 +87,8 @@ async fn a_code_with_a_challenge_requires_its_verifier() {
     node.api.post("/auth/oauth/exchange", body).await.expect_ok(200);
     let code = code().await;
     let answers = concurrently(16, |_| {
-        let (api, body) = (node.api.clone(), json!({ "code": code, "codeVerifier": VERIFIER }));
+        let api = node.api.clone();
+        let body = json!({ "code": code, "codeVerifier": VERIFIER });
         async move { api.post("/auth/oauth/exchange", body).await }
     });
     let answers = answers.await;

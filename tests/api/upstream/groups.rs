@@ -8,7 +8,8 @@ async fn each_login_updates_the_mapped_groups_and_no_others() {
     let create = async |name: &str| {
         node.manage(Method::POST, "/groups", json!({ "name": name })).await.text_of("id")
     };
-    let (manual, mapped) = (create("manual").await, create("mapped").await);
+    let manual = create("manual").await;
+    let mapped = create("mapped").await;
     let settings = |id: &str| {
         let mapping = ["dev", "ops"].map(|group| json!({ "group": group, "groupId": id }));
         let provider =

@@ -73,7 +73,8 @@ async fn a_browser_that_asked_for_a_link_gets_it_at_once() {
 #[tokio::test]
 async fn a_page_elsewhere_completes_a_link_by_its_code() {
     let (node, issuer) = scene().await;
-    let (bob, eve) = (node.register("bob").await, node.register("eve").await);
+    let bob = node.register("bob").await;
+    let eve = node.register("eve").await;
     let (_, back) = go_to_link(&bob.session, &issuer, &alice()).await;
     let landed = location(&Browser::new(&node.api).asks(back.as_str()).await);
     let code = json!({ "code": parameter(&landed, "code") });
@@ -98,7 +99,8 @@ async fn a_page_elsewhere_completes_a_link_by_its_code() {
 #[tokio::test]
 async fn a_link_is_bound_to_its_session() {
     let (node, issuer) = scene().await;
-    let (bob, eve) = (node.register("bob").await, node.register("eve").await);
+    let bob = node.register("bob").await;
+    let eve = node.register("eve").await;
     let (_, back) = go_to_link(&eve.session, &issuer, &alice()).await;
     complete(&bob.session, &back).await.expect_error(401, "invalid_token");
     post_form(&node, &back).await.expect_error(401, "authentication_required");
@@ -181,7 +183,8 @@ async fn a_wrong_password_links_nothing_and_a_repeated_request_leads_to_the_same
         let request = of_session(&bob.session, "/auth/oauth/acme/link", body);
         janua_tests::node::answer(request.header("Idempotency-Key", "one"))
     };
-    let (first, second) = (keyed().await.expect_ok(200), keyed().await.expect_ok(200));
+    let first = keyed().await.expect_ok(200);
+    let second = keyed().await.expect_ok(200);
     assert_eq!(first.text_of("authorizationUrl"), second.text_of("authorizationUrl"));
     assert_eq!(first.header("set-cookie"), second.header("set-cookie"));
     for nowhere in [json!({}), json!({ "redirectUri": "https://evil.example/" })] {
@@ -214,7 +217,8 @@ async fn mapped_groups_end_with_the_link() {
     let id = node.manage(Method::POST, "/groups", json!({ "name": "staff" })).await.text_of("id");
     let provider = json!({ "enabled": true, "groupMapping": [{ "group": "dev", "groupId": id }] });
     node.configure(json!({ "oauth": { "acme": provider } })).await;
-    let (bob, group) = (node.register("bob").await, format!("/groups/{id}"));
+    let bob = node.register("bob").await;
+    let group = format!("/groups/{id}");
     let (_, back) = go_to_link(&bob.session, &issuer, &alice()).await;
     complete(&bob.session, &back).await.expect_ok(200);
     let member = format!("{group}/members/{}", bob.id);

@@ -38,7 +38,8 @@ impl Scene {
 
     async fn present_passkey(&mut self, login: &Response) -> Session {
         assert_eq!(login.data()["mfaMethods"], json!(["passkey"]), "{}", login.text);
-        let (api, token) = (&self.node.api, login.text_of("tempToken"));
+        let api = &self.node.api;
+        let token = login.text_of("tempToken");
         let signed =
             self.passkey.sign(&api.begin_passkey_login(json!({ "tempToken": token })).await);
         Session::of(
@@ -106,8 +107,8 @@ async fn a_new_link_with_trusted_mfa_needs_the_passkey_once() {
 #[tokio::test]
 async fn the_action_to_enroll_needs_the_passkey_once() {
     let mut scene = Scene::start(false).await;
-    let (path, action) =
-        (format!("/users/{}", scene.user.id), json!({ "requiredActions": ["enroll_mfa"] }));
+    let path = format!("/users/{}", scene.user.id);
+    let action = json!({ "requiredActions": ["enroll_mfa"] });
     scene.node.manage(Method::PATCH, &path, action.clone()).await.expect_ok(200);
     expect_no_new_factor(&scene.user.session).await;
     scene.user.enter_password().await;

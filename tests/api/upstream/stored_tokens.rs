@@ -245,7 +245,8 @@ async fn a_late_response_brings_back_nothing_that_has_ended() {
 
 #[tokio::test]
 async fn no_token_is_in_a_log_event_webhook_or_export_or_on_the_disk() {
-    let (scene, receiver) = (Scene::start().await, WebhookReceiver::start().await);
+    let scene = Scene::start().await;
+    let receiver = WebhookReceiver::start().await;
     let node = &scene.node;
     let webhook = json!({ "url": receiver.url(), "events": ["user.provider_token_read"] });
     node.manage(Method::POST, "/webhooks", webhook).await.expect_ok(201);

@@ -63,9 +63,11 @@ async fn a_state_is_single_use_under_concurrency() {
     browser.asks(back.as_str()).await.expect_error(401, "token_used");
 
     let back = issuer.approve(&start_login(&mut browser).await, &alice());
-    let (api, body) = (node.api.clone(), body(&back));
+    let api = node.api.clone();
+    let body = body(&back);
     let answers = concurrently(8, |_| {
-        let (api, body) = (api.clone(), body.clone());
+        let api = api.clone();
+        let body = body.clone();
         async move { api.post("/auth/oauth/acme/callback", body).await }
     });
     let mut statuses: Vec<_> = answers.await.into_iter().map(|answer| answer.status).collect();
@@ -94,7 +96,8 @@ async fn an_unknown_state_is_rejected() {
 #[tokio::test]
 async fn a_code_is_rejected_in_another_flow() {
     let (node, issuer) = scene().await;
-    let (mut hers, mut his) = (Browser::new(&node.api), Browser::new(&node.api));
+    let mut hers = Browser::new(&node.api);
+    let mut his = Browser::new(&node.api);
     let her_back = issuer.approve(&start_login(&mut hers).await, &alice());
     let his_back = issuer.approve(&start_login(&mut his).await, &mallory());
     // He uses the stolen code in his own flow, which has another PKCE verifier.
@@ -110,8 +113,10 @@ async fn a_code_is_rejected_in_another_flow() {
 async fn nonces_and_challenges_belong_to_their_flow() {
     let (node, issuer) = scene().await;
     for swapped in ["nonce", "code_challenge"] {
-        let (mut hers, mut his) = (Browser::new(&node.api), Browser::new(&node.api));
-        let (hers, his) = (start_login(&mut hers).await, start_login(&mut his).await);
+        let mut hers = Browser::new(&node.api);
+        let mut his = Browser::new(&node.api);
+        let hers = start_login(&mut hers).await;
+        let his = start_login(&mut his).await;
         let mut twisted = his.clone();
         let pairs = his.query_pairs().map(|(name, value)| match &*name {
             name if name == swapped => (name.to_owned(), parameter(&hers, name)),
@@ -139,7 +144,8 @@ async fn a_removed_challenge_is_detected() {
 #[tokio::test]
 async fn login_csrf_is_prevented() {
     let (node, issuer) = scene().await;
-    let (mut his, mut hers) = (Browser::new(&node.api), Browser::new(&node.api));
+    let mut his = Browser::new(&node.api);
+    let mut hers = Browser::new(&node.api);
     let back = issuer.approve(&start_login(&mut his).await, &mallory());
     // Her browser opens the callback URL of his login; it has a login of its own in progress.
     start_login(&mut hers).await;
@@ -169,7 +175,8 @@ async fn the_cookie_of_a_flow_is_kept_from_scripts_and_other_sites() {
 
 /// Starts a second provider, which an attacker controls.
 async fn two_providers() -> (Node, Issuer, Issuer) {
-    let (honest, evil) = (Issuer::start().await, Issuer::start().await);
+    let honest = Issuer::start().await;
+    let evil = Issuer::start().await;
     let setup = evil.known_as("evil", honest.known_as("acme", Node::prepare()));
     let node = setup.start().await;
     configure(&node, json!({ "redirectUrls": [PAGE] })).await;

@@ -13,7 +13,8 @@ use serde_json::json;
 #[tokio::test]
 async fn a_user_exports_all_personal_data() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     alice.guess("Wrong-river-11!").await.expect_error(401, "invalid_credentials");
     alice.log_in().await;
     let export = alice.session.get("/users/me/export").await.expect_ok(200);
@@ -58,7 +59,8 @@ async fn a_user_exports_all_personal_data() {
 #[tokio::test]
 async fn many_events_are_exported_in_pages_and_none_is_skipped() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     // Commands with one and with several events, and events of another user in between.
     for _ in 0..6 {
         alice.guess("Wrong-river-11!").await.expect_error(401, "invalid_credentials");
@@ -76,7 +78,9 @@ async fn many_events_are_exported_in_pages_and_none_is_skipped() {
     let all = sequences(&whole.data()["events"]);
     assert!(all.len() > 20, "{all:?}");
     for limit in [1, 2, 3, 7, all.len() - 1, all.len()] {
-        let (mut found, mut pages, mut after) = (Vec::new(), 0, 0);
+        let mut found = Vec::new();
+        let mut pages = 0;
+        let mut after = 0;
         loop {
             let path = format!("/users/me/export?limit={limit}&after={after}");
             let page = alice.session.get(&path).await.expect_ok(200);
@@ -125,7 +129,8 @@ async fn events_at_rest(node: &Node) -> (Vec<Event>, usize) {
 #[tokio::test]
 async fn nothing_in_the_audit_log_names_a_deleted_user_and_it_still_verifies() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let agent = "Names-Alice/1.0";
     let login = json!({ "email": alice.email, "password": alice.password,
         "deviceInfo": { "userAgent": agent } });

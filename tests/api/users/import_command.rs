@@ -246,7 +246,8 @@ async fn a_quote_in_a_name_of_firebase_enables_nobody() {
 #[tokio::test]
 async fn the_number_of_users_reveals_a_forged_row() {
     let node = Node::start().await;
-    let (file, gap) = (node.directory().join("export"), ",".repeat(20));
+    let file = node.directory().join("export");
+    let gap = ",".repeat(20);
     let picture = format!("{gap}false,,\nforged,bo@example.com,true,,,,");
     fs::write(&file, format!("cy,cy@example.com,true,,,,{picture}{gap}true,,\n")).unwrap();
     let done = import(&node, "firebase", &file).and("--expect-users=1").run().await;
@@ -368,7 +369,8 @@ async fn newer_exports_of_auth0_and_firebase_are_read() {
     let node = Node::start().await;
     let hashes = fs::read_to_string(sample("auth0-passwords.ndjson")).unwrap();
     let hashes = hashes.replace(r#""_id""#, r#""_ID""#);
-    let (file, gap) = (node.directory().join("export"), |cells| ",".repeat(cells));
+    let file = node.directory().join("export");
+    let gap = |cells| ",".repeat(cells);
     fs::write(&file, hashes).unwrap();
     assert_eq!(result(&import(&node, "auth0", &file).and(ALLOW).run().await)["passwords"], 3);
     fs::write(&file, format!("ed,ed@example.com,true{}apple,,,,ms{}\n", gap(26), gap(20))).unwrap();

@@ -38,7 +38,8 @@ async fn a_repetition_follows_a_composite_role_that_has_changed_its_direction() 
         let group = async |name: &str| {
             get(&node, &format!("/groups?search=realm:{name}")).await["groups"][0].take()
         };
-        let (outer, inner) = (group(outer).await, group(inner).await);
+        let outer = group(outer).await;
+        let inner = group(inner).await;
         assert_eq!(json!([outer["memberOf"], inner["memberOf"]]), json!([[inner["id"]], []]));
     }
 }
@@ -166,7 +167,8 @@ async fn an_import_keeps_a_suspension_of_the_backend() {
 #[tokio::test]
 async fn a_field_that_auth0_omits_is_empty_if_another_user_has_it() {
     let node = Node::start().await;
-    let (ban, factor) = (json!({ "blocked": true }), json!({ "multifactor": ["guardian"] }));
+    let ban = json!({ "blocked": true });
+    let factor = json!({ "multifactor": ["guardian"] });
     for (users, suspended) in [
         (json!({ "ada": factor, "bo": factor, "cy": ban, "di": ban }), 4),
         (json!({ "ada": {}, "bo": {}, "cy": ban, "di": ban }), 4),
@@ -179,10 +181,12 @@ async fn a_field_that_auth0_omits_is_empty_if_another_user_has_it() {
 #[tokio::test]
 async fn a_file_of_auth0_ends_only_the_suspensions_that_it_shows() {
     let node = Node::start().await;
-    let (ban, factor) = (json!({ "blocked": true }), json!({ "multifactor": ["guardian"] }));
+    let ban = json!({ "blocked": true });
+    let factor = json!({ "multifactor": ["guardian"] });
     import_auth0(&node, json!({ "bo": factor, "cy": ban })).await;
     import_auth0(&node, json!({ "bo": {}, "cy": {} })).await;
-    let (complete, partial) = (node.directory().join("complete"), node.directory().join("export"));
+    let complete = node.directory().join("complete");
+    let partial = node.directory().join("export");
     let ada = json!({ "user_id": "email|ada", "email": "ada@example.com", "blocked": false, "multifactor": [] });
     fs::write(&complete, ada.to_string()).unwrap();
     let both = result(&import(&node, "auth0", &complete).and(&partial).run().await);

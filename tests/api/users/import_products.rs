@@ -52,7 +52,8 @@ impl Export {
 #[tokio::test]
 #[ignore = "needs Node.js"]
 async fn a_product_leaves_clerk_closed_and_moves_on_unchanged() {
-    let (node, source) = (Node::start().await, Source::start("clerk").await);
+    let node = Node::start().await;
+    let source = Source::start("clerk").await;
     let mut planned = run(source.import().await.and("--dry-run"), &node).await;
     let summary = run(source.import().await, &node).await;
     planned["dryRun"] = false.into();
@@ -65,7 +66,8 @@ async fn a_product_leaves_clerk_closed_and_moves_on_unchanged() {
     assert_eq!(named(&summary, "rights_gained"), ["admin", "member", "owner", "owner"]);
     assert_eq!(json!([summary["suspended"], summary["identities"]]), json!([2, 1]));
     let export = Export::of(&node, "default").await;
-    let (acme, globex) = (export.line("org_acme"), export.line("org_globex"));
+    let acme = export.line("org_acme");
+    let globex = export.line("org_globex");
     assert_eq!(
         json!([acme["metadata"], acme["maxMembers"], globex["maxMembers"]]),
         json!([{ "tier": "gold" }, 3, null])
@@ -97,10 +99,12 @@ async fn a_product_leaves_clerk_closed_and_moves_on_unchanged() {
 #[tokio::test]
 #[ignore = "needs Node.js"]
 async fn a_failing_or_incomplete_source_removes_nobody() {
-    let (node, mut source) = (Node::start().await, Source::start("clerk").await);
+    let node = Node::start().await;
+    let mut source = Source::start("clerk").await;
     let report = node.directory().join("report");
     run(source.import().await.and("--report").and(&report), &node).await;
-    let (before, ids) = (Export::of(&node, "default").await, fs::read(&report).unwrap());
+    let before = Export::of(&node, "default").await;
+    let ids = fs::read(&report).unwrap();
     let page = "memberships?limit=500&offset=2";
     for (mut fault, words) in [
         (json!({ "match": page, "status": 500 }), "500"),
@@ -146,7 +150,8 @@ async fn a_failing_or_incomplete_source_removes_nobody() {
 #[tokio::test]
 #[ignore = "needs Node.js"]
 async fn a_role_that_cannot_manage_members_any_more_is_reported_until_it_can() {
-    let (node, mut source) = (Node::start().await, Source::start("clerk").await);
+    let node = Node::start().await;
+    let mut source = Source::start("clerk").await;
     let manage = json!([{ "key": "org:sys_memberships:manage" }]);
     let role = json!({ "id": "role_lead", "key": "org:team_lead", "permissions": manage });
     source.list("/v1/organization_roles").push(role);
@@ -168,7 +173,8 @@ async fn a_role_that_cannot_manage_members_any_more_is_reported_until_it_can() {
 #[tokio::test]
 #[ignore = "needs Node.js"]
 async fn roles_of_auth0_open_no_endpoint_and_never_merge() {
-    let (node, mut source) = (Node::start().await, Source::start("auth0").await);
+    let node = Node::start().await;
+    let mut source = Source::start("auth0").await;
     let users = ["ada", "bo", "cy"].map(|name| json!({ "user_id": format!("auth0|{name}"), "email": format!("{name}@acme.example") }));
     let flo = json!({ "user_id": "samlp|globex|flo", "email": "flo@globex.example" });
     let users = file(&node, users.into_iter().chain([flo]));
@@ -211,7 +217,8 @@ async fn roles_of_auth0_open_no_endpoint_and_never_merge() {
 #[tokio::test]
 #[ignore = "needs Node.js"]
 async fn users_of_workos_keep_their_passwords_through_a_hook() {
-    let (node, source) = (Node::start().await, Source::start("workos").await);
+    let node = Node::start().await;
+    let source = Source::start("workos").await;
     let summary = run(source.import().await, &node).await;
     assert_eq!(
         [named(&summary, "second_factor_lost"), named(&summary, "membership_lost")],
@@ -302,11 +309,10 @@ async fn no_social_login_enters_a_closed_organization() {
 #[tokio::test]
 #[ignore = "needs Node.js"]
 async fn what_clerk_takes_away_ends_and_its_file_alone_lifts_nothing() {
-    let (node, mut source) = (Node::start().await, Source::start("clerk").await);
-    let (csv, hash) = (
-        node.directory().join("users.csv"),
-        "$2b$06$jPbzZuvUychYvFxm9tQ5hOixSVweJG9/wVh5dGehNckosP43a4PT.",
-    );
+    let node = Node::start().await;
+    let mut source = Source::start("clerk").await;
+    let csv = node.directory().join("users.csv");
+    let hash = "$2b$06$jPbzZuvUychYvFxm9tQ5hOixSVweJG9/wVh5dGehNckosP43a4PT.";
     let rows = ["ada", "bo", "ed"].map(|name| format!("user_{name},{name}@acme.example,{hash},\n"));
     fs::write(
         &csv,

@@ -35,7 +35,8 @@ const NOTES: [&str; 13] = [
 
 #[tokio::test]
 async fn a_realm_of_keycloak_becomes_a_document_that_applies() {
-    let (node, directory) = (Node::start().await, tempfile::tempdir().unwrap());
+    let node = Node::start().await;
+    let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("realm.yaml");
     fs::write(&file, "").unwrap();
     let samples = workspace().join("tests/api/users/exports");
@@ -81,7 +82,8 @@ async fn a_realm_of_keycloak_becomes_a_document_that_applies() {
 
 #[tokio::test]
 async fn the_login_rules_of_a_realm_restrict_its_clients() {
-    let (node, directory) = (Node::start().await, tempfile::tempdir().unwrap());
+    let node = Node::start().await;
+    let directory = tempfile::tempdir().unwrap();
     let [input, output] = ["realm.json", "document.json"].map(|name| directory.path().join(name));
     let step = json!({ "flowAlias": "Browser - Conditional 2FA", "requirement": "REQUIRED" });
     let flows = json!([{ "alias": "forms", "authenticationExecutions": [step] }]);
@@ -106,7 +108,8 @@ async fn the_login_rules_of_a_realm_restrict_its_clients() {
 /// `tests/long/migrations` compares all claims of this realm with those of a real Keycloak.
 #[tokio::test]
 async fn the_tokens_of_a_moved_realm_have_its_roles() {
-    let (node, directory) = (Node::start().await, tempfile::tempdir().unwrap());
+    let node = Node::start().await;
+    let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("realm.yaml");
     let realm = workspace().join("tests/api/users/exports/keycloak-roles.json");
     let tenant = node.manage(Method::GET, "/tenant", Value::Null).await.text_of("id");
@@ -158,7 +161,8 @@ async fn the_tokens_of_a_moved_realm_have_its_roles() {
 
 #[tokio::test]
 async fn the_groups_of_a_directory_keep_their_roles_and_follow_its_changes() {
-    let (node, directory) = (ldap::start_node().await, ScriptedDirectory::start().await);
+    let node = ldap::start_node().await;
+    let directory = ScriptedDirectory::start().await;
     ["ada", "eve"].into_iter().for_each(|name| directory.add_user(name));
     directory.add_group("staff", &[user_dn("eve")]);
     directory.add_group("role:realm:root", &[user_dn("eve")]);
@@ -198,7 +202,8 @@ async fn the_groups_of_a_directory_keep_their_roles_and_follow_its_changes() {
         browser.submit("/ui/sign-in", &[("email", name), ("password", ldap::PASSWORD)]).await;
         part(shop.tokens(&mut browser, "openid").await.member("access_token"), 1)
     };
-    let (ada, eve) = (token("ada").await, token("eve").await);
+    let ada = token("ada").await;
+    let eve = token("eve").await;
     assert!(ada["sub"] == "former" && ada["realm_access"].is_null(), "{ada}");
     let roles = ["employee", "default-roles-works", "offline_access", "uma_authorization"];
     let held = eve["realm_access"]["roles"].as_array().unwrap().iter().filter_map(Value::as_str);

@@ -245,7 +245,8 @@ async fn the_roles_of_a_service_account_reach_no_exchanged_token() {
     );
     assert!(!moved.report.contains("mapper client"), "{}", moved.report);
 
-    let (api, agent) = ("urn:keycloak:r", &mut moved.document["clients"]["agent"]);
+    let api = "urn:keycloak:r";
+    let agent = &mut moved.document["clients"]["agent"];
     agent["grantTypes"] = json!([EXCHANGE_GRANT]);
     agent["exchanges"] = json!([{ "from": api, "to": api, "scopes": ["read"] }]);
     moved.apply().await;

@@ -84,8 +84,8 @@ fn texts(xml: &str, element: &str) -> String {
 
 #[tokio::test]
 async fn each_user_keeps_the_name_id() {
-    let (own, shared) =
-        (format!("saml.persistent.name.id.for.{WIKI}"), "saml.persistent.name.id.for.*");
+    let own = format!("saml.persistent.name.id.for.{WIKI}");
+    let shared = "saml.persistent.name.id.for.*";
     let mapper = json!({
         "mapper.nameid.format": "urn:oasis:names:tc:SAML:1.1:nameid-format:unspecified", "user.attribute": "badge",
     });

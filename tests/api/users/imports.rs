@@ -164,8 +164,8 @@ async fn an_import_stops_when_its_key_is_revoked() {
         listed.data()["totalCount"].as_u64().unwrap()
     };
     let line = |number| format!("{}\n", json!({ "email": format!("u{number}@example.com") }));
-    let (first, more): (String, String) =
-        ((0..100).map(line).collect(), (100..150).map(line).collect());
+    let first: String = (0..100).map(line).collect();
+    let more: String = (100..150).map(line).collect();
     let request = node.api.request(Method::POST, "/users/import");
     let request = request.header("Content-Type", "application/x-ndjson");
     let request = request.header("X-API-Key", made.text_of("key"));

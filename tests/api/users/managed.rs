@@ -181,7 +181,8 @@ async fn users_are_found_by_their_fields() {
 async fn the_list_selects_locked_users() {
     let node = Node::start().await;
     node.configure(json!({ "lockout": { "attempts": 1 } })).await;
-    let (ada, bob) = (node.register("ada").await, node.register("bob").await);
+    let ada = node.register("ada").await;
+    let bob = node.register("bob").await;
     node.api.login(&bob.email, "a wrong password").await;
     let by_email = format!("locked=true&email={}", ada.email);
     for (query, expected) in [
@@ -198,7 +199,8 @@ async fn the_list_selects_locked_users() {
 #[tokio::test]
 async fn a_server_changes_what_users_cannot() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let changed = patch(&node, &alice.id, json!({ "emailVerified": true, "lastName": "Hale" }));
     let changed = changed.await.expect_ok(200);
     has_exactly(changed.data(), &MANAGED);
@@ -293,7 +295,8 @@ async fn a_server_sees_and_unlocks_a_locked_user() {
 #[tokio::test]
 async fn a_server_sees_and_ends_a_users_sessions() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     alice.log_in().await;
     let path = format!("/users/{}/sessions", alice.id);
     let listed = get(&node, &path).await.expect_ok(200);
@@ -346,7 +349,8 @@ async fn a_server_deletes_a_user_with_all_sessions() {
 #[tokio::test]
 async fn a_device_keeps_its_id_across_the_sessions_of_a_user() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     let from = async |email: &str, device: Value| {
         let login = json!({ "email": email, "password": PASSWORD, "deviceInfo": device });
         node.api.post("/auth/login", login).await.expect_ok(200).text_of("session.deviceId")

@@ -170,7 +170,8 @@ async fn deletion_needs_the_password_and_the_confirmation() {
 #[tokio::test]
 async fn users_see_only_themselves() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     alice.session.put("/users/me", json!({ "firstName": "Alice" })).await.expect_ok(200);
     let me = bob.session.me().await.expect_ok(200);
     assert_eq!(me.data()["email"], bob.email);

@@ -72,7 +72,8 @@ async fn new_logins_enroll_a_factor_also_after_a_reset() {
 #[tokio::test]
 async fn a_factor_from_an_existing_session_completes_the_action() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register_verified("alice").await, node.register_verified("bob").await);
+    let alice = node.register_verified("alice").await;
+    let bob = node.register_verified("bob").await;
     require(&node, &alice, &["enroll_mfa"]).await;
     require(&node, &bob, &["enroll_mfa"]).await;
     let mut app = alice.enrol_app().await;

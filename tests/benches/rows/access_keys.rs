@@ -13,8 +13,10 @@ use crate::table::Table;
 pub async fn measure(effort: Effort, table: &mut Table) {
     let node = shipped().with("limits.access_keys", "4000000000/hour").start().await;
     node.configure(json!({ "accessKeys": { "enabled": true } })).await;
-    let (sessions, secret) = (sessions(&node, CONNECTIONS).await, node.keys().secret);
-    let (mut personal, mut shared) = (Vec::new(), Vec::new());
+    let sessions = sessions(&node, CONNECTIONS).await;
+    let secret = node.keys().secret;
+    let mut personal = Vec::new();
+    let mut shared = Vec::new();
     for (number, session) in sessions.iter().enumerate() {
         let check = async |owner: &str, body| {
             let key = session.post(&format!("{owner}/access-keys"), body).await.text_of("key");

@@ -73,7 +73,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 }
 
 pub(super) fn add_amounts(table: &mut Table, work: &str, [own, other]: [f64; 2], unit: &str) {
-    let (ours, theirs) = (format!("{own:.0} {unit}"), format!("Keycloak: {other:.0} {unit}"));
+    let ours = format!("{own:.0} {unit}");
+    let theirs = format!("Keycloak: {other:.0} {unit}");
     table.add(work, ours, theirs, format!("{:.1}", other / own), "–");
 }
 
@@ -130,7 +131,8 @@ impl Workload {
 
 async fn prepare_janua(node: &Node) -> Workload {
     let mut workload = Workload::default();
-    let (users, mut fields) = (users(node, CONNECTIONS).await, create_resource(node).await);
+    let users = users(node, CONNECTIONS).await;
+    let mut fields = create_resource(node).await;
     fields["accessTtl"] = json!(3600);
     for algorithm in ALGORITHMS {
         fields["accessTokenAlgorithm"] = json!(algorithm);

@@ -34,7 +34,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let file = directory.path().join("export");
     let export = export();
     std::fs::write(&file, &export).expect("a file");
-    let (mut ratios, mut rates) = (Vec::new(), Vec::new());
+    let mut ratios = Vec::new();
+    let mut rates = Vec::new();
     for _ in 0..effort.rounds {
         let reference = time(Command::new("sha256sum").arg(&file));
         let ours = time(verify(&file).stdout(Stdio::null()));
@@ -61,7 +62,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 /// Damages an export at every line. Returns the number of damages, and of those that the verification finds.
 fn damage(export: &str) -> (u32, u32) {
     let lines: Vec<_> = export.lines().collect();
-    let (mut damages, mut found) = (0, 0);
+    let mut damages = 0;
+    let mut found = 0;
     // It has verified all lines before the damage.
     let mut verifier = ExportVerifier::default();
     for (number, line) in lines.iter().enumerate() {

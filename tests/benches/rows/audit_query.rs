@@ -58,7 +58,8 @@ impl Log {
 
 /// Measures the row.
 pub async fn measure(effort: Effort, table: &mut Table) {
-    let (short, long) = (Log::with(FEW).await, Log::with(effort.users).await);
+    let short = Log::with(FEW).await;
+    let long = Log::with(effort.users).await;
     let mut rounds = Vec::new();
     for _ in 0..effort.rounds {
         rounds.push((long.query(effort).await, short.query(effort).await));

@@ -34,13 +34,15 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         node.manage(Method::POST, path, body).await.expect_ok(201).text_of("id")
     };
     let client = OAuthClient::create(&node, json!({})).await;
-    let (mut groups, mut families, mut sessions) = (Vec::new(), Vec::new(), Vec::new());
+    let mut groups = Vec::new();
+    let mut families = Vec::new();
+    let mut sessions = Vec::new();
     for name in ["admins", "app-wiki", "staff"] {
         groups.push(create("/groups", json!({ "name": name })).await);
     }
     for number in 0..CONNECTIONS {
-        let (email, data) =
-            (format!("u{number}@example.com"), json!({ "plan": "pro", "seats": 5 }));
+        let email = format!("u{number}@example.com");
+        let data = json!({ "plan": "pro", "seats": 5 });
         let user =
             create("/users", json!({ "email": email, "password": PASSWORD, "appMetadata": data }))
                 .await;
@@ -84,7 +86,8 @@ async fn compare<C: Client>(
     mut clients: Vec<C>,
 ) -> [String; 3] {
     let claims = CLAIMS.map(|(name, value)| json!({ "name": name, "value": value }));
-    let (mut ratios, mut runs) = (Vec::new(), Vec::new());
+    let mut ratios = Vec::new();
+    let mut runs = Vec::new();
     for _ in 0..effort.rounds {
         runs.clear();
         for claims in [&claims[..0], &claims[..]] {

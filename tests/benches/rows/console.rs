@@ -50,7 +50,8 @@ impl Deployment {
         let owner = node.register("owner").await;
         owner.session.creates_organization("Acme").await;
         let describe = |number| {
-            let (email, name) = (format!("user-{number}@example.com"), format!("Smith-{number}"));
+            let email = format!("user-{number}@example.com");
+            let name = format!("Smith-{number}");
             json!({ "email": email, "firstName": "Alice", "lastName": name }).to_string()
         };
         import(&node.api, &node.keys().secret, 1..users, describe).await;

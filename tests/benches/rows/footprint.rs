@@ -74,7 +74,8 @@ async fn write_history(node: &Node, users: usize) -> f64 {
     let cached =
         async || node.metric(r#"janua_cache_bytes{cache="records"}"#).await.expect("a size");
     let people = |first| People::of((first..users).step_by(CLIENTS));
-    let (mut clients, mut before) = ((0..CLIENTS).map(people).collect::<Vec<_>>(), 0.0);
+    let mut clients = (0..CLIENTS).map(people).collect::<Vec<_>>();
+    let mut before = 0.0;
     for round in 0..=LOGINS {
         clients.iter_mut().for_each(|people| (people.round, people.next) = (round, 0));
         clients = run_at(node, clients, UNTIL_DONE).await.1;
@@ -103,7 +104,8 @@ impl People {
 impl Client for People {
     /// Sends the credentials from one of the devices, and from a new IP address.
     fn next(&mut self) -> Option<Request<Full<Bytes>>> {
-        let (round, (user, tokens)) = (self.round, self.users.get(self.next)?);
+        let round = self.round;
+        let (user, tokens) = self.users.get(self.next)?;
         let mut body = json!({ "email": format!("user-{user}@example.com"), "password": PASSWORD });
         if let Some(token) = &tokens[round as usize % 2] {
             body["deviceToken"] = json!(token);

@@ -44,9 +44,11 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         sites.push((name, ProxiedSite::create(&node, fields).await, Vec::new()));
     }
     let peer = OAuth2Proxy::start(&node).await;
-    let (mut sessions, mut of_peer) = (Vec::new(), Vec::new());
+    let mut sessions = Vec::new();
+    let mut of_peer = Vec::new();
     for user in users(&node, CONNECTIONS).await {
-        let (id, verified) = (&user.id, json!({ "emailVerified": true }));
+        let id = &user.id;
+        let verified = json!({ "emailVerified": true });
         node.manage(Method::PATCH, &format!("/users/{id}"), verified).await.expect_ok(200);
         node.manage(Method::PUT, &format!("/groups/{group}/members/{id}"), Value::Null).await;
         let mut browser = node.signed_in(&user).await;

@@ -17,11 +17,12 @@ use crate::table::Table;
 pub async fn measure(table: &mut Table) {
     let mut callgrind = Callgrind::start(cheap_logins().with("storage.check_cache_bytes", 0)).await;
     let node = &callgrind.node;
-    let (roles, own) = (create(node, 0..500).await, create(node, 500..502).await);
+    let roles = create(node, 0..500).await;
+    let own = create(node, 500..502).await;
     node.configure(json!({ "login": { "mfaGroupIds": [own[1]] } })).await;
     let client = client_for(node, &roles[0]).await;
-    let (heir, direct) =
-        (member(node, "heir", &own[..1]).await, member(node, "direct", &roles[..200]).await);
+    let heir = member(node, "heir", &own[..1]).await;
+    let direct = member(node, "direct", &roles[..200]).await;
     let mut costs = Vec::new();
     for (user, inherited, scope) in [
         (&heir, 5, "openid"),
@@ -103,7 +104,8 @@ async fn client_for(node: &Node, group: &str) -> OAuthClient {
 
 async fn member(node: &Node, name: &str, groups: &[String]) -> User {
     let user = node.register(name).await;
-    let (id, proof) = (&user.id, json!({ "emailVerified": true }));
+    let id = &user.id;
+    let proof = json!({ "emailVerified": true });
     node.manage(Method::PATCH, &format!("/users/{id}"), proof).await.expect_ok(200);
     for group in groups {
         node.manage(Method::PUT, &format!("/groups/{group}/members/{id}"), Value::Null)

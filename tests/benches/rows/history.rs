@@ -114,7 +114,8 @@ struct History {
 impl History {
     /// Starts a node, and writes this many bytes of events. Those of the oldest day are two days old.
     async fn prepare(bytes: f64, effort: Effort) -> Self {
-        let (setup, begun) = (setup("first").with_fault_injection(), Instant::now());
+        let setup = setup("first").with_fault_injection();
+        let begun = Instant::now();
         setup.faults.as_ref().expect("a clock").set_clock_behind(2 * DAY);
         let node = setup.start().await;
         let subjects = users(&node, CONNECTIONS).await;
@@ -125,7 +126,8 @@ impl History {
         node.faults().clear();
         node.restart().await;
         write_events(&node, &subjects, bytes, effort).await;
-        let (events, size) = (count_events(&node).await, kept_bytes(&node).await);
+        let events = count_events(&node).await;
+        let size = kept_bytes(&node).await;
         let mut population = Population::of(node);
         population.grow(effort.users.min(MAX_USERS)).await;
         let summary = format!(
@@ -139,7 +141,8 @@ impl History {
 
     async fn measure(&mut self, step: Step, effort: Effort) -> String {
         let Population { node, me, refresh, .. } = &mut self.population;
-        let (node, time) = (&*node, effort.time * effort.rounds as u32);
+        let node = &*node;
+        let time = effort.time * effort.rounds as u32;
         match step {
             Step::Check => saturate(node, copy(me, Me::with), time).await,
             Step::Refresh => saturate(node, std::mem::take(refresh), time).await,
@@ -182,7 +185,8 @@ fn setup(name: &str) -> Setup {
 
 /// Updates users until the records of the node have this size.
 async fn write_events(node: &Node, subjects: &[User], bytes: f64, effort: Effort) {
-    let (begun, mut seeds) = (Instant::now(), SeededRandom::from_seed(bytes as u64));
+    let begun = Instant::now();
+    let mut seeds = SeededRandom::from_seed(bytes as u64);
     loop {
         let size = kept_bytes(node).await;
         if size >= bytes {
@@ -193,8 +197,8 @@ async fn write_events(node: &Node, subjects: &[User], bytes: f64, effort: Effort
         let count = (missing / subjects.len()).clamp(1, MAX_UPDATES);
         let updates = |user: &User| {
             let path = format!("/users/{}", user.id);
-            let (key, mut random) =
-                (node.keys().secret, SeededRandom::from_seed(seeds.below(u64::MAX)));
+            let key = node.keys().secret;
+            let mut random = SeededRandom::from_seed(seeds.below(u64::MAX));
             Requests((0..count).map(move |number| {
                 let padding = random.letters(effort.metadata_bytes);
                 let body = json!({ "metadata": { "note": format!("{size} {number} {padding}") } });
@@ -204,10 +208,12 @@ async fn write_events(node: &Node, subjects: &[User], bytes: f64, effort: Effort
             }))
         };
         let clients: Vec<_> = subjects.iter().map(updates).collect();
-        let (address, process) = (node.api.address(), node.process_id());
+        let address = node.api.address();
+        let process = node.process_id();
         let (measured, _) = run(&address, process, clients, UNTIL_DONE, Pace::Flat).await;
         assert!(measured.good > 0, "the node accepts updates");
-        let (seconds, summary) = (begun.elapsed().as_secs(), measured.summary());
+        let seconds = begun.elapsed().as_secs();
+        let summary = measured.summary();
         eprintln!(
             "  {seconds} s, from {:.0} MB: {summary}, {} failed",
             size / MEGABYTE,
@@ -232,7 +238,8 @@ fn copy(clients: &[Me], create: fn(Vec<String>) -> Me) -> Vec<Me> {
 
 /// Runs clients without pauses, and formats the result.
 async fn saturate<C: Client>(node: &Node, clients: Vec<C>, time: Duration) -> String {
-    let (address, process) = (node.api.address(), node.process_id());
+    let address = node.api.address();
+    let process = node.process_id();
     let (measured, _) = run(&address, process, clients, time, Pace::Flat).await;
     format!("{}, {} failed", measured.summary(), measured.bad)
 }
@@ -250,11 +257,13 @@ async fn beside_checks(node: &Node, clients: &[Me], work: impl Future) -> String
         let is_done = is_done.clone();
         While(client, move || !is_done.load(Ordering::Relaxed))
     });
-    let (address, process) = (node.api.address(), node.process_id());
+    let address = node.api.address();
+    let process = node.process_id();
     let checks = run(&address, process, clients.collect(), UNTIL_DONE, Pace::Every(CHECK_INTERVAL));
     let work = time_of(work).inspect(|_| is_done.store(true, Ordering::Relaxed));
     let ((checks, _), time) = tokio::join!(checks, work);
-    let (p99, max) = (checks.quantile(0.99), checks.quantile(1.0));
+    let p99 = checks.quantile(0.99);
+    let max = checks.quantile(1.0);
     format!("{time}; checks: p99 {p99:.1} ms, at most {max:.0} ms, {} failed", checks.bad)
 }
 

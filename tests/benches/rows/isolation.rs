@@ -51,14 +51,17 @@ async fn pools(effort: Effort, table: &mut Table) {
     hostile.publish_and_verify_domain(&dns).await;
     let describe = |number| json!({ "email": format!("user-{number}@example.com") }).to_string();
     import(&node.api, &node.keys().secret, 0..SCANNED, describe).await;
-    let (mut quiet, mut beside, mut costs) = (vec![], vec![], vec![]);
+    let mut quiet = vec![];
+    let mut beside = vec![];
+    let mut costs = vec![];
     for _ in 0..effort.rounds {
         quiet.push(round(&node, &key, effort.time).await);
     }
     for _ in 0..effort.rounds {
         costs.push(write_cost(&node, effort).await);
     }
-    let (issuer, endpoint) = (SilentServer::start().await, SilentServer::start().await);
+    let issuer = SilentServer::start().await;
+    let endpoint = SilentServer::start().await;
     let owner = &hostile.owner.session;
     let organizations = owner.creates_webhooks(&endpoint.base, SILENT_WEBHOOKS).await;
     let mut cost_rounds = Vec::new();
@@ -113,7 +116,8 @@ async fn quiet_tenant(node: &Node) -> String {
 
 /// Starts clients whose filters read all users of the hostile tenant.
 fn filters(node: &Node) -> Flood {
-    let (api, key) = (node.api.clone(), node.keys().secret);
+    let api = node.api.clone();
+    let key = node.keys().secret;
     let terms: Vec<_> = (0..20).map(|term| format!("userName%20co%20%22x{term}%22")).collect();
     let path = format!("/scim/v2/Users?filter={}", terms.join("%20or%20"));
     Flood::start(8, move |_| api.request(Method::GET, &path).bearer_auth(&key))
@@ -128,7 +132,8 @@ async fn round(node: &Node, key: &str, time: Duration) -> Round {
     let login = json!({ "email": "alice@example.com", "password": PASSWORD }).to_string();
     let login = by_server(post("/auth/login", login), key);
     let clients = vec![Requests(std::iter::repeat(login))];
-    let (address, process) = (node.api.address(), node.process_id());
+    let address = node.api.address();
+    let process = node.process_id();
     let (logins, _) = run(&address, process, clients, time, Pace::Every(APART)).await;
     wait::until("every login is delivered", async || {
         receiver.read(|received| received.events.len() as u64 >= logins.good).then_some(())

@@ -55,7 +55,9 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         users(&node, USERS).await.into_iter().map(|user| (user.email, user.password)).collect();
     let mut clients: Vec<_> =
         (0..cores() * 4).map(|number| Login::new(users.clone(), number)).collect();
-    let (mut ratios, mut ours, mut theirs) = (vec![], String::new(), String::new());
+    let mut ratios = vec![];
+    let mut ours = String::new();
+    let mut theirs = String::new();
     for _ in 0..effort.rounds {
         let reference = tokio::task::block_in_place(|| bare_argon2(effort.time));
         let measured;

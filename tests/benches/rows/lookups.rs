@@ -63,7 +63,8 @@ impl Entries {
 
     async fn send_for_each(&self, node: &Node, count: usize, request: RequestOf) {
         let clients = (0..CONNECTIONS).map(|client| {
-            let (entries, numbers) = (self.clone(), (client..count).step_by(CONNECTIONS));
+            let entries = self.clone();
+            let numbers = (client..count).step_by(CONNECTIONS);
             Requests(numbers.map(move |number| request(&entries, number)))
         });
         run_at(node, clients.collect(), UNTIL_DONE).await;
@@ -75,7 +76,8 @@ impl Entries {
     }
 
     fn grant(&self, number: usize) -> Request<Full<Bytes>> {
-        let (organization, user) = (&self.organization, user_id(number % MEMBERS));
+        let organization = &self.organization;
+        let user = user_id(number % MEMBERS);
         let path = format!("/organizations/{organization}/members/{user}/resources/file-{number}");
         let mut request = post(&path, json!({ "permissions": [PERMISSION] }).to_string());
         *request.method_mut() = Method::PUT;
@@ -148,7 +150,8 @@ impl Client for Lookup {
 pub async fn measure(effort: Effort, table: &mut Table) {
     let count = effort.users.clamp(FEW, MANY);
     let name = |work: Work| format!("{}, {count} entries", work.name);
-    let (small, large) = (cheap_logins().start().await, cheap_logins().start().await);
+    let small = cheap_logins().start().await;
+    let large = cheap_logins().start().await;
     let entries = (Entries::create(&small, FEW).await, Entries::create(&large, count).await);
     let (Some(few), Some(many)) = entries else {
         return WORKS.into_iter().for_each(|work| table.add_absent(&name(work)));

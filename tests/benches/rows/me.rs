@@ -24,9 +24,12 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 
 /// Measures a server that does no work, but sends the headers that the API requires.
 async fn limit(effort: Effort, with_headers: &Bare, bare: &Bare, table: &mut Table) {
-    let (mut ratios, mut ours, mut theirs) = (vec![], String::new(), String::new());
+    let mut ratios = vec![];
+    let mut ours = String::new();
+    let mut theirs = String::new();
     for _ in 0..effort.rounds {
-        let (plain, full) = (reference(effort, bare).await, reference(effort, with_headers).await);
+        let plain = reference(effort, bare).await;
+        let full = reference(effort, with_headers).await;
         ratios.push(full.rate() / plain.rate());
         (ours, theirs) = (full.summary(), format!("bare hyper: {}", plain.summary()));
     }
@@ -40,7 +43,9 @@ async fn reference(effort: Effort, bare: &Bare) -> Measured {
 }
 
 async fn warm(effort: Effort, node: &Node, bare: &Bare, sessions: &[Session], table: &mut Table) {
-    let (mut ratios, mut ours, mut theirs) = (vec![], String::new(), String::new());
+    let mut ratios = vec![];
+    let mut ours = String::new();
+    let mut theirs = String::new();
     for _ in 0..effort.rounds {
         let reference = reference(effort, bare).await;
         let clients = sessions.iter().map(|session| Me::with(vec![session.access_token.clone()]));
@@ -58,7 +63,9 @@ async fn warm(effort: Effort, node: &Node, bare: &Bare, sessions: &[Session], ta
 }
 
 async fn cold(effort: Effort, node: &Node, bare: &Bare, sessions: Vec<Session>, table: &mut Table) {
-    let (mut ratios, mut ours, mut theirs) = (vec![], String::new(), String::new());
+    let mut ratios = vec![];
+    let mut ours = String::new();
+    let mut theirs = String::new();
     let mut refreshing: Vec<_> =
         sessions.into_iter().map(|session| Refresh::with(vec![session.refresh_token])).collect();
     for _ in 0..effort.rounds {

@@ -57,7 +57,8 @@ impl Organization {
         let organization = Self { node, owner, id, members };
         let path = format!("/organizations/{}/members", organization.id);
         let clients = (0..CONNECTIONS).map(|client| {
-            let (path, key) = (path.clone(), key.clone());
+            let path = path.clone();
+            let key = key.clone();
             Requests((client..members).step_by(CONNECTIONS).map(move |number| {
                 by_server(post(&path, json!({ "userId": user_id(number) }).to_string()), &key)
             }))
@@ -73,18 +74,21 @@ impl Organization {
 
     /// Returns the CPU time of a check, of a page and of a search in microseconds. They concern another member each time.
     async fn costs(&self, effort: Effort) -> [f64; 3] {
-        let (members, key) = (self.members, self.node.keys().secret);
+        let members = self.members;
+        let key = self.node.keys().secret;
         let list = format!("/organizations/{}/members?limit={LISTED}", self.id);
         let token = &self.owner.access_token;
         // The step has no common factor with the number of members.
         let spread = |client: usize| (client..).map(move |turn| turn * 7919 % members);
         let checks = (0..CONNECTIONS).map(|client| {
-            let (key, id) = (key.clone(), self.id.clone());
+            let key = key.clone();
+            let id = self.id.clone();
             let check = move |number| by_server(check(&user_id(number), &id), &key);
             Requests(spread(client * members / CONNECTIONS).map(check))
         });
         let searches = (0..CONNECTIONS).map(|client| {
-            let (list, token) = (list.clone(), token.clone());
+            let list = list.clone();
+            let token = token.clone();
             let search =
                 move |number| get(&format!("{list}&search=member-{:06}", number / LISTED), &token);
             Requests(spread(client * members / CONNECTIONS).map(search))
@@ -122,12 +126,15 @@ async fn beside_me(organization: &Organization, effort: Effort, table: &mut Tabl
     for user in &members {
         node.adds_member(&organization.id, user, "member").await;
     }
-    let (mut ratios, mut ours, mut theirs) = (vec![], String::new(), String::new());
+    let mut ratios = vec![];
+    let mut ours = String::new();
+    let mut theirs = String::new();
     for _ in 0..effort.rounds {
         let me = members.iter().map(|user| Me::with(vec![user.session.access_token.clone()]));
         let me = organization.run(me.collect(), effort.time).await;
         let checks = members.iter().map(|user| {
-            let (id, token) = (user.id.clone(), user.session.access_token.clone());
+            let id = user.id.clone();
+            let token = user.session.access_token.clone();
             let organization = organization.id.clone();
             Requests(std::iter::repeat_with(move || by_user(check(&id, &organization), &token)))
         });

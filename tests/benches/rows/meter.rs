@@ -72,7 +72,8 @@ impl Meter {
             self.node.restart().await;
             self.settle().await;
         }
-        let (process, request) = (self.node.process_id(), request(&self.node));
+        let process = self.node.process_id();
+        let request = request(&self.node);
         // Resets the peak of the resident memory (`proc_pid_clear_refs(5)`).
         std::fs::write(format!("/proc/{process}/clear_refs"), "5").expect("a process");
         let before = cpu_of(process);
@@ -82,7 +83,8 @@ impl Meter {
         if !media_type.is_some_and(|name| name.as_bytes().starts_with(b"text/event-stream")) {
             response.bytes().await.expect("a body");
         }
-        let (cpu, memory) = (cpu_of(process) - before, memory_of(process).1 - self.idle);
+        let cpu = cpu_of(process) - before;
+        let memory = memory_of(process).1 - self.idle;
         let cost = Cost { endpoint: endpoint.into(), input: input.into(), status, cpu, memory };
         if cost.share() > 0.3 || status >= 500 {
             eprintln!("  {endpoint}, {input}: {status}, {} ms, {memory:.0} MiB", cpu.as_millis());

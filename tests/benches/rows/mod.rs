@@ -92,7 +92,8 @@ fn without_rate_limits(setup: Setup) -> Setup {
 
 /// Runs clients against a node, which must accept every request. Returns the clients for the next round.
 async fn run_at<C: Client>(node: &Node, clients: Vec<C>, time: Duration) -> (Measured, Vec<C>) {
-    let (address, process) = (node.api.address(), node.process_id());
+    let address = node.api.address();
+    let process = node.process_id();
     let (measured, clients) = run(&address, process, clients, time, Pace::Flat).await;
     assert_eq!(measured.bad, 0, "every request is accepted");
     (measured, clients)

@@ -22,7 +22,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
             |id| json!({ "type": "organization", "formerId": id, "name": format!("Company {id}") }),
         );
         let members = (0..users).map(|number| {
-            let (mut line, role) = (user(number), if number < count { "owner" } else { "member" });
+            let mut line = user(number);
+            let role = if number < count { "owner" } else { "member" };
             line["memberships"] = json!([{ "organization": number % count, "roles": [role] }]);
             line
         });
@@ -41,7 +42,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 }
 
 fn user(number: usize) -> Value {
-    let (id, email) = (format!("user_{number}"), format!("user-{number}@example.com"));
+    let id = format!("user_{number}");
+    let email = format!("user-{number}@example.com");
     json!({ "externalId": id, "email": email, "firstName": "Ada", "lastName": format!("L{number}") })
 }
 
@@ -54,7 +56,9 @@ async fn import(lines: impl Iterator<Item = Value>) -> (f64, usize) {
     std::fs::write(&file, String::from_iter(lines.map(|line| format!("{line}\n"))))
         .expect("a file");
     let command = Janua::command(["users", "import", "--from", "janua"]).and(file).against(&node);
-    let (begun, mut import, mut refreshes) = (Instant::now(), Box::pin(command.run()), 0);
+    let begun = Instant::now();
+    let mut import = Box::pin(command.run());
+    let mut refreshes = 0;
     loop {
         if let Ok(done) = tokio::time::timeout(INTERVAL, &mut import).await {
             done.expect_success();

@@ -55,7 +55,8 @@ pub async fn measure_wait(effort: Effort, table: &mut Table) {
     const SENDERS: usize = 20;
     const SESSIONS: usize = 39;
     let cluster = Cluster::with_setup(3, SHARDS, Box::new(setup)).await;
-    let (nodes, idle) = (cluster.nodes(), setup().start().await);
+    let nodes = cluster.nodes();
+    let idle = setup().start().await;
     let (mut keys, _) = tenants(&nodes[0], SENDERS + 1).await;
     let mut probes = sessions(&nodes[0].api, &keys.pop().expect("a tenant"), SESSIONS).await;
     let mut idle_probes = sessions(&idle.api, &idle.keys().secret, SESSIONS).await;
@@ -66,11 +67,17 @@ pub async fn measure_wait(effort: Effort, table: &mut Table) {
     });
     // Admission needs a measured cost for each tenant.
     tokio::time::sleep(5 * WARM_UP).await;
-    let (busy, quiet) = (target(nodes), target(std::slice::from_ref(&idle)));
-    let (pace, mut failed) = (Pace::Every(Duration::from_secs(1)), 0);
-    let (mut ours, mut theirs, mut gaps, mut ratios) = (vec![], vec![], vec![], vec![]);
+    let busy = target(nodes);
+    let quiet = target(std::slice::from_ref(&idle));
+    let pace = Pace::Every(Duration::from_secs(1));
+    let mut failed = 0;
+    let mut ours = vec![];
+    let mut theirs = vec![];
+    let mut gaps = vec![];
+    let mut ratios = vec![];
     for _ in 0..effort.rounds {
-        let (served, started) = (flood.served(), Instant::now());
+        let served = flood.served();
+        let started = Instant::now();
         let (measured, reference);
         ((measured, probes), (reference, idle_probes)) = join(
             run_on(&busy, probes, effort.time, pace),
@@ -86,7 +93,9 @@ pub async fn measure_wait(effort: Effort, table: &mut Table) {
         gaps.push(gap);
         ratios.push((measured.quantile(0.95) - reference.quantile(0.95)) / gap);
     }
-    let (p95, gap, rejected) = (median(ours), median(gaps), flood.rejected());
+    let p95 = median(ours);
+    let gap = median(gaps);
+    let rejected = flood.rejected();
     table.add(
         "three nodes: refresh beside SCIM bulk requests of 100 users from 20 other tenants",
         format!("p95 {p95:.1} ms, {failed} failed; bulk: every {gap:.1} ms, {rejected} rejected"),
@@ -113,13 +122,16 @@ async fn alone(nodes: &[Node], time: Duration, table: &mut Table) {
 }
 
 async fn beside(nodes: &[Node], load: &Load, senders: usize, time: Duration, table: &mut Table) {
-    let (&Load(name, requests, request), api) = (load, &nodes[0].api);
+    let &Load(name, requests, request) = load;
+    let api = &nodes[0].api;
     let (mut keys, distant) = tenants(&nodes[0], senders + 1).await;
     let neighbour = keys.pop().expect("a tenant");
     let probes = [&keys[0], &neighbour, &distant].map(|key| sessions(api, key, PROBES));
     let probes = join_all(probes).await;
     let apis: Vec<_> = nodes.iter().map(|node| node.api.clone()).collect();
-    let (requests, sending, started) = (requests.max(senders), keys.clone(), Instant::now());
+    let requests = requests.max(senders);
+    let sending = keys.clone();
+    let started = Instant::now();
     let flood = Flood::start(requests, move |number| {
         let request = request(&apis[number % apis.len()], &sending[number % senders], number);
         request.timeout(Duration::from_secs(600))
@@ -132,7 +144,8 @@ async fn beside(nodes: &[Node], load: &Load, senders: usize, time: Duration, tab
     let [own, shard, other] = [0, 1, 2].map(|index| measured[index].quantile(0.95));
     let failed: u64 = measured.iter().map(|one| one.bad).sum();
     let from = if senders == 1 { "one tenant".into() } else { format!("{senders} tenants") };
-    let (limit, rejected) = (3.0 * other + 50.0, flood.rejected());
+    let limit = 3.0 * other + 50.0;
+    let rejected = flood.rejected();
     table.add(
         &format!("{}: refresh beside {requests} {name} from {from}", describe(nodes)),
         format!(

@@ -97,7 +97,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let node = shipped().with("limits.oauth", "4000000000/hour").start().await;
     let client = OAuthClient::create(&node, create_resource(&node).await).await;
     let credentials = format!("{}:{}", client.id, client.secret);
-    let (mut families, mut token) = (Vec::new(), String::new());
+    let mut families = Vec::new();
+    let mut token = String::new();
     for user in users(&node, CONNECTIONS).await {
         let tokens = client.tokens(&mut node.signed_in(&user).await, "openid email profile").await;
         token = tokens.member("access_token").into();
@@ -133,7 +134,8 @@ async fn compare_checks(effort: Effort, node: &Node, ours: [Repeat; 2], table: &
     for (name, (ours, theirs)) in
         ["introspection", "userinfo"].into_iter().zip(ours.into_iter().zip(theirs))
     {
-        let (mut ratios, mut texts) = (vec![], (String::new(), String::new()));
+        let mut ratios = vec![];
+        let mut texts = (String::new(), String::new());
         for _ in 0..effort.rounds {
             let clients = vec![theirs.clone(); CONNECTIONS];
             let (other, _) = run(&address, reference.id(), clients, effort.time, Pace::Flat).await;
@@ -162,7 +164,8 @@ async fn compare_signatures<C: Client>(
     table: &mut Table,
 ) {
     let key = KeyPair::generate(KeySize::Rsa2048).expect("a key");
-    let (mut ratios, mut texts) = (vec![], (String::new(), String::new()));
+    let mut ratios = vec![];
+    let mut texts = (String::new(), String::new());
     for _ in 0..effort.rounds {
         let bare = tokio::task::block_in_place(|| bare_signatures(&key, effort.time));
         let measured;
@@ -183,7 +186,8 @@ async fn compare_signatures<C: Client>(
 fn bare_signatures(key: &KeyPair, time: Duration) -> f64 {
     let begun = Instant::now();
     let sign = || {
-        let (mut signature, mut count) = ([0; 256], 0_u32);
+        let mut signature = [0; 256];
+        let mut count = 0_u32;
         while begun.elapsed() < time {
             key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), &[0; 600], &mut signature)
                 .expect("a signature");

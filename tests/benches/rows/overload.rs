@@ -16,13 +16,17 @@ const OFFERING: usize = 256;
 /// Measures the row.
 pub async fn measure(effort: Effort, table: &mut Table) {
     let node = shipped().start().await;
-    let (address, process) = (node.api.address(), node.process_id());
+    let address = node.api.address();
+    let process = node.process_id();
     let known = users(&node, USERS).await;
     let tokens: Vec<_> = known.iter().map(|user| user.session.access_token.clone()).collect();
     let users: Vec<_> = known.into_iter().map(|user| (user.email, user.password)).collect();
     let logins =
         |count: usize| (0..count).map(|number| Login::new(users.clone(), number)).collect();
-    let (mut held, mut refused, mut slowest, mut others) = (vec![], vec![], vec![], vec![]);
+    let mut held = vec![];
+    let mut refused = vec![];
+    let mut slowest = vec![];
+    let mut others = vec![];
     let mut silent = 0;
     for _ in 0..effort.rounds {
         let (fits, _): (_, Vec<Login>) =

@@ -49,10 +49,13 @@ impl Population {
         let share = (users - self.users).div_ceil(CONNECTIONS);
         // The number of a client is part of its addresses.
         let clients = (0..CONNECTIONS).map(|number| Register::new(self.users + number, share));
-        let (address, process) = (self.node.api.address(), self.node.process_id());
+        let address = self.node.api.address();
+        let process = self.node.process_id();
         let (filled, clients) =
             run(&address, process, clients.collect(), UNTIL_DONE, Pace::Flat).await;
-        let (good, rate, bad) = (filled.good, filled.rate(), filled.bad);
+        let good = filled.good;
+        let rate = filled.rate();
+        let bad = filled.bad;
         eprintln!("  {good} users registered at {rate:.0}/s, after {bad} rejected requests");
         self.users = users;
         let mut access_tokens = Vec::new();

@@ -33,8 +33,10 @@ pub async fn beside(
     let tokens = sessions.into_iter().map(|session| session.refresh_token);
     let mut clients: Vec<_> = tokens.map(|token| Refresh::with(vec![token])).collect();
     let mut putters = etcd.clients(CONNECTIONS);
-    let (mut ratios, mut middles) = (vec![], vec![]);
-    let (mut ours, mut theirs) = (String::new(), String::new());
+    let mut ratios = vec![];
+    let mut middles = vec![];
+    let mut ours = String::new();
+    let mut theirs = String::new();
     for _ in 0..effort.rounds {
         let (reference, measured);
         (reference, putters) = run_on(&etcd.target(), putters, effort.time, Pace::Flat).await;

@@ -45,9 +45,13 @@ async fn compare<C: Client>(
     table: &mut Table,
 ) {
     let turns = effort.time.div_duration_f64(TURN).ceil();
-    let (mut old, mut new, mut costs, mut rates) = (vec![], vec![], vec![], vec![]);
+    let mut old = vec![];
+    let mut new = vec![];
+    let mut costs = vec![];
+    let mut rates = vec![];
     for _ in 0..effort.rounds {
-        let (mut cpu, mut rate) = ([0.0; 2], [0.0; 2]);
+        let mut cpu = [0.0; 2];
+        let mut rate = [0.0; 2];
         for index in [0, 1].repeat(turns as usize) {
             let waiting = std::mem::take(&mut clients[index]);
             let (measured, finished) = run_at(&nodes[index], waiting, TURN).await;

@@ -95,7 +95,8 @@ impl FilledEtcd {
 /// seconds until they are ready again.
 async fn restarts(many: &mut Population, effort: Effort) -> (Vec<f64>, Vec<f64>) {
     let mut etcd = FilledEtcd::with(effort.users).await;
-    let (mut ours, mut theirs) = (vec![], vec![]);
+    let mut ours = vec![];
+    let mut theirs = vec![];
     for _ in 0..effort.rounds {
         cost(&many.node, &mut many.refresh, WRITES).await;
         let begun = Instant::now();
@@ -126,7 +127,8 @@ fn add_first_uses(table: &mut Table, work: &str, rounds: Vec<(f64, f64)>) {
 
 /// Measures the rows.
 pub async fn measure(effort: Effort, table: &mut Table) {
-    let (count, mut many) = (effort.users, Population::start().await);
+    let count = effort.users;
+    let mut many = Population::start().await;
     let mut unused = many.register(count).await;
     unused.iter_mut().for_each(|tokens| shuffle(tokens));
     let (ours, theirs) = restarts(&mut many, effort).await;

@@ -13,7 +13,8 @@ pub async fn measure(table: &mut Table) {
         let (of_node, of_commands) = peak_memory::of_offline_commands(&node).await;
         for (command, peak) in of_commands {
             let work = format!("peak memory of `janua {command}` with {users} imported users");
-            let (ours, reference) = (format!("{peak:.0} MB"), format!("the node: {of_node:.0} MB"));
+            let ours = format!("{peak:.0} MB");
+            let reference = format!("the node: {of_node:.0} MB");
             table.add(&work, ours, reference, format!("{:.2}", peak / of_node), "≤ 2");
         }
     }

@@ -26,11 +26,13 @@ pub async fn measure(table: &mut Table) {
     node.faults().set_clock_ahead(ABSENCE);
     start_with_compaction(node).await;
     wait_for_compaction(node).await;
-    let (earlier, before) = (rewrites(node).await, sizes(node).await);
+    let earlier = rewrites(node).await;
+    let before = sizes(node).await;
     let checks: Vec<Me> = tokens.into_iter().map(Me::once_with).collect();
     run_at(node, checks, UNTIL_DONE).await;
     tokio::time::sleep(SETTLING_TIME).await;
-    let (count, after) = (rewrites(node).await - earlier, sizes(node).await);
+    let count = rewrites(node).await - earlier;
+    let after = sizes(node).await;
     table.add(
         &format!("each of {USERS} users checks a session after two hours"),
         format!("{count} rewrites; {after}"),

@@ -100,7 +100,8 @@ async fn registrations(count: usize) -> f64 {
     let node = cheap_logins().start().await;
     let client = |number| Register::new(number, count / CONNECTIONS);
     let clients = (0..CONNECTIONS).map(client).collect();
-    let (address, process) = (node.api.address(), node.process_id());
+    let address = node.api.address();
+    let process = node.process_id();
     run(&address, process, clients, UNTIL_DONE, Pace::Flat).await.0.rate()
 }
 

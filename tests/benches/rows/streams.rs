@@ -24,7 +24,8 @@ pub async fn measure(_: Effort, table: &mut Table) {
         let key = json!({ "name": "Reader", "type": "secret", "scopes": ["*"] });
         keys.push(node.manage(Method::POST, "/api-keys", key).await.text_of("key"));
     }
-    let ((before, _), address) = (memory_of(node.process_id()), node.api.address());
+    let (before, _) = memory_of(node.process_id());
+    let address = node.api.address();
     let mut streams = Vec::with_capacity(STREAMS);
     for key in keys.iter().cycle().take(STREAMS) {
         let mut stream = open(&address, "/events/stream", &format!("X-API-Key: {key}")).await;
@@ -60,7 +61,8 @@ pub async fn open(address: &str, path: &str, header: &str) -> TcpStream {
 
 /// Reads until a text has arrived. Returns all that was read.
 pub async fn read_until(stream: &mut TcpStream, wanted: &str) -> String {
-    let (mut text, mut buffer) = (String::new(), [0; 4096]);
+    let mut text = String::new();
+    let mut buffer = [0; 4096];
     while !text.contains(wanted) {
         let length = stream.read(&mut buffer).await.expect("an open stream");
         assert!(length > 0, "the stream has ended: {text}");

@@ -21,14 +21,17 @@ const WATCHED: Duration = Duration::from_secs(60);
 
 /// Measures the row.
 pub async fn measure(effort: Effort, table: &mut Table) {
-    let (one, many) = (shipped().start().await, shipped().start().await);
+    let one = shipped().start().await;
+    let many = shipped().start().await;
     for number in 0..TENANTS {
         let body = json!({ "name": "Acme Corporation", "slug": format!("acme-{number}") });
         let request = many.api.request(Method::POST, "/admin/tenants");
         answer(request.bearer_auth(many.keys().operator).json(&body)).await.expect_ok(201);
     }
     tokio::time::sleep(QUIET).await;
-    let (mut shares, mut references, mut ratios) = (vec![], vec![], vec![]);
+    let mut shares = vec![];
+    let mut references = vec![];
+    let mut ratios = vec![];
     for _ in 0..effort.rounds {
         let (share, reference) = idle(&many, &one).await;
         shares.push(share);
@@ -47,7 +50,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 /// Returns the share of a core that each of two nodes uses in the same period.
 async fn idle(many: &Node, one: &Node) -> (f64, f64) {
     let processes = [many, one].map(Node::process_id);
-    let (before, begun) = (processes.map(cpu_of_threads), Instant::now());
+    let before = processes.map(cpu_of_threads);
+    let begun = Instant::now();
     tokio::time::sleep(WATCHED).await;
     let share = |node: usize| {
         cpu_since(processes[node], &before[node]).div_duration_f64(begun.elapsed()) * 100.0

@@ -40,7 +40,10 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     for _ in 0..CONNECTIONS {
         receivers.push(Receiver::start(Behaviour::Healthy).await);
     }
-    let (mut ours, mut theirs, mut ratios, mut cost) = (vec![], vec![], vec![], vec![]);
+    let mut ours = vec![];
+    let mut theirs = vec![];
+    let mut ratios = vec![];
+    let mut cost = vec![];
     for _ in 0..effort.rounds {
         let client = reference(&receivers, &sample);
         let reference = rate(&receivers, effort.time).await;
@@ -131,7 +134,8 @@ async fn rate(receivers: &[Receiver], time: Duration) -> f64 {
     })
     .await;
     let total = || receivers.iter().map(count).sum::<u64>();
-    let (before, begun) = (total(), Instant::now());
+    let before = total();
+    let begun = Instant::now();
     tokio::time::sleep(time).await;
     (total() - before) as f64 / begun.elapsed().as_secs_f64()
 }

@@ -18,7 +18,8 @@ async fn an_idle_node_writes_only_for_expiries() {
     let store = Store::selected().await;
     let node = store.node().start().await;
     store.begin(&node).await;
-    let (mut files, mut changed) = (Vec::new(), Instant::now());
+    let mut files = Vec::new();
+    let mut changed = Instant::now();
     wait::until("three intervals have no increment", async || {
         let present = store.increments().await;
         if present != files || node.metric("janua_backup_lag_seconds").await != Some(0.0) {
@@ -124,7 +125,8 @@ async fn a_node_with_an_old_disk_image_names_the_moment_that_has_the_lost_writes
         let warnings = status(&node).await["warnings"].to_string();
         warnings.split_once("--at ")?.1.split_once('`')?.0.parse().ok()
     });
-    let (moment, restored) = (moment.await, node.directory().join("restored"));
+    let moment = moment.await;
+    let restored = node.directory().join("restored");
     let latest = store.command("restore --scheduled latest --check").run().await;
     assert!(latest.expect_success().stderr.contains("old disk image"));
     store.restore(Some(moment), &restored).run().await.expect_success();
@@ -142,7 +144,8 @@ async fn a_cut_backup_is_replaced_and_its_error_names_the_increments_of_the_prev
     same_key.run().await.expect_failure(2, "has received the current key");
     assert_eq!(node.stop().await, Some(0));
     let newest = store.list().await["backups"].as_array().unwrap().last().unwrap()["name"].clone();
-    let (name, whole) = (newest.as_str().unwrap(), store.read(newest.as_str().unwrap()).await);
+    let name = newest.as_str().unwrap();
+    let whole = store.read(newest.as_str().unwrap()).await;
     let check = async || {
         let command = store.command("restore --scheduled latest --check");
         command.with("JANUA_STORAGE__KEY_FILE", "/missing/janua.key").run().await
@@ -171,7 +174,8 @@ async fn increments_are_deleted_with_their_backup_and_the_others_stay_usable() {
     let writes = clients.stop().await;
     node.kill_9();
 
-    let (restored, mut ranges) = (node.directory().join("restored"), store.ranges().await);
+    let restored = node.directory().join("restored");
+    let mut ranges = store.ranges().await;
     // A backup after the last increment covers only its own moment.
     ranges.pop_if(|(from, until)| from == until);
     let [(oldest, _)] = ranges[..] else { panic!("{ranges:?}") };
@@ -209,7 +213,8 @@ async fn a_recovery_begins_a_chain() {
 async fn increments_continue_during_a_dispute_and_its_repair_begins_a_chain() {
     let store = Store::in_directory();
     let cluster = store.cluster(None, 3, &[]).await;
-    let (node, falsified) = (cluster.node(1), cluster.node(2));
+    let node = cluster.node(1);
+    let falsified = cluster.node(2);
     store.begin(node).await;
     node.register("right-name").await;
     node.register("bob").await;

@@ -24,7 +24,8 @@ async fn increment(
     key: &RecoveryKey,
     cluster_key: [u8; 32],
 ) -> Vec<u8> {
-    let ((sender, pages), mut ranges) = (mpsc::channel(2 * shards.len() + 1), Vec::new());
+    let (sender, pages) = mpsc::channel(2 * shards.len() + 1);
+    let mut ranges = Vec::new();
     for (after, page) in shards {
         if let Some(LogPage::Entries { last, content }) = page {
             sender.send(PartChunk::Bytes(content)).await.ok().unwrap();
@@ -36,7 +37,8 @@ async fn increment(
     }
     let IncrementName { cluster, chain, until, from } = name;
     let head = IncrementHead { cluster, data_version: 2, chain, from, until };
-    let (to, signer) = (key.recipient().unwrap(), Signer::of(&Key::new(cluster_key)).unwrap());
+    let to = key.recipient().unwrap();
+    let signer = Signer::of(&Key::new(cluster_key)).unwrap();
     let random = (&SystemClock::default() as &dyn Clock).random();
     let mut archive = Archive::of_increment(head, ranges, pages, &to, signer, &random).unwrap();
     let mut bytes = Vec::new();
@@ -63,7 +65,8 @@ async fn a_missing_cut_edited_or_replaced_increment_fails_the_restore_before_it_
     node.kill_9();
     let writes = clients.stop().await;
 
-    let (name, restored) = (files[0], node.directory().join("restored"));
+    let name = files[0];
+    let restored = node.directory().join("restored");
     let whole = store.read(name).await;
     let mut edited = whole.clone();
     edited[whole.len() / 2] ^= 1;
@@ -98,7 +101,8 @@ async fn a_missing_cut_edited_or_replaced_increment_fails_the_restore_before_it_
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
 async fn many_increments_are_restored() {
-    let (store, count) = (Store::selected().await, size(5, 5_000));
+    let store = Store::selected().await;
+    let count = size(5, 5_000);
     let node = store.node().with("backup.continuous", "1h").start().await;
     store.begin(&node).await;
     for number in 0..count {
@@ -113,9 +117,11 @@ async fn many_increments_are_restored() {
     let list = store.list().await;
     let newest = list["backups"].as_array().unwrap().last().unwrap()["name"].as_str().unwrap();
     let backup = inspect(&store.download(newest).await, &key).unwrap();
-    let (cluster, chain) = (backup.cluster.cluster, backup.cluster.begun);
-    let (shards, mut end, mut from) =
-        (audit::open(&node.data_dir()).await, backup.shards[1].last, chain);
+    let cluster = backup.cluster.cluster;
+    let chain = backup.cluster.begun;
+    let shards = audit::open(&node.data_dir()).await;
+    let mut end = backup.shards[1].last;
+    let mut from = chain;
     let page = |index| shards.shard(ShardId(1)).log_page(index, index).unwrap();
     while let next @ LogPage::Entries { last, .. } = page(end.index + 1) {
         let name = IncrementName { cluster, chain, until: from.after_ms(1), from };
@@ -126,7 +132,8 @@ async fn many_increments_are_restored() {
     }
     shards.close().await;
 
-    let (restored, started) = (node.directory().join("restored"), Instant::now());
+    let restored = node.directory().join("restored");
+    let started = Instant::now();
     let peak = peak_memory::of_command(store.restore(None, &restored), &node).await;
     println!(
         "{:?} and {peak:.0} MiB for {} increments",

@@ -24,7 +24,8 @@ async fn a_killed_node_without_its_directory_loses_only_its_last_intervals() {
     let store = Store::selected().await;
     let node = store.node().start().await;
     store.begin(&node).await;
-    let (mut random, mut kept) = (SeededRandom::from_seed(1), Vec::new());
+    let mut random = SeededRandom::from_seed(1);
+    let mut kept = Vec::new();
     for _ in 0..size(2, 20) {
         let clients = Clients::start([(&node.api, "default")]);
         clients.wait_for_write().await;
@@ -33,7 +34,8 @@ async fn a_killed_node_without_its_directory_loses_only_its_last_intervals() {
             clients.wait_for_write().await;
         }
         node.kill_9();
-        let (killed, mut writes) = (now(), clients.stop().await);
+        let killed = now();
+        let mut writes = clients.stop().await;
         fs::remove_dir_all(node.data_dir()).unwrap();
 
         let restored = store.restore(None, &node.data_dir()).run().await.expect_success();
@@ -136,7 +138,8 @@ async fn every_moment_of_four_nodes_is_restored_despite_kills_pauses_moves_and_s
     let mut moments = Vec::new();
     for round in 0..size(2, 20) {
         let number = writer(&cluster).await;
-        let (faulty, other) = (cluster.node(number), cluster.other_than(&[number]));
+        let faulty = cluster.node(number);
+        let other = cluster.other_than(&[number]);
         let before = now();
         move_to_next_shard(other, ["acme", "default"][round % 2]).await;
         moments.push(before.after(now().since(before) / 2));
@@ -166,7 +169,8 @@ async fn every_moment_of_four_nodes_is_restored_despite_kills_pauses_moves_and_s
 
     let ranges = store.ranges().await;
     assert!(ranges.iter().any(|(from, until)| *from <= start && end <= *until), "{ranges:?}");
-    let (mut random, span) = (SeededRandom::from_seed(2), end.since(start).as_millis() as u64);
+    let mut random = SeededRandom::from_seed(2);
+    let span = end.since(start).as_millis() as u64;
     moments.extend((0..size(2, 50)).map(|_| start.after_ms(random.below(span))));
     for moment in moments {
         let directory = tempfile::tempdir().unwrap();

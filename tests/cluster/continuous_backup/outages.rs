@@ -96,7 +96,8 @@ async fn survive(outage: Outage) {
     assert_eq!(node.stop().await, Some(0));
 
     assert!(store.command("restore --list").run().await.stdout.contains("(gap)"));
-    let (restored, (_, end)) = (node.directory().join("restored"), store.ranges().await[0]);
+    let restored = node.directory().join("restored");
+    let (_, end) = store.ranges().await[0];
     let uncovered = store.restore(Some(end.after_ms(1)), &restored).run().await;
     uncovered.expect_failure(1, "the nearest moments are");
     let done = store.restore(None, &restored).run().await.expect_success();
@@ -106,10 +107,12 @@ async fn survive(outage: Outage) {
 #[tokio::test]
 #[ignore = "needs root"]
 async fn a_removal_on_a_full_disk_reaches_the_store() {
-    let (store, disk) = (Store::in_directory(), SmallDisk::of(64));
+    let store = Store::in_directory();
+    let disk = SmallDisk::of(64);
     let node = store.node().with_data_in(disk.path().join("data")).start().await;
     store.begin(&node).await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let alice = node.register("alice").await;
+    let bob = node.register("bob").await;
     disk.leave_free(&alice, 1024).await;
     wait::until("the disk is full", async || {
         (status(&node).await["nodes"][0]["diskState"] == "full").then_some(())

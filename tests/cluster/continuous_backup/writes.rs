@@ -43,14 +43,17 @@ pub struct Clients {
 impl Clients {
     /// Starts a client for each node and tenant.
     pub fn start<'a>(targets: impl IntoIterator<Item = (&'a Api, &'static str)>) -> Self {
-        let (writes, mut tasks) = (Arc::<Mutex<Vec<Write>>>::default(), JoinSet::new());
+        let writes = Arc::<Mutex<Vec<Write>>>::default();
+        let mut tasks = JoinSet::new();
         for (api, tenant) in targets {
-            let (api, writes) = (api.for_tenant(tenant), writes.clone());
+            let api = api.for_tenant(tenant);
+            let writes = writes.clone();
             tasks.spawn(async move {
                 loop {
                     let email =
                         format!("user-{}@example.com", NEXT_USER.fetch_add(1, Ordering::Relaxed));
-                    let (begun, body) = (now(), json!({ "email": email, "password": PASSWORD }));
+                    let begun = now();
+                    let body = json!({ "email": email, "password": PASSWORD });
                     let response = api.try_post("/auth/register", body).await;
                     let acknowledged = response.is_ok_and(|one| one.status == 201).then(now);
                     writes.lock().unwrap().push(Write { tenant, email, begun, acknowledged });
@@ -80,7 +83,8 @@ impl Clients {
 
 /// Returns the email addresses in each tenant of a stopped node. Exactly one copy must serve, with a valid audit chain.
 pub async fn users(data_dir: &Path) -> BTreeMap<String, BTreeSet<String>> {
-    let (shards, mut tenants) = (janua_tests::audit::open(data_dir).await, BTreeMap::new());
+    let shards = janua_tests::audit::open(data_dir).await;
+    let mut tenants = BTreeMap::new();
     for shard in shards.iter() {
         let records = shard.follow().unwrap();
         for copy in TenantCopy::all(&records, shard.id()).unwrap() {
@@ -88,8 +92,8 @@ pub async fn users(data_dir: &Path) -> BTreeMap<String, BTreeSet<String>> {
                 continue;
             }
             let number = copy.residence.tenant;
-            let (view, chain) =
-                (View::new(&records, number), audit::verify(&records, number).unwrap());
+            let view = View::new(&records, number);
+            let chain = audit::verify(&records, number).unwrap();
             assert!(chain.first_invalid.is_none(), "{chain:?}");
             let emails = view.list::<User>(()).unwrap().into_iter();
             let emails = emails.filter_map(|user| user.profile.email).collect();

@@ -140,7 +140,8 @@ impl Changes {
         let request = api.request(Method::PATCH, "/admin/tenants/default");
         let settings = json!({ "settings": { "redirectUrls": [PAGE] } });
         send(request.bearer_auth(OPERATOR_TOKEN), settings).await.expect("settings");
-        let (issuer, random) = (Issuer::start().await, SeededRandom::from_seed(SEED));
+        let issuer = Issuer::start().await;
+        let random = SeededRandom::from_seed(SEED);
         Self {
             api: api.clone(),
             key,
@@ -174,8 +175,8 @@ impl Changes {
     /// Creates a customer, and returns the id of its organization.
     pub async fn add_customer(&mut self, name: &str) -> String {
         let created = self.post("/organizations", json!({ "name": name })).await;
-        let (organization, domain) =
-            (id(&created.expect("an organization")), format!("{name}.example"));
+        let organization = id(&created.expect("an organization"));
+        let domain = format!("{name}.example");
         let add = async |path: &str, body: Value| {
             self.post(&format!("/organizations/{organization}/{path}"), body).await.expect(path)
         };
@@ -275,7 +276,8 @@ impl Changes {
             0 => customer.id.clone(),
             _ => self.any("/organizations").await?,
         };
-        let (base, name) = (format!("/organizations/{organization}"), self.names().0);
+        let base = format!("/organizations/{organization}");
+        let name = self.names().0;
         let members = format!("{base}/members");
         let permission = self.choose(&["content:read", "billing:*", "analytics:read"])?;
         let role = json!({ "name": name, "permissions": [permission] });
@@ -374,7 +376,8 @@ impl Changes {
     }
 
     async fn sign_in(&mut self, customer: &Customer) -> Option<Value> {
-        let (email, group) = (self.employee(customer), self.choose(&SYSTEM_ROLES)?);
+        let email = self.employee(customer);
+        let group = self.choose(&SYSTEM_ROLES)?;
         let claims = json!({ "sub": email, "email": email, "given_name": self.names().0, "groups": [group] });
         let mut browser = Browser::new(&self.api);
         let path = format!("/auth/sso/{}?redirect_uri={PAGE}&state=s", customer.connection);

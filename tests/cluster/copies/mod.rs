@@ -18,7 +18,8 @@ const CHANGES: usize = 1000;
 
 /// Reads all pages of a list.
 async fn list(client: &Changes, organization: &str, path: &str) -> Vec<Value> {
-    let (mut items, name) = (Vec::new(), path.rsplit('/').next().unwrap_or_default());
+    let mut items = Vec::new();
+    let name = path.rsplit('/').next().unwrap_or_default();
     loop {
         let page = format!("{path}?limit=100&offset={}", items.len());
         let page =
@@ -37,7 +38,8 @@ async fn read(client: &Changes) -> Data {
         data.users.insert(id(&user), select(&user, USER));
     }
     for listed in list(client, "", "/organizations").await {
-        let (organization, path) = (id(&listed), format!("/organizations/{}", id(&listed)));
+        let organization = id(&listed);
+        let path = format!("/organizations/{}", id(&listed));
         let whole =
             client.send("", Method::GET, &path, Value::Null).await.expect("an organization");
         data.organizations.insert(organization.clone(), select(&whole, ORGANIZATION));
@@ -83,7 +85,8 @@ async fn a_receiver_keeps_a_copy_across_random_changes_and_a_failover() {
 
     let deadline = Instant::now() + wait::TIMEOUT;
     loop {
-        let (expected, received) = (read(&client).await, receiver.received());
+        let expected = read(&client).await;
+        let received = receiver.received();
         let mut differences = Data::copy(&received, "/tenant").differences(&expected);
         // An organization reads less about its guests, and can still keep its list of members.
         let own = Data { members: Data::copy(&received, "/acme").members, ..Data::default() };

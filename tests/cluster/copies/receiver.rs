@@ -39,7 +39,8 @@ pub fn select(resource: &Value, names: &[&str]) -> Value {
 impl Data {
     /// Applies the events that an endpoint has received, each once.
     pub fn copy(received: &[Received], path: &str) -> Self {
-        let (mut data, mut seen) = (Self::default(), BTreeSet::new());
+        let mut data = Self::default();
+        let mut seen = BTreeSet::new();
         for call in received.iter().filter(|call| call.path == path) {
             if seen.insert(&call.headers["webhook-id"]) {
                 data.apply(&call.body);

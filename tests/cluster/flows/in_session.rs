@@ -67,12 +67,10 @@ async fn flows_of_sessions_and_pages_continue_at_another_node() {
     let scene = Scene::with(move || Issuer::known_at(&base, "acme", Node::prepare())).await;
     scene.configure(json!({ "redirectUrls": [PAGE] })).await;
     let owner = scene.owner();
-    let (alice, bob, carol, dave) = (
-        owner.register("alice").await,
-        owner.register("bob").await,
-        owner.register("carol").await,
-        owner.register("dave").await,
-    );
+    let alice = owner.register("alice").await;
+    let bob = owner.register("bob").await;
+    let carol = owner.register("carol").await;
+    let dave = owner.register("dave").await;
     // Started before the second factor was enabled, so the session has no step-up.
     let stale = alice.log_in().await;
     let mut app = alice.enrol_app().await;
@@ -95,7 +93,8 @@ async fn flows_of_sessions_and_pages_continue_at_another_node() {
     pending_login.submit("/ui/sign-in", &credentials).await;
     scene.owner_dies(&bob).await;
 
-    let (other, api) = (scene.other(), &scene.other().api);
+    let other = scene.other();
+    let api = &scene.other().api;
     // The step-up is valid, and its code is used.
     let stale = stale.at(other);
     stale.post(codes.0, codes.1).await.expect_ok(200);

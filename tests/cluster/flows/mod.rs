@@ -67,8 +67,9 @@ impl Scene {
 async fn mailed_links_survive_the_node_that_sent_them() {
     let scene = Scene::set().await;
     let owner = scene.owner();
-    let (alice, bob, carol) =
-        (owner.register("alice").await, owner.register("bob").await, owner.register("carol").await);
+    let alice = owner.register("alice").await;
+    let bob = owner.register("bob").await;
+    let carol = owner.register("carol").await;
     owner.api.post("/auth/magic-link/send", json!({ "email": alice.email })).await.expect_ok(200);
     let link = scene.token_for(&alice.email).await;
     owner.api.post("/auth/password/forgot", json!({ "email": bob.email })).await.expect_ok(200);
@@ -101,13 +102,15 @@ async fn mailed_links_survive_the_node_that_sent_them() {
 #[ignore = "needs `tests/run all`"]
 async fn second_factors_are_single_use_across_nodes() {
     let scene = Scene::set().await;
-    let (alice, bob) = (scene.owner().register("alice").await, scene.owner().register("bob").await);
+    let alice = scene.owner().register("alice").await;
+    let bob = scene.owner().register("bob").await;
     let mut app = alice.enrol_app().await;
     let backup = bob.enrol_app().await.backup_codes;
     let used = alice.enter_password().await;
     scene.owner().api.send_code(&used, &app.code().await).await.expect_ok(200);
     let waiting = alice.enter_password().await;
-    let (first, second) = (bob.enter_password().await, bob.enter_password().await);
+    let first = bob.enter_password().await;
+    let second = bob.enter_password().await;
     scene.owner().api.send_backup_code(&first, &backup[0]).await.expect_ok(200);
     scene.owner_dies(&alice).await;
 
@@ -126,7 +129,8 @@ async fn second_factors_are_single_use_across_nodes() {
 #[ignore = "needs `tests/run all`"]
 async fn a_challenge_of_a_killed_node_is_accepted() {
     let scene = Scene::set().await;
-    let (alice, bob) = (scene.owner().register("alice").await, scene.owner().register("bob").await);
+    let alice = scene.owner().register("alice").await;
+    let bob = scene.owner().register("bob").await;
     let (mut key, _) = alice.session.register_passkey().await;
     let login = scene.owner().api.begin_passkey_login(json!({ "email": alice.email })).await;
     let registration = bob.session.begin_passkey_registration().await;
@@ -155,8 +159,8 @@ async fn a_provider_callback_works_at_another_node() {
     scene.configure(json!({ "redirectUrls": [PAGE] })).await;
     let witness = scene.owner().register("witness").await;
     let path = format!("/auth/oauth/acme?redirect_uri={PAGE}&state=page-state");
-    let (mut led, mut posting) =
-        (Browser::new(&scene.owner().api), Browser::new(&scene.owner().api));
+    let mut led = Browser::new(&scene.owner().api);
+    let mut posting = Browser::new(&scene.owner().api);
     let claims = |name: &str| json!({ "sub": name, "email": format!("{name}@example.com"), "email_verified": true });
     let back = issuer.approve(&location(&led.visit(&path).await), &claims("alice"));
     let posted = issuer.approve(&location(&posting.visit(&path).await), &claims("bob"));

@@ -62,7 +62,8 @@ async fn a_node_on_all_addresses_must_say_where_it_is() {
 async fn a_node_with_a_wrong_address_does_not_join() {
     let mut cluster = Cluster::of(1).await;
     let alice = cluster.node(1).register("alice").await;
-    let (nowhere, member) = (free_address(), cluster.addresses()[0].clone());
+    let nowhere = free_address();
+    let member = cluster.addresses()[0].clone();
     for wrong in [nowhere, member] {
         let process = cluster.next_node().with("cluster.advertise", &wrong).start_process();
         process.log.wait_for("cluster.advertise").await;
@@ -75,7 +76,8 @@ async fn a_node_with_a_wrong_address_does_not_join() {
 #[ignore = "needs `tests/run all`"]
 async fn a_node_may_list_its_own_address_first() {
     let cluster = Cluster::of(1).await;
-    let (own, member) = (free_address(), &cluster.addresses()[0]);
+    let own = free_address();
+    let member = &cluster.addresses()[0];
     let port = own.rsplit_once(':').expect("a port").1;
     let second = Node::with("cluster.listen", &own)
         .with("cluster.join", format!("localhost:{port},{own},{member}"))

@@ -55,7 +55,8 @@ async fn a_node_that_starts_weeks_behind_returns_with_the_right_time() {
 async fn clocks_that_jump_by_weeks_stop_no_cluster() {
     let cluster = Cluster::with_faults(None, 3).await;
     let alice = cluster.node(1).register("alice").await;
-    let (first, third) = (cluster.node(1), cluster.node(3));
+    let first = cluster.node(1);
+    let third = cluster.node(3);
     let before = session_expiry(first, &alice).await;
     // The third host sleeps for 40 days, which pass for the others.
     third.signal("STOP");

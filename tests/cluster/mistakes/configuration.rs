@@ -10,7 +10,8 @@ use super::{has_members, refusal};
 
 /// Exchanges the data directories of two stopped nodes.
 fn exchange_volumes(cluster: &Cluster) {
-    let (second, third) = (cluster.node(2).data_dir(), cluster.node(3).data_dir());
+    let second = cluster.node(2).data_dir();
+    let third = cluster.node(3).data_dir();
     let aside = second.with_extension("aside");
     for (from, to) in [(&second, &aside), (&third, &second), (&aside, &third)] {
         fs::rename(from, to).expect("the directory is moved");
@@ -32,7 +33,8 @@ async fn mixed_up_settings_are_reported_and_can_be_corrected() {
     drop(process);
 
     // A wrong path of the data directory, which is empty.
-    let (directory, aside) = (third.data_dir(), third.directory().join("aside"));
+    let directory = third.data_dir();
+    let aside = third.directory().join("aside");
     fs::rename(&directory, &aside).unwrap();
     let log = refusal(third.setup(), &[]).await;
     assert!(log.contains("has a node node-3, which does not respond"), "{log}");
@@ -71,8 +73,10 @@ async fn mixed_up_settings_are_reported_and_can_be_corrected() {
     }
 
     // Two new nodes with one name.
-    let (fourth, namesake) = (cluster.next_node(), cluster.next_node());
-    let (mut fourth, mut namesake) = (fourth.start_process(), namesake.start_process());
+    let fourth = cluster.next_node();
+    let namesake = cluster.next_node();
+    let mut fourth = fourth.start_process();
+    let mut namesake = namesake.start_process();
     let refused = tokio::select! {
         _ = fourth.wait_for_exit() => fourth.log.text(),
         _ = namesake.wait_for_exit() => namesake.log.text(),

@@ -19,14 +19,17 @@ const STORED: Duration = Duration::from_secs(2);
 #[ignore = "needs `tests/run all`"]
 async fn the_cluster_survives_a_power_failure_with_an_old_image_and_lost_disks() {
     let cluster = Cluster::of(3).await;
-    let (first, second, third) = (cluster.node(1), cluster.node(2), cluster.node(3));
+    let first = cluster.node(1);
+    let second = cluster.node(2);
+    let third = cluster.node(3);
     assert_eq!(third.stop().await, Some(0));
     let image = third.directory().join("image");
     directories::copy(&third.data_dir(), &image);
     third.restart().await;
     let alice = third.register("alice").await;
     cluster.wait_until_balanced().await;
-    let (start, mut users) = (Instant::now(), Vec::new());
+    let start = Instant::now();
+    let mut users = Vec::new();
     while users.is_empty() || start.elapsed() < STORED {
         users.push(first.register(&format!("user-{}", users.len())).await);
     }

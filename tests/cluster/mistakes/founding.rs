@@ -134,7 +134,8 @@ async fn nodes_that_all_may_create_a_cluster_create_one() {
 async fn one_backup_on_three_machines_is_degraded_until_they_form_one_cluster() {
     let original = Cluster::of(1).await;
     let backup = Backup::of(original.node(1), original.node(1).directory()).await;
-    let (addresses, mut nodes) = ([(); 3].map(|()| free_address()), Vec::new());
+    let addresses = [(); 3].map(|()| free_address());
+    let mut nodes = Vec::new();
     for (index, secret) in
         [SECRET, SECRET, "the-secret-of-the-staging-environment"].into_iter().enumerate()
     {

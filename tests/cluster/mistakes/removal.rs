@@ -12,7 +12,8 @@ use super::{has_members, refusal};
 async fn a_removed_node_returns_only_with_an_empty_directory() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
-    let (first, third) = (cluster.node(1), cluster.node(3));
+    let first = cluster.node(1);
+    let third = cluster.node(3);
     let remove = |name: &str| Janua::command(["cluster", "remove", name]).against(first).run();
     // The node will not return, so it cannot help with its removal.
     third.kill_9();

@@ -40,7 +40,8 @@ async fn replicas_that_differ_without_a_majority_are_reported_until_a_second_wit
     let mut cluster = Cluster::of(3).await;
     cluster.node(1).register("alice").await;
     cluster.status_when(1, "all have caught up", Status::is_healthy).await;
-    let (first, third) = (cluster.node(1), cluster.node(3));
+    let first = cluster.node(1);
+    let third = cluster.node(3);
     assert_eq!(third.stop().await, Some(0));
     damage::change_replicas(third, 3, cluster.shards()).await;
     cluster.node(2).kill_9();

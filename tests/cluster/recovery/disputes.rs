@@ -253,7 +253,8 @@ async fn a_dispute_refuses_moves_and_marks_backups_and_spares_the_last_earlier_o
     let directory = ("backup.directory", store.path().to_str().unwrap());
     let cluster =
         Cluster::with(3, &[directory, ("backup.interval", "1s"), ("backup.keep", "1")]).await;
-    let (alice, first) = (named_user(&cluster).await, cluster.node(1));
+    let alice = named_user(&cluster).await;
+    let first = cluster.node(1);
     Tenant::create(first, "acme", 2).await;
     let key = Backup::of(first, first.directory()).await.key;
     let stored = || {

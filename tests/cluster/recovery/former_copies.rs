@@ -99,7 +99,8 @@ impl Scene {
     }
 
     async fn start_move(&self, shard: u64) -> Value {
-        let (path, body) = (format!("{PATH}/move"), json!({ "shard": shard }));
+        let path = format!("{PATH}/move");
+        let body = json!({ "shard": shard });
         self.node().operator(Method::POST, &path, Some(body)).await.expect_ok(202).data().clone()
     }
 
@@ -141,7 +142,8 @@ impl Scene {
 
     /// Loses the voters that have the moved tenant, and recovers the cluster with the one that has missed the move.
     async fn expect_return_to_the_former_copy(&self) {
-        let (node, lost) = (self.node(), &self.voters[1..]);
+        let node = self.node();
+        let lost = &self.voters[1..];
         self.acme.post(node, "/auth/register", "bob").await.expect_ok(201);
         lost.iter().for_each(|number| self.cluster.node(*number).kill_9());
         self.absent().restart_unobserved();
@@ -274,8 +276,8 @@ async fn a_backup_fails_once_its_reader_has_stalled_for_five_minutes() {
 async fn a_restore_whose_target_precedes_a_move_continues_with_the_former_copy() {
     let scene = Scene::of(1).await;
     let node = scene.node();
-    let (backup, setup) =
-        (Backup::of(node, node.directory()).await, Node::prepare().with("cluster.shards", 3));
+    let backup = Backup::of(node, node.directory()).await;
+    let setup = Node::prepare().with("cluster.shards", 3);
     let checked = backup.restore(&setup.data_dir()).and("--check").run().await;
     let before = format!("{TARGET}:{}", checked.event("checked")["shards"][2]["last"]);
     Tenant::create(node, "later", TARGET).await;

@@ -28,7 +28,8 @@ impl Scene {
     /// Repeats moves, restores and backups, all at once, until the event is over. Then checks the cluster, and a backup from
     /// the middle of that time. A command may only fail with its remedy.
     async fn work_during(&self, event: impl Future<Output = ()>) {
-        let (node, is_over) = (self.cluster.node(1), Cell::new(false));
+        let node = self.cluster.node(1);
+        let is_over = Cell::new(false);
         let key = Backup::of(node, node.directory()).await.key;
         let file = |round: usize| node.directory().join(format!("backup-{round}"));
         let of_tenant = Backup::of_tenant(node, "restored").await;
@@ -109,7 +110,8 @@ async fn moves_restores_and_backups_run_during_snapshots_and_the_removal_of_two_
 #[ignore = "needs `tests/run all`"]
 async fn moves_restores_and_backups_run_during_the_repair_of_several_shards() {
     let scene = Scene::of(3, &[]).await;
-    let (cluster, third) = (&scene.cluster, scene.cluster.node(3));
+    let cluster = &scene.cluster;
+    let third = scene.cluster.node(3);
     third.stop().await;
     damage::change_replicas(third, 3, cluster.shards()).await;
     let repairs = async {
@@ -146,7 +148,8 @@ async fn a_node_that_is_being_removed_keeps_the_last_copies_through_a_recovery()
 #[ignore = "needs `tests/run all`"]
 async fn a_restore_continues_with_the_target_of_a_move_that_source_and_registry_lack() {
     let Scene { cluster, moved, .. } = Scene::of(1, &[]).await;
-    let (node, setup) = (cluster.node(1), Node::prepare().with("cluster.shards", cluster.shards()));
+    let node = cluster.node(1);
+    let setup = Node::prepare().with("cluster.shards", cluster.shards());
     let backup = Backup::of(node, node.directory()).await;
     let checked = backup.restore(&setup.data_dir()).and("--check").run().await.event("checked");
     let before = format!("0:{},1:{}", checked["shards"][0]["last"], checked["shards"][1]["last"]);

@@ -85,7 +85,8 @@ impl Scene {
 
 async fn survives_the_loss_of_two(nodes: usize, has_first_shard: bool) {
     let scene = Scene::of(nodes).await;
-    let (cluster, lost) = (&scene.cluster, scene.pair(has_first_shard));
+    let cluster = &scene.cluster;
+    let lost = scene.pair(has_first_shard);
     let remaining = scene.kill(&lost);
     let coordinator = *remaining.last().expect("a remaining node");
     let (intact, affected): (Vec<_>, Vec<_>) =
@@ -192,7 +193,8 @@ async fn nine_nodes_survive_the_loss_of_two_with_shard_0() {
 #[ignore = "needs `tests/run all`"]
 async fn the_remaining_nodes_serve_after_a_restart_and_only_the_right_list_is_accepted() {
     let scene = Scene::of(4).await;
-    let (cluster, lost) = (&scene.cluster, scene.pair(true));
+    let cluster = &scene.cluster;
+    let lost = scene.pair(true);
     let remaining = scene.kill(&lost);
     join_all(remaining.iter().map(|number| cluster.node(*number).restart())).await;
     for node in remaining.iter().map(|number| cluster.node(*number)) {
@@ -228,7 +230,8 @@ async fn the_remaining_nodes_serve_after_a_restart_and_only_the_right_list_is_ac
 #[ignore = "needs `tests/run all`"]
 async fn a_recovery_is_completed_although_its_node_is_killed_at_each_step() {
     let scene = Scene::of(4).await;
-    let (cluster, lost) = (&scene.cluster, scene.pair(true));
+    let cluster = &scene.cluster;
+    let lost = scene.pair(true);
     let remaining = scene.kill(&lost);
     let coordinator = cluster.node(remaining[0]);
     for step in [
@@ -239,8 +242,8 @@ async fn a_recovery_is_completed_although_its_node_is_killed_at_each_step() {
         "a shard continues from its best replica",
     ] {
         let count = || coordinator.log.text().matches(step).count();
-        let (before, mut command) =
-            (count(), cluster.recover(remaining[0], &lost).start(coordinator.directory()));
+        let before = count();
+        let mut command = cluster.recover(remaining[0], &lost).start(coordinator.directory());
         wait::until(step, async || {
             (count() > before || command.wait_for_exit_within(Duration::ZERO).await.is_some())
                 .then_some(())
@@ -269,7 +272,8 @@ async fn tenants_without_any_replica_are_lost_and_keep_their_names() {
     for tenant in kept {
         tenant.log_in(node).await.expect_ok(200);
     }
-    let (ids, id) = (listed(node, "lost").await.unwrap(), &gone[0].id);
+    let ids = listed(node, "lost").await.unwrap();
+    let id = &gone[0].id;
     assert!(gone.iter().all(|tenant| ids.contains(&tenant.id)), "{ids:?}");
     assert!(
         gone[0].log_in(node).await.expect_error(503, "service_unavailable").text.contains("lost")
@@ -322,7 +326,8 @@ async fn old_backups_stay_until_the_lost_tenants_are_restored() {
             .with("backup.keep", 1)
     };
     let scene = Scene::within(Cluster::with_setup(4, SHARDS, Box::new(setup)).await).await;
-    let (node, lost) = (scene.cluster.node(4), [1, 2, 3]);
+    let node = scene.cluster.node(4);
+    let lost = [1, 2, 3];
     let stored = || {
         let files = fs::read_dir(store.path()).unwrap().map(|entry| entry.unwrap().path());
         BTreeSet::from_iter(

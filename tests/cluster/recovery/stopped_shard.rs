@@ -27,7 +27,8 @@ impl Logic for NoRules {
 #[ignore = "needs `tests/run all`"]
 async fn a_node_starts_beside_a_shard_that_cannot_apply_its_log() {
     let cluster = Cluster::of(1).await;
-    let (node, tenants) = (cluster.node(1), Tenant::in_each_shard(&cluster).await);
+    let node = cluster.node(1);
+    let tenants = Tenant::in_each_shard(&cluster).await;
     assert_eq!(node.stop().await, Some(0));
     let options =
         Options { shards: cluster.shards() as u16, ..Options::new(node.data_dir().as_path()) };

@@ -53,7 +53,9 @@ pub enum Usage {
 impl Usage {
     /// Returns true if the node accepts the credential, and the response.
     pub async fn attempt(self, node: &Node, holder: &Holder) -> (bool, Response) {
-        let (api, client, email) = (&node.api, holder.client.at(node), &holder.user.email);
+        let api = &node.api;
+        let client = holder.client.at(node);
+        let email = &holder.user.email;
         let response = match self {
             Self::Post(path, body) => api.post(&path, body).await,
             Self::Bearer(path, token) => {
@@ -176,7 +178,8 @@ impl Holder {
 
     /// Issues the credentials. Those whose use ends others come last.
     pub async fn credentials(&self, node: &Node, issuer: &Issuer) -> Vec<(&'static str, Usage)> {
-        let (Self { user, connection, .. }, api) = (self, &node.api);
+        let Self { user, connection, .. } = self;
+        let api = &node.api;
         let claims = json!({ "sub": user.id, "email": format!("upstream-{}", user.email) });
         for provider in ["acme", connection] {
             issuer.link(&user.session, provider, &claims).await;

@@ -51,7 +51,8 @@ fn row(purpose: Purpose) -> &'static str {
 
 async fn cause(name: &str, node: &Node, holder: &Holder) {
     let Holder { user, group, organization, connection, client, .. } = holder;
-    let (id, off) = (&user.id, json!({ "enabled": false }));
+    let id = &user.id;
+    let off = json!({ "enabled": false });
     let (method, path, body) = match name {
         "nothing" => return,
         "user suspended" => (Method::POST, format!("/users/{id}/suspend"), Value::Null),

@@ -55,7 +55,8 @@ impl Holder {
             "grantTypes": ["client_credentials"],
             "resources": rights["resources"],
         });
-        let (job, token) = (OAuthClient::create(node, job).await, key.workload_token(&json!({})));
+        let job = OAuthClient::create(node, job).await;
+        let token = key.workload_token(&json!({}));
         let issued = job.post_as_workload(&token, &[("grant_type", "client_credentials")]).await;
         all.push(("access token of a workload", introspected(issued.member("access_token"))));
         all.push(("assertion of a workload", Usage::Workload(Box::new(job), token)));

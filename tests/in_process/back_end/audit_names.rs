@@ -7,7 +7,8 @@ use super::{Product, data, text};
 #[tokio::test(flavor = "multi_thread")]
 async fn events_are_found_by_their_actor_and_name_what_still_exists() {
     let product = Product::new().await;
-    let (alice, bob) = (&product.alice, &product.bob);
+    let alice = &product.alice;
+    let bob = &product.bob;
     let key = product.key_with(&["users:write"]).await;
     let suspend = format!("POST /users/{}/suspend", bob.id);
     data(product.send(&key, &suspend, json!({})).await);
@@ -55,7 +56,8 @@ async fn the_objects_of_events_have_names() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_organization_learns_no_name_or_actor_beyond_its_members() {
     let product = Product::new().await;
-    let (alice, bob) = (&product.alice, &product.bob);
+    let alice = &product.alice;
+    let bob = &product.bob;
     let suspend = format!("POST /users/{}/suspend", bob.id);
     data(product.send(&product.server.operator, &suspend, json!({})).await);
     let find =

@@ -135,7 +135,8 @@ fn every_event_of_an_organization_has_a_sentence_with_known_values() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_mapped_group_and_its_role_name_the_party_that_changed_the_mapping() {
     let product = Product::new().await;
-    let (alice, owner) = (Reader::of(&product, "alice").await, &product.alice.token);
+    let alice = Reader::of(&product, "alice").await;
+    let owner = &product.alice.token;
     let update = product.provision_group(1).await;
     let role = json!({ "name": "Payer", "permissions": ["billing:read"] });
     let role = data(product.send(owner, "POST /roles", role).await);
@@ -162,7 +163,8 @@ async fn a_mapped_group_and_its_role_name_the_party_that_changed_the_mapping() {
 async fn only_a_member_with_the_permission_sees_the_log_and_its_tab() {
     let product = Product::new().await;
     register(&product.server, "eve").await;
-    let (bob, eve) = (Reader::of(&product, "bob").await, Reader::of(&product, "eve").await);
+    let bob = Reader::of(&product, "bob").await;
+    let eve = Reader::of(&product, "eve").await;
     let members = format!("/ui/organization/members?organization={}", product.acme);
     assert!(!body(&bob.get(&members).await).contains(PATH));
     for response in [bob.open("").await, bob.export("").await] {
@@ -181,13 +183,15 @@ async fn only_a_member_with_the_permission_sees_the_log_and_its_tab() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_page_shows_no_more_than_the_api() {
     let product = Product::new().await;
-    let (alice, bob) = (Reader::of(&product, "alice").await, &product.bob.id);
+    let alice = Reader::of(&product, "alice").await;
+    let bob = &product.bob.id;
     product.must("POST /organizations", json!({ "name": "Bank", "ownerId": bob })).await;
     product.must(&format!("POST /users/{bob}/suspend"), json!({})).await;
     assert_eq!(alice.rows("").await[0], format!("The account of {BOB} was suspended | "));
 
     product.must(&format!("DELETE ~/members/{bob}"), Value::Null).await;
-    let (page, file) = (alice.open("").await, alice.export("").await);
+    let page = alice.open("").await;
+    let file = alice.export("").await;
     let removed =
         format!("Former member ({bob}) was removed from the organization | Janua (system)");
     assert_eq!(rows(&page)[0], removed);
@@ -236,7 +240,8 @@ async fn the_filter_selects_by_person_kind_and_day() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_pages_of_a_person_have_each_event_once() {
     let product = Product::new().await;
-    let (alice, owner) = (Reader::of(&product, "alice").await, &product.alice);
+    let alice = Reader::of(&product, "alice").await;
+    let owner = &product.alice;
     let mut expected = Vec::new();
     for number in 0..60 {
         let rename = json!({ "firstName": format!("A{number}") });

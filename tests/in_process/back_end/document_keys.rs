@@ -91,8 +91,8 @@ async fn tenant_write_applies_every_section_but_creates_no_key_with_more_scopes(
 async fn tenant_read_exports_and_plans_but_compares_no_secret() {
     let product = Product::new().await;
     product.must(PUT, document("right")).await;
-    let (reader, writer) =
-        (product.key_with(&["tenant:read"]).await, product.key_with(&["tenant:write"]).await);
+    let reader = product.key_with(&["tenant:read"]).await;
+    let writer = product.key_with(&["tenant:write"]).await;
     let export = data(product.send(&reader, "GET /tenant/configuration", Value::Null).await);
     assert_eq!(export, product.get("/tenant/configuration").await);
     assert!(export["hooks"].is_object() && !export.to_string().contains("jsk_"), "{export}");

@@ -76,7 +76,8 @@ async fn only_its_document_changes_a_managed_logo() {
         let plan = product.must(PUT, with_logo(&data_url(image))).await;
         assert_eq!(plan["changes"][0]["fields"], json!(["branding.logoUrl"]));
     }
-    let (upload, mut other) = (json!({ "image": IMAGES[0] }), with_logo(&data_url(IMAGES[0])));
+    let upload = json!({ "image": IMAGES[0] });
+    let mut other = with_logo(&data_url(IMAGES[0]));
     other["source"] = json!("other");
     for (line, body) in [
         ("PUT /tenant/logos/light", upload.clone()),

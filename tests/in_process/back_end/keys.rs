@@ -122,7 +122,8 @@ async fn a_key_with_invites_write_sends_and_revokes_invitations_for_every_role_b
 #[tokio::test(flavor = "multi_thread")]
 async fn a_limited_key_names_the_first_owner_of_a_new_organization_and_no_other() {
     let product = Product::new().await;
-    let (bob, key) = (&product.bob.id, product.key_with(&["organizations:write"]).await);
+    let bob = &product.bob.id;
+    let key = product.key_with(&["organizations:write"]).await;
     let new = json!({ "name": "New", "ownerId": bob });
     let new = text(&data(product.send(&key, "POST /organizations", new).await)["id"]);
     assert_eq!(product.get(&format!("/organizations/{new}/members/{bob}")).await["role"], "owner");

@@ -7,7 +7,8 @@ use super::{Product, data, text};
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_lists_the_organizations_of_a_user() {
     let product = Product::new().await;
-    let (alice, bob) = (&product.alice, &product.bob);
+    let alice = &product.alice;
+    let bob = &product.bob;
     product.must("POST /organizations", json!({ "name": "Bank", "ownerId": bob.id })).await;
     product.must("POST /organizations", json!({ "name": "Empty" })).await;
     for (query, roles) in [
@@ -101,7 +102,8 @@ async fn a_user_is_found_by_address_id_and_external_id() {
     });
     let jim = product.must("POST /users", new).await;
     assert_eq!((&jim["externalId"], &jim["phoneVerified"]), (&json!("7"), &json!(true)));
-    let (bob, jim) = (&product.bob.id, text(&jim["id"]));
+    let bob = &product.bob.id;
+    let jim = text(&jim["id"]);
     let find = async |query: &str| product.column(&format!("/users?{query}"), "users", "id").await;
     assert_eq!(find("search=Bob@Example.com").await, json!([bob]), "a scan would find both");
     assert_eq!(find("search=ob@example.com").await, json!([bob, jim]));

@@ -57,7 +57,8 @@ impl Product {
     }
 
     async fn on(server: TestServer) -> Self {
-        let (alice, bob) = (register(&server, "alice").await, register(&server, "bob").await);
+        let alice = register(&server, "alice").await;
+        let bob = register(&server, "bob").await;
         let mut product = Self { server, alice, bob, acme: String::new() };
         let acme = json!({ "name": "Acme", "ownerId": product.alice.id });
         product.acme = text(&product.must("POST /organizations", acme).await["id"]);

@@ -37,7 +37,8 @@ fn lists(permissions: &Value, permission: &str) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_permission_of_a_system_role_is_in_checks_tokens_and_lists() {
     let product = Product::new().await;
-    let (alice, bob) = (&product.alice, &product.bob);
+    let alice = &product.alice;
+    let bob = &product.bob;
     product.define(json!(["member"])).await;
     assert_eq!(product.check(bob, READ, None).await, "role_member");
     let roles = data(product.server.get("/roles", &bob.token).await);
@@ -78,7 +79,8 @@ async fn a_scoped_key_adds_members_whose_role_has_a_permission_of_the_product() 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_product_removes_the_permissions_that_it_lacks() {
     let product = Product::new().await;
-    let (alice, bob) = (&product.alice, &product.bob);
+    let alice = &product.alice;
+    let bob = &product.bob;
     let granted = json!({ "name": "Payer", "permissions": ["billing:read"] });
     product.must(&format!("PUT ~/members/{}/resources/1", bob.id), granted.clone()).await;
     for id in ["analytics:read", "billing:read", "campaigns:write", "content:read"] {
@@ -101,7 +103,8 @@ async fn a_product_removes_the_permissions_that_it_lacks() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deleted_permission_leaves_every_list() {
     let product = Product::new().await;
-    let (alice, bob) = (&product.alice.token, &product.bob);
+    let alice = &product.alice.token;
+    let bob = &product.bob;
     product.define(json!(["viewer"])).await;
     let granted = json!({ "name": "Reader", "email": "carol@example.com", "permissions": [READ] });
     let resources = format!("~/members/{}/resources", bob.id);
@@ -124,7 +127,8 @@ async fn a_deleted_permission_leaves_every_list() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_grant_for_a_resource_counts_only_in_checks_with_its_id() {
     let product = Product::new().await;
-    let (alice, bob) = (&product.alice, &product.bob);
+    let alice = &product.alice;
+    let bob = &product.bob;
     let resources = format!("~/members/{}/resources", bob.id);
     let put = async |by: &Person, id: &str, permissions: Value| {
         let body = json!({ "permissions": permissions });

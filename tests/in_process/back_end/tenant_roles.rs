@@ -16,7 +16,8 @@ fn accountant() -> Value {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_tenant_role_is_in_lists_checks_and_tokens_until_it_is_deleted() {
     let product = Product::new().await;
-    let (alice, bob) = (&product.alice, &product.bob);
+    let alice = &product.alice;
+    let bob = &product.bob;
     assert_eq!(product.must(CREATE, accountant()).await["id"], "role_books");
     let member = format!("~/members/{}", bob.id);
     data(
@@ -63,7 +64,8 @@ async fn a_tenant_role_is_in_lists_checks_and_tokens_until_it_is_deleted() {
 #[tokio::test(flavor = "multi_thread")]
 async fn only_the_back_end_changes_a_tenant_role_and_no_new_role_takes_its_name() {
     let product = Product::new().await;
-    let (owner, key): (&str, &str) = (&product.alice.token, &product.server.secret);
+    let owner: &str = &product.alice.token;
+    let key: &str = &product.server.secret;
     let older = data(product.send(owner, "POST /roles", json!({ "name": "Accountant" })).await);
     let older = format!("PATCH /roles/{}", text(&older["id"]));
     for (credential, line, body, status) in [

@@ -13,7 +13,8 @@ impl Product {
     /// Imports `user-0000` and so on. Their ids ascend, and are older than those of Alice and Bob.
     async fn import_users(&self) {
         let line = |number| {
-            let (id, email) = (format!("usr_01jhmz5ajs{number:016}"), address(number));
+            let id = format!("usr_01jhmz5ajs{number:016}");
+            let email = address(number);
             let last_name = if number < 1200 { "Early" } else { "Late" };
             json!({ "id": id, "email": email, "lastName": last_name, "emailVerified": number == 7 })
         };
@@ -25,7 +26,8 @@ impl Product {
 
     /// Reads all pages of a list. Returns the addresses, and the total of the last page.
     async fn addresses(&self, query: &str) -> (Vec<String>, Value) {
-        let (mut found, mut cursor) = (Vec::new(), String::new());
+        let mut found = Vec::new();
+        let mut cursor = String::new();
         loop {
             let page = self.get(&format!("/users?limit=100&{query}{cursor}")).await;
             found.extend(page["users"].as_array().unwrap().iter().map(|user| text(&user["email"])));

@@ -7,7 +7,8 @@ use super::{Product, data, text};
 #[tokio::test(flavor = "multi_thread")]
 async fn support_sees_what_the_user_sees_and_the_last_failure() {
     let product = Product::new().await;
-    let (bob, key) = (&product.bob, product.key_with(&["users:read"]).await);
+    let bob = &product.bob;
+    let key = product.key_with(&["users:read"]).await;
     let read = async |part: &str| {
         data(product.send(&key, &format!("GET /users/{}/{part}", bob.id), Value::Null).await)
     };
@@ -36,7 +37,8 @@ async fn support_sees_what_the_user_sees_and_the_last_failure() {
 #[tokio::test(flavor = "multi_thread")]
 async fn support_ends_sessions_and_suspends_but_sets_no_password() {
     let product = Product::new().await;
-    let (alice, bob) = (&product.alice, &product.bob);
+    let alice = &product.alice;
+    let bob = &product.bob;
     let key = product.key_with(&["users:support"]).await;
     let act = async |method: &str, user: &str, path: &str| {
         product.send(&key, &format!("{method} /users/{user}{path}"), json!({})).await

@@ -83,7 +83,8 @@ async fn a_logout_after_a_lost_refresh_is_no_reuse_with_the_key_of_that_refresh(
 #[tokio::test]
 async fn the_key_of_an_application_states_an_address_and_adds_no_right() {
     let product = Product::new().await;
-    let (server, acme) = (&product.server, format!("/organizations/{}", product.acme));
+    let server = &product.server;
+    let acme = format!("/organizations/{}", product.acme);
     product.must("PATCH ~", json!({ "settings": { "allowedIpRanges": ["10.1.0.0/16"] } })).await;
     let get = async |path: &str, key: &str, address: &str| {
         let request = bearing(Request::get(path), &product.bob.token);

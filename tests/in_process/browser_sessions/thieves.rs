@@ -94,7 +94,8 @@ async fn a_copied_cookie_cannot_use_up_the_logout() {
 #[tokio::test]
 async fn the_rate_limit_rejects_only_revocations_that_fail() {
     let server = limited_server().await;
-    let (login, other) = (server.register(ALICE).await, server.log_in(ALICE).await);
+    let login = server.register(ALICE).await;
+    let other = server.log_in(ALICE).await;
     let delete = |path: &str| send(&server.app, bearing(Request::delete(path), &token(&login)), "");
     let path = format!("/sessions/{}", claims(&other)["sid"].as_str().unwrap());
     while me(&server, &login).await == 200 {}

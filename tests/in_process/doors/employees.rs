@@ -24,7 +24,8 @@ async fn the_sign_in_page_offers_an_enabled_connection_and_reveals_no_account() 
         tab.expect_text(next_step);
     }
 
-    let (email, wrong) = (("email", ANN), ("password", "Wrong-river-11!"));
+    let email = ("email", ANN);
+    let wrong = ("password", "Wrong-river-11!");
     tab.submit(SIGN_IN, &[email, wrong]).await;
     tab.expect_text("Your organization uses single sign-on.");
     let without_account = tab.page.text.clone();

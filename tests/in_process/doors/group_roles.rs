@@ -120,7 +120,8 @@ async fn a_mapping_needs_a_short_name_and_a_role_of_the_organization_below_owner
     banker.go_to("/ui/organization/roles").await;
     banker.post_form("/ui/organization/roles", &[("action", "save"), ("name", "Teller")]).await;
     let teller = banker.page.header("location").split("changed=").nth(1).unwrap();
-    let (mut staff, long) = (acme.open_link().await, "x".repeat(257));
+    let mut staff = acme.open_link().await;
+    let long = "x".repeat(257);
     for (group, role, text) in [
         ("IT", "owner", "Choose a role from the list."),
         ("IT", teller, "Choose a role from the list."),
@@ -169,7 +170,8 @@ async fn an_administrator_neither_sees_nor_changes_the_mapping() {
     let acme = Acme::start().await;
     let mut admin = acme.scene.sign_in_to(&acme.path, "admin").await;
     admin.go_to("/ui/organization/settings").await;
-    let (id, token) = (acme.path.rsplit('/').next().unwrap(), admin.cookie("janua-form").unwrap());
+    let id = acme.path.rsplit('/').next().unwrap();
+    let token = admin.cookie("janua-form").unwrap();
     let fields = format!("action=map-group&group=IT&role=admin&connection={}", acme.connection);
     let request = admin
         .request(Method::POST, GROUPS)

@@ -21,7 +21,8 @@ async fn two_hundred_new_employees_sign_in_from_one_ip_address_with_the_default_
     scene.configure(json!({ "terms": { "version": "1" } })).await;
     let sign_in_page = scene.open(&format!("{SIGN_IN}?redirect_uri={PAGE}")).await;
     for number in 0..100 {
-        let (email, mut tab) = (format!("page-{number}@acme.example"), sign_in_page.clone());
+        let email = format!("page-{number}@acme.example");
+        let mut tab = sign_in_page.clone();
         tab.submit(SIGN_IN, &[("email", &email), ("action", "sso")]).await;
         scene.return_from_issuer(&mut tab, &email).await;
         tab.submit("/ui/terms", &[]).await;

@@ -42,7 +42,8 @@ impl Scene {
 
     /// Starts a node whose other limits are the default ones.
     async fn with(settings: &[(&str, &str)]) -> Self {
-        let (directory, issuer) = (tempfile::tempdir().unwrap(), Issuer::start().await);
+        let directory = tempfile::tempdir().unwrap();
+        let issuer = Issuer::start().await;
         let mut builder = crate::embedded::builder(directory.path())
             .listen(true)
             .set("http.listen", "127.0.0.1:0")
@@ -111,8 +112,8 @@ impl Scene {
 
     /// Sends an invitation, and returns its path.
     async fn invite(&self, organization: &str, email: &str) -> String {
-        let (path, new) =
-            (format!("{organization}/invites"), json!({ "email": email, "role": "member" }));
+        let path = format!("{organization}/invites");
+        let new = json!({ "email": email, "role": "member" });
         format!("{path}/{}", self.manage(Method::POST, &path, new).await.text_of("inviteId"))
     }
 

@@ -89,7 +89,9 @@ impl<'a> Newcomer<'a> {
 
     /// Returns the last response; `None` if the person lacks a mail or a connection to continue with.
     async fn enter_by_api(&self, door: Door) -> Option<Response> {
-        let (scene, api, email) = (self.scene, &self.scene.api, self.email.as_str());
+        let scene = self.scene;
+        let api = &self.scene.api;
+        let email = self.email.as_str();
         let named = json!({ "email": email });
         Some(match door {
             Door::Password => api.registration(email, PASSWORD).await,
@@ -120,7 +122,8 @@ impl<'a> Newcomer<'a> {
 
     /// Continues in a browser that has opened the sign-in page, as far as the pages offer a next step.
     async fn enter_by_page(&self, door: Door, mut tab: Visitor) -> Option<Visitor> {
-        let (email, password) = (("email", self.email.as_str()), ("password", PASSWORD));
+        let email = ("email", self.email.as_str());
+        let password = ("password", PASSWORD);
         match door {
             Door::Password => {
                 tab.go_to(SIGN_UP).await;

@@ -52,7 +52,8 @@ async fn users_and_their_sessions_are_managed_without_a_key() {
         assert_eq!(found.all().await.unwrap(), std::slice::from_ref(&changed));
     }
 
-    let (first, second) = (product.user("ada").await, product.user("ada").await);
+    let first = product.user("ada").await;
+    let second = product.user("ada").await;
     let sessions = product.backend.sessions(&ada.id);
     sessions.revoke(&sessions.list().next().await.unwrap().unwrap().id).await.unwrap();
     assert_eq!(product.get(&first, "/profile").await.status, 401);
@@ -67,8 +68,9 @@ async fn users_and_their_sessions_are_managed_without_a_key() {
 #[tokio::test]
 async fn organizations_are_managed_with_members_invitations_and_setup_links() {
     let product = Product::start().await;
-    let (tenant, ada, bob) =
-        (&product.backend, product.user("ada").await, product.user("bob").await);
+    let tenant = &product.backend;
+    let ada = product.user("ada").await;
+    let bob = product.user("bob").await;
     let organizations = tenant.organizations();
     let new = NewOrganization::named("Acme").slug("acme").owner(&ada.id).max_members(Some(5));
     let acme = organizations.create(new.clone()).await.unwrap();
@@ -90,7 +92,8 @@ async fn organizations_are_managed_with_members_invitations_and_setup_links() {
     product.janua.wait_for_mail("it@example.com", "single sign-on").await.unwrap();
     tenant.setup_links(&acme.id).revoke_all().await.unwrap();
 
-    let (members, invitations) = (tenant.members(&acme.id), tenant.invitations(&acme.id));
+    let members = tenant.members(&acme.id);
+    let invitations = tenant.invitations(&acme.id);
     let invitation = invitations.create(NewInvitation::to(&bob.email).role("admin")).await.unwrap();
     assert_eq!(invitations.list().all().await.unwrap(), std::slice::from_ref(&invitation));
     invitations.resend(&invitation.id).await.unwrap();
@@ -119,7 +122,8 @@ async fn organizations_are_managed_with_members_invitations_and_setup_links() {
 #[tokio::test]
 async fn the_key_of_a_role_works_in_every_call() {
     let product = Product::start().await;
-    let (tenant, ada) = (&product.backend, product.user("ada").await);
+    let tenant = &product.backend;
+    let ada = product.user("ada").await;
     let acme = product.organization("Acme", &ada, "viewer").await;
     let again =
         tenant.roles().define_permission(NewPermission::new("projects:write", "Again")).await;
@@ -183,7 +187,8 @@ async fn lists_continue_over_pages_and_the_backend_has_no_rate_limit() {
 #[tokio::test]
 async fn a_call_as_a_user_has_only_that_users_rights() {
     let product = Product::start().await;
-    let (ada, bob) = (product.user("ada").await, product.user("bob").await);
+    let ada = product.user("ada").await;
+    let bob = product.user("bob").await;
     let acme = product.organization("Acme", &ada, "admin").await;
     product.backend.members(&acme).add(&bob.id, "member").await.unwrap();
     assert_eq!(
@@ -223,7 +228,8 @@ async fn no_request_claims_the_authority_of_the_application() {
 async fn a_handle_stays_in_its_tenant_and_stops_at_a_suspension() {
     let product = Product::start().await;
     product.user("ada").await;
-    let (cluster, other) = (product.janua.cluster(), product.janua.tenant("other"));
+    let cluster = product.janua.cluster();
+    let other = product.janua.tenant("other");
     assert_eq!(code(other.users().list().all().await), "resource_not_found");
     assert!(product.janua.tenant("").users().list().all().await.is_err());
     let call = cluster
@@ -240,7 +246,8 @@ async fn a_handle_stays_in_its_tenant_and_stops_at_a_suspension() {
 #[tokio::test]
 async fn events_resume_from_a_cursor_and_end_with_the_node() {
     let product = Product::start().await;
-    let (tenant, ada) = (&product.backend, product.user("ada").await);
+    let tenant = &product.backend;
+    let ada = product.user("ada").await;
     let subscription = tenant.events().types(&["organization.*"]);
     let mut events = subscription.clone().start().await.unwrap();
     let organization_id = product.organization("Acme", &ada, "member").await;

@@ -12,7 +12,8 @@ use super::{Application, CLIENT};
 
 /// Starts three applications, and waits until every shard has its voters.
 async fn cluster(replicas: usize) -> Vec<Application> {
-    let (first, mut applications) = (free_address(), Vec::new());
+    let first = free_address();
+    let mut applications = Vec::new();
     for number in 1..=3 {
         let application = Application::with(|builder| {
             builder
@@ -93,7 +94,8 @@ async fn calls_rights_and_events_work_at_a_node_without_the_tenant() {
     let applications = cluster(1).await;
     for (number, application) in applications.iter().enumerate() {
         let user = User::register(application.api.clone(), &format!("user-{number}")).await;
-        let (tenant, sessions) = (application.node.tenant("default"), application.node.sessions());
+        let tenant = application.node.tenant("default");
+        let sessions = application.node.sessions();
         let check =
             async || sessions.check_token(&user.session.access_token, CLIENT).await.unwrap();
         let mut events = tenant.events().types(&["organization.deleted"]).start().await.unwrap();

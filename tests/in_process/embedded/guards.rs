@@ -23,7 +23,8 @@ async fn a_guard_follows_each_change_of_a_members_rights_at_once() {
     expect("/profile", "none").await;
     expect("/projects", "insufficient_permissions").await;
     let acme = product.organization("Acme", &ada, "viewer").await;
-    let (members, roles) = (product.backend.members(&acme), product.backend.roles());
+    let members = product.backend.members(&acme);
+    let roles = product.backend.roles();
     expect("/profile", "Acme").await;
     expect("/projects", "insufficient_permissions").await;
     roles
@@ -65,8 +66,8 @@ async fn no_other_organization_replaces_one_that_has_removed_the_user() {
     ada.client().organizations().switch(&rival).await.unwrap();
     assert_eq!(outcome(&product.get(&ada, "/projects").await), "Rival");
     let session = product.janua.sessions().check_token(&ada.access_token, CLIENT).await.unwrap();
-    let (log, third) =
-        (|| session.client().audit_log(), product.organization("Third", &ada, "admin").await);
+    let log = || session.client().audit_log();
+    let third = product.organization("Third", &ada, "admin").await;
     assert!(!log().all().await.unwrap().is_empty());
     assert!(!log().organization(&third).all().await.unwrap().is_empty());
 }
@@ -76,7 +77,8 @@ async fn an_organization_counts_only_once_its_selection_is_stored() {
     let limits =
         |builder: Builder| builder.set("limits.account_changes", "1/day").set("limits.api", 0);
     let product = Product::with(limits).await;
-    let (ada, other_device) = (product.user("ada").await, product.user("ada").await);
+    let ada = product.user("ada").await;
+    let other_device = product.user("ada").await;
     let acme = product.organization("Acme", &ada, "member").await;
     let rival = product.organization("Rival", &ada, "member").await;
     let organizations = other_device.client().organizations();
@@ -96,7 +98,8 @@ async fn a_logout_ends_a_session_that_a_rule_rejects() {
     let ada = product.user("ada").await;
     let browser = product.signed_in(&ada, "/profile").await;
     let cookie = format!("janua-session={}", browser.cookie("janua-session").unwrap());
-    let (cookie, token) = (("cookie", &*cookie), ("authorization", &*ada.authorization()));
+    let cookie = ("cookie", &*cookie);
+    let token = ("authorization", &*ada.authorization());
     let log_out = async |headers: &[_]| product.send(Method::POST, "/auth/logout", headers).await;
     let count = async || product.backend.sessions(&ada.id).list().all().await.unwrap().len();
     assert_eq!(log_out(&[cookie, ("authorization", "Bearer wrong")]).await.status, 401);

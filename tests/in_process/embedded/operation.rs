@@ -30,7 +30,8 @@ async fn an_application_restores_its_own_backup_and_resumes() {
         .await
         .unwrap();
     let cursor = events.next().await.unwrap().unwrap().cursor;
-    let (file, key) = (path("monday.backup"), RecoveryKey::generate());
+    let file = path("monday.backup");
+    let key = RecoveryKey::generate();
     assert!(!format!("{key:?}").contains(&key.expose()));
     let backup = node.cluster().backup(&file, &key).await.unwrap();
     assert_eq!(backup.bytes, fs::metadata(&file).unwrap().len());
@@ -72,7 +73,8 @@ async fn an_application_restores_its_own_backup_and_resumes() {
 #[tokio::test]
 async fn a_process_that_has_run_no_node_restores_and_starts() {
     let original = Node::start().await;
-    let (ada, directory) = (original.register("ada").await, original.directory());
+    let ada = original.register("ada").await;
+    let directory = original.directory();
     let backup = Backup::of(&original, directory).await;
     let shards = original.setup().setting("cluster.shards").unwrap();
     let copy = builder(&directory.join("copy")).set("cluster.shards", shards);
@@ -88,7 +90,8 @@ async fn scheduled_backups_begin_with_the_recovery_key() {
     let backups = directory.path().join("backups");
     let builder = builder(&directory.path().join("data")).backups(&backups, Duration::from_secs(1));
     builder.init_cluster().unwrap();
-    let (node, key) = (builder.start().await.unwrap(), RecoveryKey::generate());
+    let node = builder.start().await.unwrap();
+    let key = RecoveryKey::generate();
     for _ in 0..2 {
         node.cluster().set_recovery_key(&key).await.unwrap();
     }

@@ -80,7 +80,8 @@ async fn an_unmet_rule_leads_to_its_step() {
 #[tokio::test]
 async fn an_invitation_ends_in_the_application_and_in_its_organization() {
     let product = Product::start().await;
-    let (ada, bob) = (product.user("ada").await, product.user("bob").await);
+    let ada = product.user("ada").await;
+    let bob = product.user("bob").await;
     let acme = product.organization("Acme", &ada, "owner").await;
     product.organization("Rival", &bob, "member").await;
     let mut browser = product.signed_in(&bob, "/projects").await;
@@ -153,8 +154,8 @@ async fn the_hosted_sign_out_ends_a_session_that_a_rule_rejects() {
         let (_, rest) = browser.page.text.split_once(start).unwrap();
         rest.split_once('"').unwrap().0.to_owned()
     };
-    let (action, token) =
-        (between(r#"value="sign-out" formaction=""#), between(r#"name="formToken" value=""#));
+    let action = between(r#"value="sign-out" formaction=""#);
+    let token = between(r#"name="formToken" value=""#);
     let form = browser.request(Method::POST, &action).body(format!("formToken={token}"));
     browser.receive(form.header("content-type", "application/x-www-form-urlencoded")).await;
     product.configure(json!({ "login": { "mfa": "optional" } })).await;

@@ -12,9 +12,11 @@ use super::{Application, builder};
 
 /// Returns the version of a dry run in the default tenant. No later entry has a lower one.
 fn version(application: &Application) -> u16 {
-    let (node, tenant) = (application.node.runtime().node(), TenantNumber::DEFAULT);
+    let node = application.node.runtime().node();
+    let tenant = TenantNumber::DEFAULT;
     let records = node.shards.of(tenant).follow().unwrap();
-    let (mut draft, system) = (Transaction::new(&records), Authorization::from(Principal::System));
+    let mut draft = Transaction::new(&records);
+    let system = Authorization::from(Principal::System);
     let dry_run = ApplyContext::new(&mut draft, tenant, node.clock.now(), &system);
     dry_run.version().unwrap()
 }

@@ -255,10 +255,8 @@ async fn an_app_keeps_its_parameters_in_import_and_export() {
         ("algorithm=SHA256&digits=8&period=15", "44065940"),
         ("algorithm=SHA512&digits=6&period=120", "673061"),
     ] {
-        let (email, secret) = (
-            format!("{code}@example.com"),
-            format!("otpauth://totp/?secret=JBSWY3DPEHPK3PXP&{parameters}"),
-        );
+        let email = format!("{code}@example.com");
+        let secret = format!("otpauth://totp/?secret=JBSWY3DPEHPK3PXP&{parameters}");
         import(&server, &[json!({ "email": email, "passwordHash": HASH, "totpSecret": secret })])
             .await;
         for status in [200, 401] {

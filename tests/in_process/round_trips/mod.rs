@@ -74,7 +74,8 @@ impl<'a> Tenant<'a> {
     async fn apply(&self, document: &Value, query: &str) -> Value {
         let mut document = document.clone();
         document["tenant"] = json!(self.id);
-        let (path, body) = (format!("{PATH}{query}"), document.to_string());
+        let path = format!("{PATH}{query}");
+        let body = document.to_string();
         let plan = self.send(Method::PUT, &path, &body).await;
         assert!(!plan.to_string().contains(SECRET), "{}: {plan}", self.id);
         let second = self.send(Method::PUT, PATH, &body).await;

@@ -25,9 +25,11 @@ pub async fn start() -> (TestServer, Document) {
 
 /// Returns the schemas of the query and of the JSON body of an operation, as the fields of one object.
 pub fn input_schema(operation: &Operation<'_>) -> Value {
-    let (mut fields, mut example) = (Map::new(), Map::new());
+    let mut fields = Map::new();
+    let mut example = Map::new();
     for parameter in items(&operation.json["parameters"]).filter(|one| one["in"] == "query") {
-        let (name, schema) = (parameter["name"].as_str().unwrap(), &parameter["schema"]);
+        let name = parameter["name"].as_str().unwrap();
+        let schema = &parameter["schema"];
         fields.insert(name.to_owned(), schema.clone());
         // A callback needs either `code` or `error`, so neither is required.
         if parameter["required"] == true || name == "code" {

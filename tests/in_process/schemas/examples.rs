@@ -7,7 +7,8 @@ use super::document::{Document, items, members};
 
 /// Returns all schemas of the document that are no references, each with its location.
 fn schemas(document: &Document) -> Vec<(String, &Value)> {
-    let (components, mut found) = (&document.json["components"], Vec::new());
+    let components = &document.json["components"];
+    let mut found = Vec::new();
     for (name, schema) in members(&components["schemas"]) {
         collect(name.clone(), schema, &mut found);
     }
@@ -92,7 +93,8 @@ async fn the_example_of_every_request_passes_validation() {
         let client = Client::register(&server, &format!("owner-{}", requests.len())).await;
         requests.push((client, operation, input));
     }
-    let (mut succeeded, mut invalid) = (0, Vec::new());
+    let mut succeeded = 0;
+    let mut invalid = Vec::new();
     for (client, operation, input) in requests {
         let response = client.call(operation, &input).await;
         succeeded += usize::from(response.status < 400);

@@ -24,8 +24,9 @@ fn mismatches<F>(values: &[Value]) -> Vec<String>
 where
     F: DeserializeOwned + Validate<Context = ()> + PartialSchema,
 {
-    let (name, schema, document) =
-        (std::any::type_name::<F>(), json!(F::schema()), Document::default());
+    let name = std::any::type_name::<F>();
+    let schema = json!(F::schema());
+    let document = Document::default();
     let is_valid =
         |value: &&Value| F::deserialize(*value).is_ok_and(|field| field.validate().is_ok());
     let valid: Vec<_> = values.iter().filter(is_valid).collect();
@@ -120,7 +121,8 @@ fn candidates(document: &Document, field: &Value, path: &str) -> Vec<Value> {
 async fn no_request_succeeds_with_a_value_that_its_schema_rejects() {
     let (server, document) = client::start().await;
     let client = Client::register(&server, "owner").await;
-    let (mut tried, mut accepted) = (0, Vec::<(String, Value)>::new());
+    let mut tried = 0;
+    let mut accepted = Vec::<(String, Value)>::new();
     for operation in document.operations() {
         for variant in rejected_variants(&document, &input_schema(&operation), "") {
             let field = format!("{} {} {}", operation.method, operation.path, variant.field);

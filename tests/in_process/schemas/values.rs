@@ -86,7 +86,8 @@ fn change(text: &str, random: &mut SeededRandom) -> String {
     let mut characters: Vec<char> = text.chars().collect();
     let mut below = |limit: usize| random.below(limit as u64) as usize;
     for _ in 0..=below(3) {
-        let (at, new) = (below(characters.len() + 1), special[below(special.len())]);
+        let at = below(characters.len() + 1);
+        let new = special[below(special.len())];
         match (below(4), characters.get_mut(at)) {
             (0, Some(old)) => *old = new,
             (1, Some(old)) => old.make_ascii_uppercase(),

@@ -18,7 +18,8 @@ async fn invite(server: &TestServer, id: &str, email: &str, url: Option<&str>) -
 
 /// Registers by the newest invitation of an address, and returns the browser with its target.
 async fn join<'a>(server: &'a TestServer, email: &str) -> (Browser<'a>, String) {
-    let (mut browser, (_, token)) = (Browser::new(server), server.mail_to(email).await);
+    let mut browser = Browser::new(server);
+    let (_, token) = server.mail_to(email).await;
     let fields = format!("action=register&token={token}&password={PASSWORD}");
     let page = browser.post("/ui/invitation", &fields).await;
     (browser, target(&page).into())
@@ -48,7 +49,8 @@ async fn expect_arrival(shop: &Shop<'_>, browser: &mut Browser<'_>, id: &str) {
 async fn accepting_replaces_one_click_for_its_browser_origin_and_organization() {
     let (server, _) = start().await;
     let shop = Shop::create(&server, json!({})).await;
-    let (acme, bank) = (found(&server, "Acme").await, found(&server, "Bank").await);
+    let acme = found(&server, "Acme").await;
+    let bank = found(&server, "Bank").await;
     data(&invite(&server, &bank, BOB, None).await);
     let (mut browser, _) = join(&server, BOB).await;
     let url = format!("{ORIGIN}/p?a=%20&janua%5Forganization={bank}#top");
@@ -92,7 +94,8 @@ async fn an_arrival_lasts_a_minute_and_passes_no_rule() {
 async fn an_invitation_leads_only_to_an_enabled_application() {
     let (server, _) = start().await;
     Shop::create(&server, json!({})).await;
-    let (acme, home) = (found(&server, "Acme").await, "https://wiki.example/start");
+    let acme = found(&server, "Acme").await;
+    let home = "https://wiki.example/start";
     let long = format!("{ORIGIN}/{}", "a".repeat(1000));
     for url in [
         "",
@@ -129,7 +132,8 @@ async fn an_invitation_leads_to_the_application_of_its_author_by_default() {
     let home = format!("{ORIGIN}/start");
     let shop = Shop::create(&server, json!({ "homeUrl": home })).await;
     configure(&server, json!({ "applicationUrl": LISTED })).await;
-    let (acme, mut browser) = (found(&server, "Acme").await, signed_in(&server, ALICE).await);
+    let acme = found(&server, "Acme").await;
+    let mut browser = signed_in(&server, ALICE).await;
     let request = Request::post(format!("/organizations/{acme}/invites"));
     let request = bearing(request, &token(&shop.open(&mut browser).await));
     let sent = server.send(request, &json!({ "email": "carol@example.com" })).await;
@@ -166,7 +170,8 @@ async fn the_button_back_arrives_only_in_the_organization_that_this_browser_has_
     let acme = found(&server, "Acme").await;
     create_user(&server, BOB).await;
     let invitation = text(&data(&invite(&server, &acme, BOB, None).await)["inviteId"]);
-    let (mut browser, mut other) = (signed_in(&server, BOB).await, signed_in(&server, BOB).await);
+    let mut browser = signed_in(&server, BOB).await;
+    let mut other = signed_in(&server, BOB).await;
     other.cookies.insert("janua-form".into(), "g".into());
     for (page, action) in
         [("account", "accept"), ("organizations", "create"), ("organizations", "switch")]

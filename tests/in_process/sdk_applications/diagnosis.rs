@@ -67,7 +67,8 @@ struct Scene<'a> {
 
 impl<'a> Scene<'a> {
     async fn new(server: &'a TestServer, owner: &str, seed: u64) -> Self {
-        let (mut groups, mut organizations) = (Vec::new(), Vec::new());
+        let mut groups = Vec::new();
+        let mut organizations = Vec::new();
         for name in ["north", "south"] {
             groups.push(text(&manage(server, "POST /groups", json!({ "name": name })).await["id"]));
             let body = json!({ "name": name, "slug": name, "ownerId": owner });
@@ -87,7 +88,8 @@ impl<'a> Scene<'a> {
 
     /// Creates a user, and returns a browser in which they have signed in with all their factors.
     async fn add_user(&mut self) -> Browser<'a> {
-        let (server, email) = (self.server, format!("user{}@example.com", self.users.len()));
+        let server = self.server;
+        let email = format!("user{}@example.com", self.users.len());
         let id = if self.one_in(3) {
             create_user(server, &email).await
         } else {
@@ -172,7 +174,8 @@ async fn for_random_users_rules_and_applications_the_diagnosis_equals_the_login(
     );
     let mut met = std::collections::BTreeSet::new();
     for _ in 0..50 {
-        let (has_sdk, rule) = (scene.one_in(2), scene.rule());
+        let has_sdk = scene.one_in(2);
+        let rule = scene.rule();
         let client = if has_sdk { &shop.id } else { &notes };
         manage(&server, &format!("PATCH /clients/{client}"), rule.clone()).await;
         for (user, browser) in scene.users.iter().zip(&mut browsers) {

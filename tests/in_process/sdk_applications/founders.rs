@@ -75,7 +75,8 @@ async fn single_sign_on_and_scim_wait_for_the_verification_of_the_owner() {
         server.send(request(path), body).await.expect_error(403, "email_not_verified");
     }
 
-    let (mut browser, warning) = (signed_in(&server, BOB).await, "can end early");
+    let mut browser = signed_in(&server, BOB).await;
+    let warning = "can end early";
     for page in ["members", "roles", "settings"] {
         assert!(
             browser.text(&format!("/ui/organization/{page}")).await.contains(warning),
@@ -112,7 +113,8 @@ async fn a_new_organization_has_the_seats_of_the_tenant_and_its_page_offers_more
     let acme = data(&server.send(create(), &json!({ "name": "Acme" })).await);
     assert_eq!(json!([acme["seatsUsed"], acme["maxMembers"]]), json!([1, 1]));
 
-    let (mut browser, id) = (signed_in(&server, ALICE).await, text(&acme["id"]));
+    let mut browser = signed_in(&server, ALICE).await;
+    let id = text(&acme["id"]);
     let invite = format!("action=invite&organization={id}&email={BOB}&role=member");
     let page = browser.post("/ui/organization/members", &invite).await;
     assert_eq!(page.status, 409);

@@ -42,7 +42,8 @@ async fn the_previous_key_works_for_a_day_after_a_rotation() {
         assert_eq!(rotated.as_object().unwrap().len(), 1, "{rotated}");
         text(&rotated["secretKey"])
     };
-    let (second, third) = (rotate().await, rotate().await);
+    let second = rotate().await;
+    let third = rotate().await;
     let all = async || {
         let first = status(&server, &shop.key).await;
         [first, status(&server, &second).await, status(&server, &third).await]

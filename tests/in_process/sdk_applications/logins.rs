@@ -69,7 +69,8 @@ async fn a_secret_key_exchanges_only_the_codes_of_its_own_application() {
     let shop = Shop::create(&server, json!({})).await;
     let blog = Shop::create(&server, json!({ "sdk": { "origin": "https://blog.example" } })).await;
     let mut browser = signed_in(&server, ALICE).await;
-    let (of_shop, of_none) = (json!(shop.id), Value::Null);
+    let of_shop = json!(shop.id);
+    let of_none = Value::Null;
     for (callback, key, application) in [
         (CALLBACK, Some(&shop.key), Some(&of_shop)),
         (CALLBACK, Some(&server.publishable), Some(&of_shop)),

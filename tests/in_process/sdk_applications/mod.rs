@@ -138,7 +138,8 @@ async fn go_on(browser: &mut Browser<'_>, callback: &str) -> TestResponse {
 async fn impersonate(server: &TestServer, user: &str) -> TestResponse {
     let body = json!({ "reason": "Ticket 4711", "redirectUrl": CALLBACK });
     let link = manage(server, &format!("POST /users/{user}/impersonations"), body).await;
-    let (url, mut browser) = (text(&link["url"]), Browser::new(server));
+    let url = text(&link["url"]);
+    let mut browser = Browser::new(server);
     let page = browser.post("/ui/impersonate", url.split_once('?').unwrap().1).await;
     follow(&mut browser, page).await
 }

@@ -24,7 +24,8 @@ async fn a_later_denial_ends_that_session_for_good_and_no_other() {
         narrowed(json!({ "access": { "allowedIpRanges": ["10.0.0.0/8"] } })),
         narrowed(json!({ "enabled": false })),
     ] {
-        let (used, unused) = (shop.open(&mut browser).await, shop.open(&mut browser).await);
+        let used = shop.open(&mut browser).await;
+        let unused = shop.open(&mut browser).await;
         // The second check comes from the cache.
         for _ in 0..2 {
             data(&check(&server, &used).await);
@@ -92,7 +93,8 @@ async fn a_check_or_refresh_that_notices_a_denial_makes_it_final() {
         manage(&server, &format!("PATCH /organizations/{acme}"), rules).await
     };
     let enter = async || data(&shop.exchange(&code_of(&impersonate(&server, &alice).await)).await);
-    let (checked, refreshed) = (enter().await, enter().await);
+    let checked = enter().await;
+    let refreshed = enter().await;
     data(&check(&server, &checked).await);
     for is_allowed in [false, true] {
         allow(is_allowed).await;

@@ -22,7 +22,8 @@ pub struct Client<'a> {
 
 impl<'a> Client<'a> {
     pub fn new(cluster: &'a Cluster) -> Self {
-        let (sections, called) = (reference::sections(), BTreeSet::new());
+        let sections = reference::sections();
+        let called = BTreeSet::new();
         Self { cluster, sections, called, turn: 0, parameters: BTreeMap::new(), killed: None }
     }
 

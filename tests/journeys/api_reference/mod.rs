@@ -235,7 +235,8 @@ async fn audit_and_provision(client: &mut Client<'_>, secret_key: &str, user: &L
 }
 
 async fn delete_account_with_webhook(client: &mut Client<'_>, secret_key: &str, user: &Login) {
-    let (receiver, secret) = (WebhookReceiver::start().await, "whsec_of-the-journey");
+    let receiver = WebhookReceiver::start().await;
+    let secret = "whsec_of-the-journey";
     let fields = json!({ "url": receiver.url(), "events": ["user.deleted"], "secret": secret });
     client.call_with(secret_key, "POST /webhooks", fields).await;
     client.call_with(&user.token, "DELETE /users/me", json!({ "password": NEW_PASSWORD })).await;

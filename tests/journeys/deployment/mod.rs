@@ -54,7 +54,8 @@ impl Deployment {
         let path = directory.path();
         write_certificate(path);
 
-        let (https_port, node_port) = (free_port(), free_port());
+        let https_port = free_port();
+        let node_port = free_port();
         let mut server_blocks = nginx::configure_janua(HOST, https_port, node_port);
         let mut sites = Vec::new();
         for host in APPLICATION_HOSTS {

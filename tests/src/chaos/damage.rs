@@ -28,12 +28,13 @@ pub async fn change_log(cluster: &Cluster, number: usize) {
 /// Changes the replicas of a node, and waits until they are rebuilt. Another node may just have received a snapshot,
 /// and be no witness yet. The operator then decides.
 pub async fn change_replicas(cluster: &Cluster, number: usize) {
-    let (node, status) =
-        (cluster.node(number), cluster.status_when(number, "the node answers", |_| true).await);
+    let node = cluster.node(number);
+    let status = cluster.status_when(number, "the node answers", |_| true).await;
     node.kill_9();
     damage::change_replicas(node, status.id_of(number).expect("a member"), cluster.shards()).await;
     node.restart().await;
-    let (started, sound) = (Instant::now(), number % 3 + 1);
+    let started = Instant::now();
+    let sound = number % 3 + 1;
     wait::until("the replicas are rebuilt", async || {
         let status = cluster.status_from(number).await?;
         for shard in 0..cluster.shards() {

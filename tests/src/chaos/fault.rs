@@ -183,7 +183,8 @@ async fn add_and_remove_node(cluster: &mut Cluster, number: usize, random: &mut 
 
 /// Moves the tenant of the workload away and back, with a fault of a node during each move.
 async fn move_tenant(cluster: &Cluster, number: usize, random: &mut SeededRandom) {
-    let (node, other) = (cluster.node(number), cluster.other_than(&[number]));
+    let node = cluster.node(number);
+    let other = cluster.other_than(&[number]);
     for (shard, signal) in [(2, "KILL"), (1, "STOP")] {
         let path = "/admin/tenants/default";
         other

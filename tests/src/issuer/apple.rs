@@ -30,8 +30,10 @@ impl Apple {
     pub async fn start() -> Self {
         let state = Arc::new(Mutex::new(IssuerState::default()));
         let key = || KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
-        let (keys, developer) = (Keys { first: key(), second: key(), other: key() }, key());
-        let (kept, private_key) = (state.clone(), developer.serialize_pem());
+        let keys = Keys { first: key(), second: key(), other: key() };
+        let developer = key();
+        let kept = state.clone();
+        let private_key = developer.serialize_pem();
         let server = Server::start(move |base, request| {
             answer(base, &request, &mut kept.lock().expect("no holder panics"), &keys, &developer)
         });

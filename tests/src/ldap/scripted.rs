@@ -67,7 +67,8 @@ impl ScriptedDirectory {
     pub async fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let port = listener.local_addr().expect("its address").port();
-        let (state, mut tasks) = (Arc::<Mutex<State>>::default(), JoinSet::new());
+        let state = Arc::<Mutex<State>>::default();
+        let mut tasks = JoinSet::new();
         let shared = state.clone();
         tasks.spawn(async move {
             let mut connections = JoinSet::new();

@@ -46,7 +46,8 @@ impl Slapd {
         let directory = tempfile::tempdir().expect("a temporary directory");
         // Like many directories, it has a certificate without a subject alternative name.
         let made = rcgen::generate_simple_self_signed(Vec::new()).expect("a certificate");
-        let (certificate, key) = (made.cert.pem(), made.signing_key.serialize_pem());
+        let certificate = made.cert.pem();
+        let key = made.signing_key.serialize_pem();
         let configuration = include_str!("../../peers/directories/slapd.conf")
             .replace("ROOT", &root().to_string_lossy());
         for (name, text) in
@@ -54,7 +55,8 @@ impl Slapd {
         {
             std::fs::write(directory.path().join(name), text).expect("it is written");
         }
-        let (port, tls_port) = (free_port(), free_port());
+        let port = free_port();
+        let tls_port = free_port();
         let urls = format!("ldap://127.0.0.1:{port} ldaps://127.0.0.1:{tls_port}");
         let arguments = ["-d", "none", "-f", "slapd.conf", "-h", &urls].map(String::from);
         let process = Process::run(
@@ -82,8 +84,8 @@ impl Slapd {
 
     /// Applies changes in LDIF. A record without `changetype` is a new entry.
     pub fn modify(&self, ldif: &str) {
-        let (file, url) =
-            (self.directory.path().join("changes"), format!("ldap://127.0.0.1:{}", self.port));
+        let file = self.directory.path().join("changes");
+        let url = format!("ldap://127.0.0.1:{}", self.port);
         std::fs::write(&file, format!("{ldif}\n")).expect("it is written");
         let arguments = ["-ax", "-H", &url, "-D", BIND_DN, "-w", BIND_PASSWORD, "-f"];
         let output =

@@ -39,7 +39,9 @@ impl Login {
 
     /// Starts a login with further parameters, such as `&tenant_id=…`.
     pub async fn start_with(api: &Api, connection: &Connection, query: &str) -> Self {
-        let (mut browser, id, state) = (Browser::new(api), connection.text("id"), Self::STATE);
+        let mut browser = Browser::new(api);
+        let id = connection.text("id");
+        let state = Self::STATE;
         let path = format!("/auth/sso/{id}?redirect_uri={APPLICATION}&state={state}{query}");
         let url = location(&browser.visit(&path).await);
         Self { browser, ..Self::at(url, api, connection) }

@@ -125,7 +125,9 @@ impl Provider {
 
     /// Returns metadata with these `KeyDescriptor` elements.
     pub fn metadata_with(&self, descriptors: &[String]) -> String {
-        let (entity_id, sso_url, keys) = (self.entity_id(), self.sso_url(), descriptors.concat());
+        let entity_id = self.entity_id();
+        let sso_url = self.sso_url();
+        let keys = descriptors.concat();
         format!(
             r#"<EntityDescriptor xmlns="urn:oasis:names:tc:SAML:2.0:metadata" entityID="{entity_id}">
             <IDPSSODescriptor protocolSupportEnumeration="urn:oasis:names:tc:SAML:2.0:protocol">

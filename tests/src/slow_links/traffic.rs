@@ -27,9 +27,12 @@ pub struct Traffic {
 impl Traffic {
     /// Sends requests of each user at the user's node until `work` has ended. Each user completes at least one session.
     pub async fn during(users: &[User], work: impl Future<Output = ()>) -> Self {
-        let (traffic, has_ended) = (Self::default(), Cell::new(false));
+        let traffic = Self::default();
+        let has_ended = Cell::new(false);
         let nodes: Vec<&Api> = users.iter().map(|user| &user.api).collect();
-        let (results, nodes, has_ended) = (&traffic, &nodes, &has_ended);
+        let results = &traffic;
+        let nodes = &nodes;
+        let has_ended = &has_ended;
         let clients = users.iter().map(|user| async move {
             for round in 0..u64::MAX {
                 results.run_session(user, nodes, &format!("v{round}")).await;
@@ -49,7 +52,8 @@ impl Traffic {
 
     /// Prints the figures. Returns true if no request has failed and no read was stale.
     pub fn report(&self, phase: &str) -> bool {
-        let (failed, stale) = (self.failed.get(), self.stale.get());
+        let failed = self.failed.get();
+        let stale = self.stale.get();
         let mut durations = self.durations.borrow_mut();
         let count = failed + durations.values().map(Vec::len).sum::<usize>();
         println!("  {phase}: {count} requests, {failed} failed, {stale} stale");

@@ -83,10 +83,12 @@ pub async fn run(options: &Options) -> bool {
     let setup =
         || Node::prepare().with_fault_injection().with_variable("MIMALLOC_PURGE_DELAY", "0");
     let cluster = Cluster::with_setup(2, SHARDS, Box::new(setup)).await;
-    let (leader, users) = (cluster.node(1), 3 * options.logins);
+    let leader = cluster.node(1);
+    let users = 3 * options.logins;
     let register = async |user| drop(leader.register(&format!("user-{user}")).await);
     stream::iter(0..users).for_each_concurrent(CLIENTS, register).await;
-    let (start, mut samples) = (Instant::now(), Vec::new());
+    let start = Instant::now();
+    let mut samples = Vec::new();
     for day in 1..=options.days {
         set_day(&cluster, day).await;
         let numbers = stream::iter(day * options.logins..(day + 1) * options.logins);
@@ -171,13 +173,15 @@ fn report(plateau: &[Sample]) -> bool {
     let (first, second) = plateau.split_at(plateau.len() / 2);
     let mut is_flat = true;
     for (name, of) in SERIES {
-        let (before, after) = (mean(first, of), mean(second, of));
+        let before = mean(first, of);
+        let after = mean(second, of);
         let growth = after / before - 1.0;
         println!("{name}: {before:.1} MB, then {after:.1} MB ({:+.1} %)", growth * 100.0);
         is_flat &= growth <= MAX_GROWTH;
     }
     let of_state = |sample: &Sample| sample.state / sample.stored;
-    let (average, peak) = (mean(plateau, of_state), max(plateau, of_state));
+    let average = mean(plateau, of_state);
+    let peak = max(plateau, of_state);
     let factor = max(plateau, |sample| sample.database / sample.stored);
     println!("factor of the database: at most {factor:.2}");
     println!(

@@ -22,7 +22,8 @@ impl Audit<'_> {
     ) -> Result<EventBatch, RequestError> {
         let organization = authorization.organization;
         let filter = EventFilter { types, organization, ..EventFilter::default() };
-        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let tenant = self.tenant.clone();
+        let records = self.tenant.read().await?;
         self.check_position(&records, after)?;
         self.tenant
             .scan(self.tenant.payer(organization), move || {

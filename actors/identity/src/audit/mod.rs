@@ -60,7 +60,8 @@ impl<'a> Audit<'a> {
         filter: EventFilter,
         request: PageRequest,
     ) -> Result<Page<(Event, bool)>, RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let tenant = self.tenant.clone();
+        let records = self.tenant.read().await?;
         self.tenant
             .scan(self.tenant.payer(filter.organization), move || {
                 Ok(tenant.view(&records).find_events(&filter, &request)?)
@@ -76,7 +77,8 @@ impl<'a> Audit<'a> {
         before: Option<u64>,
         limit: usize,
     ) -> Result<(Vec<(Event, bool)>, Option<u64>), RequestError> {
-        let (mut events, mut next) = (Vec::new(), None);
+        let mut events = Vec::new();
+        let mut next = None;
         for filter in filters {
             let request = PageRequest { cursor: before.map(Cursor::at), offset: 0, limit };
             let page = self.find_events(filter.clone(), request).await?;
@@ -97,7 +99,8 @@ impl<'a> Audit<'a> {
 
     /// Verifies the stored chain. Returns the signed head up to which it was verified.
     pub async fn verify(self) -> Result<(Verification, SignedHead), RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let tenant = self.tenant.clone();
+        let records = self.tenant.read().await?;
         let permit = self.tenant.enter(LimitKey::AuditVerifications, 1).await?;
         let verify = move || {
             let _permit = permit;
@@ -155,8 +158,10 @@ impl<'a> Audit<'a> {
     pub async fn export(self) -> Result<AuditExport, RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
-        let (head, removed) = (view.audit_head()?, view.audit_checkpoint()?);
-        let (last, reached) = (head.sequence, removed.sequence);
+        let head = view.audit_head()?;
+        let removed = view.audit_checkpoint()?;
+        let last = head.sequence;
+        let reached = removed.sequence;
         let removed = Head { sequence: removed.sequence, hash: removed.hash };
         let public_key = self.public_key().await?;
         let mut lines = Vec::new();
@@ -165,7 +170,8 @@ impl<'a> Audit<'a> {
             let line = serde_json::to_string(&HeadLine { head, public_key: public_key.clone() });
             lines.push(line.map_err(|error| RequestError::unavailable(error.to_string()))?);
         }
-        let (end, start) = (lines.pop(), lines.pop());
+        let end = lines.pop();
+        let start = lines.pop();
         Ok(AuditExport { tenant: self.tenant.clone(), records, reached, last, start, end })
     }
 
@@ -174,7 +180,8 @@ impl<'a> Audit<'a> {
     }
 
     async fn sign_head(self, records: &ShardView, head: Head) -> Result<SignedHead, RequestError> {
-        let (key, now) = (self.key().await?, self.tenant.node().clock.now());
+        let key = self.key().await?;
+        let now = self.tenant.node().clock.now();
         Ok(key.sign(&self.tenant.view(records), self.tenant.id(), head, now)?)
     }
 }

@@ -86,7 +86,8 @@ impl Audit<'_> {
         organization: OrganizationId,
         login_name: &str,
     ) -> Result<Option<UserId>, RequestError> {
-        let (records, login_name) = (self.tenant.read().await?, login_name.to_lowercase());
+        let records = self.tenant.read().await?;
+        let login_name = login_name.to_lowercase();
         let view = self.tenant.view(&records);
         let Some(user) = view.user_by_login_name(&login_name)? else { return Ok(None) };
         let shown = account(&view, user.profile.id, Some(organization))?;

@@ -42,7 +42,8 @@ impl Mfa<'_> {
             let temp_token = temp_token.hash();
             let OpenLogin { login, steps, .. } = self.open_login(&temp_token).await?;
             let (new, seed) = self.session_of(context, &login, device).await?;
-            let (new, user) = (NewSession { remembers_device, ..new }, login.user);
+            let new = NewSession { remembers_device, ..new };
+            let user = login.user;
             if let (Factor::Totp(code), Some(app)) = (&factor, login.seed)
                 && steps.contains(&Step::EnrollMfa)
             {

@@ -78,7 +78,8 @@ impl FromStr for Seed {
         let value =
             |name: &str, default: &'static str| pairs.get(name).map_or(default, |value| &**value);
         let number = |text: &str| text.parse::<u64>().map_err(|_| InvalidSeed);
-        let (digits, period) = (number(value("digits", "6"))?, number(value("period", "30"))?);
+        let digits = number(value("digits", "6"))?;
+        let period = number(value("period", "30"))?;
         Self::of_base32(value("secret", ""))?.with_parameters(
             value("algorithm", "SHA1"),
             digits,
@@ -129,7 +130,8 @@ impl Seed {
         if self.parameters == DEFAULTS {
             return Secret::given(&key);
         }
-        let (key, Parameters { algorithm, digits, period }) = (key.as_str(), self.parameters);
+        let key = key.as_str();
+        let Parameters { algorithm, digits, period } = self.parameters;
         Secret::given(&Zeroizing::new(format!(
             "otpauth://totp/?secret={key}&algorithm={algorithm}&digits={digits}&period={period}"
         )))

@@ -155,7 +155,8 @@ impl Mfa<'_> {
                 Reauthentication::of(self.tenant).confirm(context, caller, password).await?;
             Reauthentication::of(self.tenant).require_second_factor(caller).await?;
             let codes = generate_backup_codes(&*self.tenant.node().clock);
-            let (verified, backup_codes) = (confirmed.verified, hashes(caller.user(), &codes));
+            let verified = confirmed.verified;
+            let backup_codes = hashes(caller.user(), &codes);
             let prepared = PreparedCommand::new(&RenewBackupCodes { verified, backup_codes })?;
             Ok(prepared.with_secrets(join_codes(&codes)).with_permit(confirmed.permit))
         });

@@ -46,7 +46,8 @@ impl Mfa<'_> {
     async fn read_login(self, token: &SecretHash) -> Result<(Login, User, Progress), RequestError> {
         let login = self.first_factor(token).await?;
         let records = self.tenant.read().await?;
-        let (view, now) = (self.tenant.view(&records), self.tenant.node().clock.now());
+        let view = self.tenant.view(&records);
+        let now = self.tenant.node().clock.now();
         let user = view.get::<User>(login.user)?.ok_or(Rejection::InvalidToken)?;
         let progress = login.progress(&view, &view.login_policy()?, &user, now)?;
         Ok((login, user, progress))
@@ -79,8 +80,8 @@ impl Mfa<'_> {
     ) -> Result<StepResult, RequestError> {
         self.take_step(context, temp_token, async {
             let temp_token = temp_token.hash();
-            let (login, purpose) =
-                (self.first_factor(&temp_token).await?, CeremonyPurpose::SetUp(temp_token));
+            let login = self.first_factor(&temp_token).await?;
+            let purpose = CeremonyPurpose::SetUp(temp_token);
             let (challenge, passkey) = Passkeys::of(self.tenant)
                 .verify_registration(context, &purpose, login.user, attested)
                 .await?;

@@ -45,7 +45,8 @@ impl<'a> Arrivals<'a> {
     /// Parses a URL with the origin of `applicationUrl`, or of an enabled client's `homeUrl` or `sdk.origin`.
     pub async fn target(self, text: &str) -> Result<Option<Url>, RequestError> {
         let Some(url) = parse_web_url(text) else { return Ok(None) };
-        let (settings, origin) = (self.tenant.settings().await?, url.origin());
+        let settings = self.tenant.settings().await?;
+        let origin = url.origin();
         let has_origin = |known: &str| Url::parse(known).is_ok_and(|it| it.origin() == origin);
         if has_origin(&settings.application_url)
             || settings.applications.enabled().any(|it| has_origin(&it.origin))

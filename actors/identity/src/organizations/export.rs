@@ -77,7 +77,8 @@ impl Organizations<'_> {
         self,
         after: Option<OrganizationId>,
     ) -> Result<OrganizationExport, RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let tenant = self.tenant.clone();
+        let records = self.tenant.read().await?;
         let read = move || Ok(OrganizationExport::read(&tenant.view(&records), after)?);
         self.tenant.scan(self.tenant.payer(None), read).await
     }
@@ -85,14 +86,16 @@ impl Organizations<'_> {
 
 impl OrganizationExport {
     fn read(view: &View<'_>, after: Option<OrganizationId>) -> Result<Self, StorageError> {
-        let (mut page, definitions) = (Self::default(), view.definitions()?);
+        let mut page = Self::default();
+        let definitions = view.definitions()?;
         if after.is_none() {
             (page.permissions, page.roles) = (view.list(())?, view.tenant_roles()?);
             let deleted = optional_permissions().filter(|one| !definitions.is_known(one));
             page.omissions.add("deletions of built-in permissions", deleted.count());
         }
         for mut organization in view.list_after::<Organization>((), after, PAGE)? {
-            let (id, mut roles) = (organization.id, Vec::new());
+            let id = organization.id;
+            let mut roles = Vec::new();
             organization.settings.forbids_sso_fallback |= leaves_closed(view, &organization)?;
             page.omissions.add("connections", view.connections_of(id)?.len());
             page.omissions.add("invitations", view.member_counts(id)?.invitations as usize);
@@ -100,7 +103,8 @@ impl OrganizationExport {
                 definitions.remove_deleted(&mut role.permissions);
                 roles.push((role_key(view, id, RoleId::Custom(role.id))?, role));
             }
-            let (former_id, domains) = (former_id(view, id)?, view.list(id)?);
+            let former_id = former_id(view, id)?;
+            let domains = view.list(id)?;
             page.organizations.push(ExportedOrganization {
                 organization,
                 former_id,
@@ -115,7 +119,8 @@ impl OrganizationExport {
 
 impl MemberExport {
     pub(crate) fn read(view: &View<'_>, user: &User) -> Result<Self, StorageError> {
-        let (mut export, profile) = (Self::default(), &user.profile);
+        let mut export = Self::default();
+        let profile = &user.profile;
         let omissions = &mut export.omissions;
         omissions.add("passkeys", view.list::<Passkey>(profile.id)?.len());
         omissions.add("memberships in groups", TenantGroupIds::read(view, profile.id)?.len());

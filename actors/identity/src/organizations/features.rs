@@ -10,7 +10,8 @@ impl Organizations<'_> {
     /// Returns the features that the caller may set up in the organization of the request.
     pub async fn features(self, context: &Context) -> Result<Features, RequestError> {
         let records = self.tenant.read().await?;
-        let (caller, default) = (&context.authorization, self.tenant.node().default_self_service());
+        let caller = &context.authorization;
+        let default = self.tenant.node().default_self_service();
         Ok(self.tenant.view(&records).features(caller.principal, caller.organization, default)?)
     }
 }

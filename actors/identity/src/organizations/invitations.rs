@@ -183,8 +183,8 @@ impl<'a> Invitations<'a> {
                     let is_match = filter.matches(&[&invitation.email], role);
                     ControlFlow::Continue(is_match && invitation.expires > now)
                 };
-                let (mut page, definitions) =
-                    (view.page(organization, &request, is_listed)?, view.definitions()?);
+                let mut page = view.page(organization, &request, is_listed)?;
+                let definitions = view.definitions()?;
                 for invitation in &mut page.items {
                     definitions.remove_deleted(&mut invitation.permissions);
                 }
@@ -301,10 +301,12 @@ impl<'a> Invitations<'a> {
     /// Decision: it reads this node's replica and never fails. The mail was already sent, and an error would repeat the
     /// request.
     pub fn limit_level(self, context: &Context) -> Option<Level> {
-        let (node, authorization) = (self.tenant.node(), &context.authorization);
-        let (records, organization) =
-            (self.tenant.shard().follow().ok()?, authorization.organization?);
-        let (view, now) = (self.tenant.view(&records), node.clock.now());
+        let node = self.tenant.node();
+        let authorization = &context.authorization;
+        let records = self.tenant.shard().follow().ok()?;
+        let organization = authorization.organization?;
+        let view = self.tenant.view(&records);
+        let now = node.clock.now();
         node.mail_limits.invitation.level(&view, authorization.principal, organization, now).ok()?
     }
 
@@ -316,7 +318,8 @@ impl<'a> Invitations<'a> {
     ) -> Result<Vec<(Invitation, MailState)>, RequestError> {
         let started = tokio::time::Instant::now();
         loop {
-            let (mut states, mut is_waiting) = (Vec::new(), false);
+            let mut states = Vec::new();
+            let mut is_waiting = false;
             {
                 let records = self.tenant.read().await?;
                 let view = self.tenant.view(&records);

@@ -65,7 +65,8 @@ impl Organizations<'_> {
         let (ms, random) = self.tenant.node().clock.id_bits();
         let has_derived_slug = new.slug.is_none();
         // The time of the entry replaces that of the id.
-        let (id, now) = (OrganizationId::new(ms, random), Timestamp::from_unix_ms(ms));
+        let id = OrganizationId::new(ms, random);
+        let now = Timestamp::from_unix_ms(ms);
         let organization = with_defaults(new, id, now, settings.organizations.max_members);
         let create = Create { organization, has_derived_slug, owner };
         let organization = self.tenant.propose(context, create).await?;

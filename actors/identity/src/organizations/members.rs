@@ -48,7 +48,9 @@ impl<'a> Members<'a> {
     ) -> Result<Page<MemberInfo>, RequestError> {
         let records = self.tenant.read().await?;
         let is_long = request.offset >= LARGE_OFFSET;
-        let (tenant, filter, request) = (self.tenant.clone(), filter.clone(), request.clone());
+        let tenant = self.tenant.clone();
+        let filter = filter.clone();
+        let request = request.clone();
         let read = move || -> Result<Page<MemberInfo>, RequestError> {
             let view = tenant.view(&records);
             let known = view.known_permissions()?;

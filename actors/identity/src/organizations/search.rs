@@ -84,7 +84,8 @@ impl Organizations<'_> {
         filter: OrganizationFilter,
         request: PageRequest,
     ) -> Result<Page<OrganizationInfo>, RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let tenant = self.tenant.clone();
+        let records = self.tenant.read().await?;
         let is_scan = filter.external_id.is_none() && filter.id().is_none();
         let read = move || -> Result<Page<OrganizationInfo>, RequestError> {
             let view = tenant.view(&records);

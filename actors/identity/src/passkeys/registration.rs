@@ -41,7 +41,8 @@ impl Passkeys<'_> {
                 display_name.unwrap_or_else(|| display_name_of(&caller.active.user.profile));
             let names = (caller.active.user.profile.login_name(), display_name.as_str());
             let existing = passkeys.into_iter().map(|passkey| passkey.credential).collect();
-            let (user, session) = (caller.user(), caller.session());
+            let user = caller.user();
+            let session = caller.session();
             let purpose = CeremonyPurpose::Register { user, session };
             Ok(self.prepare_registration(purpose, user, names, existing).await?.with_permit(permit))
         });
@@ -84,7 +85,8 @@ impl Passkeys<'_> {
         let context = &context.by(caller);
         let (cookie, renewed) = self.tenant.new_cookie_for(caller, caller.session()).await?;
         let registered = self.tenant.propose_with(context, async {
-            let (user, session) = (caller.user(), caller.session());
+            let user = caller.user();
+            let session = caller.session();
             let purpose = CeremonyPurpose::Register { user, session };
             let (challenge, passkey) =
                 self.verify_registration(context, &purpose, user, attested).await?;
@@ -140,7 +142,8 @@ impl Passkeys<'_> {
         if ceremony.purpose != *purpose {
             return Err(Rejection::InvalidToken.into());
         }
-        let (party, challenge) = (self.relying_party().await?, ceremony.challenge);
+        let party = self.relying_party().await?;
+        let challenge = ceremony.challenge;
         let verified = match party.finish_registration(&attested, &ceremony.state) {
             Ok(verified) if !client.cross_origin => verified,
             Ok(_) => return Err(self.fail(context, challenge, None, "cross_origin").await),

@@ -308,7 +308,8 @@ mod tests {
 
     #[test]
     fn decoy_credentials_depend_on_the_address_and_are_never_empty() {
-        let (key, other) = (Key::new([1; 32]), Key::new([2; 32]));
+        let key = Key::new([1; 32]);
+        let other = Key::new([2; 32]);
         let mut numbers = BTreeSet::new();
         for number in 0..100 {
             let address = format!("user-{number}@example.com");

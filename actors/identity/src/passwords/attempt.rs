@@ -86,7 +86,8 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         context: &Context,
     ) -> Result<Option<VerifiedPassword>, RequestError> {
         let Some(entry) = &self.entry else { return Ok(None) };
-        let (directory, password) = (tenant.node().directory()?, &self.password);
+        let directory = tenant.node().directory()?;
+        let password = &self.password;
         let (user, generation, permit) = match entry {
             DirectoryEntry::Name(name) => {
                 match directory

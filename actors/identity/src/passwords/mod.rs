@@ -158,10 +158,12 @@ impl<'a> Passwords<'a> {
         password: Plaintext,
     ) -> Result<VerifiedPassword, RequestError> {
         let policy = self.tenant.settings().await?.lockout_policy();
-        let (name, stored) = (user.profile.login_name().to_owned(), user.password.clone());
+        let name = user.profile.login_name().to_owned();
+        let stored = user.password.clone();
         let entry = user.ldap.clone().map(DirectoryEntry::Identity);
-        let (counter, payer, user) =
-            (user.lockout_key(), self.tenant.payer(None), Some(user.profile.id));
+        let counter = user.lockout_key();
+        let payer = self.tenant.payer(None);
+        let user = Some(user.profile.id);
         let failure = RecordFailedLogin { name, user, device_token: None, policy };
         PasswordAttempt { counter, payer, password, stored, external: None, entry, failure }
             .verify(self.tenant, context)
@@ -231,8 +233,8 @@ impl<'a> Passwords<'a> {
         user: &User,
         new: Plaintext,
     ) -> Result<String, RequestError> {
-        let (node, payer) =
-            (self.tenant.node(), Payer::of_user(self.tenant.number(), user.profile.id));
+        let node = self.tenant.node();
+        let payer = Payer::of_user(self.tenant.number(), user.profile.id);
         let rules = Rules::of_user(&self.tenant.settings().await?.passwords, user);
         let hash = self.hash_new(payer, new.clone(), rules).await?;
         if user.required_actions.contains(&RequiredAction::SetPassword)

@@ -135,7 +135,8 @@ impl<'a> Roles<'a> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let counts = view.member_counts(organization)?;
-        let (mut roles, definitions) = (Vec::new(), view.definitions()?);
+        let mut roles = Vec::new();
+        let definitions = view.definitions()?;
         for role in SystemRole::ALL {
             roles.push(RoleInfo::of_system(&view, role, counts.with_role(RoleId::System(role)))?);
         }

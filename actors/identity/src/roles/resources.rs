@@ -17,7 +17,8 @@ impl Roles<'_> {
         user: UserId,
         request: PageRequest,
     ) -> Result<Page<ResourceGrant>, RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let tenant = self.tenant.clone();
+        let records = self.tenant.read().await?;
         self.tenant
             .scan(self.tenant.payer(Some(organization)), move || {
                 let view = tenant.view(&records);

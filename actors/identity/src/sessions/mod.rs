@@ -77,7 +77,8 @@ impl<'a> Sessions<'a> {
         let given = self.tenant.refresh_token(token)?;
         let refresh_key = refresh_key.map(|key| SecretHash::of(key).0);
         let logged_out = self.tenant.propose_with(context, async {
-            let (token, now) = (given.presented(), self.tenant.node().clock.now());
+            let token = given.presented();
+            let now = self.tenant.node().clock.now();
             let found = self.tenant.view(&self.tenant.read().await?).session_of_token(&token);
             let token = match found.map(|session| session.token_use(&token, refresh_key, now)) {
                 // A forged token causes no log entry: beside a secret key, each one has its own rate limit.
@@ -117,7 +118,8 @@ impl<'a> Sessions<'a> {
     pub async fn devices(self, caller: &SessionCaller) -> Result<Vec<KnownDevice>, RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
-        let (policy, now) = (view.login_policy()?, self.tenant.node().clock.now());
+        let policy = view.login_policy()?;
+        let now = self.tenant.node().clock.now();
         let tokens = view.device_tokens(caller.user())?;
         let devices = tokens.into_iter().rev().map(|token| KnownDevice {
             id: token.device,

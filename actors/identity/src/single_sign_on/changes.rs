@@ -208,7 +208,8 @@ impl Connections<'_> {
         id: ConnectionId,
         secret: &Secret,
     ) -> Result<Encrypted, RequestError> {
-        let (cached, nonce) = (self.tenant.cached().await?, self.tenant.node().clock.random());
+        let cached = self.tenant.cached().await?;
+        let nonce = self.tenant.node().clock.random();
         Ok(cached.key.encrypt(nonce, id.as_bytes(), secret.expose().as_bytes())?)
     }
 }

@@ -17,7 +17,8 @@ impl Connections<'_> {
         caller: &SessionCaller,
     ) -> Result<Vec<(ConnectionId, String)>, RequestError> {
         let records = self.tenant.read().await?;
-        let (view, mut found) = (self.tenant.view(&records), Vec::new());
+        let view = self.tenant.view(&records);
+        let mut found = Vec::new();
         for (organization, member) in view.organizations_of(caller.user())? {
             if !member.is_suspended && !view.is_hidden(&member)? {
                 let connections = view.connections_of(organization.id)?.into_iter();

@@ -109,7 +109,8 @@ impl<'a> TenantConfiguration<'a> {
         let records = self.tenant.read().await?;
         let users = self.tenant.view(&records).totals()?.users;
         let storage = self.tenant.view(&records).get::<TenantStorage>(())?.unwrap_or_default();
-        let (tenant, mut settings) = (cached.tenant.clone(), cached.settings.clone());
+        let tenant = cached.tenant.clone();
+        let mut settings = cached.settings.clone();
         if !settings.tokens.claims.is_empty() {
             let claims = &mut Arc::make_mut(&mut settings).tokens.claims;
             self.tenant.view(&records).add_claim_failures(SESSION_TOKENS, claims)?;
@@ -185,7 +186,8 @@ impl<'a> TenantConfiguration<'a> {
     pub async fn sign_out(self, context: &Context) -> Result<(), RequestError> {
         let attempt = || {
             self.tenant.propose_with(context, async {
-                let (cached, step) = (self.tenant.cached().await?, context.for_step());
+                let cached = self.tenant.cached().await?;
+                let step = context.for_step();
                 let key = self.tenant.new_signing_key(&cached).await?;
                 while !self.tenant.propose(&step, EndSessions).await? {}
                 PreparedCommand::new(&SignOut { key })
@@ -214,10 +216,13 @@ impl<'a> TenantConfiguration<'a> {
         context: &Context,
         changes: &TenantChanges,
     ) -> Result<PreparedCommand<()>, RequestError> {
-        let (cached, records) = (self.tenant.cached().await?, self.tenant.read().await?);
-        let (view, texts) = (self.tenant.view(&records), &cached.settings.texts);
+        let cached = self.tenant.cached().await?;
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        let texts = &cached.settings.texts;
         let (command, settings) = self.command(context, &cached, &view, texts, changes).await?;
-        let (node, mut claim) = (self.tenant.node(), None);
+        let node = self.tenant.node();
+        let mut claim = None;
         if let Some(url) = changes.url.as_ref().filter(|url| **url != cached.urls.own.url) {
             if Recovery::of(node).is_running().await? {
                 return Err(RequestError::Recovering(ShardId(0)));
@@ -249,19 +254,22 @@ impl<'a> TenantConfiguration<'a> {
         texts: &Catalogue,
         changes: &TenantChanges,
     ) -> Result<(Configure, Settings), RequestError> {
-        let (node, tenant) = (self.tenant.node(), &cached.tenant);
+        let node = self.tenant.node();
+        let tenant = &cached.tenant;
         let is_current = |tag: &String| tag == "*" || is_same_version(tag, &etag(tenant));
         if changes.expected.as_ref().is_some_and(|tags| !tags.iter().any(is_current)) {
             return Err(Rejection::PreconditionFailed.into());
         }
         let before = tenant.own_settings();
-        let (mut after, patch) = (before.clone(), Value::Object(changes.settings.clone()));
+        let mut after = before.clone();
+        let patch = Value::Object(changes.settings.clone());
         merge(&mut after, &encrypt_settings(&cached.key, &*node.clock, &patch)?);
         drop_former_trust(&before, &patch, &mut after);
         provider_secrets::check_new(&patch, node.clock.now())?;
         provider_secrets::confine_stored(&before, &patch, &mut after)?;
         let address = domains::changed_address(self.tenant, &cached.urls.own, changes)?;
-        let (old, new) = (&cached.settings, merge_settings(node, &address, &after)?);
+        let old = &cached.settings;
+        let new = merge_settings(node, &address, &after)?;
         if patch["tokens"]["claims"].is_array() {
             // One form for all spellings, so that sending back a response changes nothing.
             after["tokens"]["claims"] = serde_json::json!(new.tokens.claims);
@@ -316,7 +324,8 @@ impl<'a> TenantConfiguration<'a> {
         if held_urls.is_some() && changes.released_host.is_some() {
             paths.push("formerHosts".into());
         }
-        let (revision, settings) = (tenant.revision, after.to_string());
+        let revision = tenant.revision;
+        let settings = after.to_string();
         let command = Configure {
             revision,
             name,

@@ -38,7 +38,8 @@ pub(super) fn changed_held_urls(
     address: &PublicAddress,
     changes: &TenantChanges,
 ) -> Result<Option<Vec<String>>, RequestError> {
-    let (node, present) = (tenant.node(), address.url.as_deref().map(host_of));
+    let node = tenant.node();
+    let present = address.url.as_deref().map(host_of);
     let mut held = before.urls.held.clone();
     held.extend(before.urls.own.url.clone());
     held.retain(|url| Some(host_of(url)) != present);
@@ -65,14 +66,20 @@ pub(super) async fn require_unused(
     address: &PublicAddress,
     settings: &Settings,
 ) -> Result<(), RequestError> {
-    let (old, new, urls) = (&before.settings.webauthn, &settings.webauthn, &before.urls);
-    let (base, changes_url) = (urls.base_at(address.url.as_deref()), address.url != urls.own.url);
+    let old = &before.settings.webauthn;
+    let new = &settings.webauthn;
+    let urls = &before.urls;
+    let base = urls.base_at(address.url.as_deref());
+    let changes_url = address.url != urls.own.url;
     let strands_passkeys =
         changes_url && (old.rp_id != new.rp_id || (old.covers(&urls.base) && !new.covers(base)));
     let ended_url = urls.own.url.clone().filter(|_| changes_url);
-    let (records, owner) = (tenant.read().await?, tenant.clone());
+    let records = tenant.read().await?;
+    let owner = tenant.clone();
     let count = move || {
-        let (view, mut passkeys, mut connections) = (owner.view(&records), 0, 0);
+        let view = owner.view(&records);
+        let mut passkeys = 0;
+        let mut connections = 0;
         if strands_passkeys {
             view.scan((), None, |_: CredentialOwner| {
                 passkeys += 1;

@@ -36,8 +36,8 @@ pub(super) fn require_tenant_shard(
     shard: ShardId,
 ) -> Result<ShardId, RequestError> {
     node.shards.for_tenants().find(|known| *known == shard).ok_or_else(|| {
-        let (first, last) =
-            (node.shards.for_tenants().next(), node.shards.for_tenants().next_back());
+        let first = node.shards.for_tenants().next();
+        let last = node.shards.for_tenants().next_back();
         let [first, last] = [first, last].map(|shard| shard.map_or(0, |shard| shard.0));
         RequestError::field("shard", format!("must be a shard from {first} to {last}"))
     })

@@ -128,8 +128,8 @@ impl Tenants<'_> {
     /// Returns the lost tenant with this id or slug.
     pub async fn lost(self, name: &TenantId) -> Result<LostTenantInfo, RequestError> {
         let entry = self.runtime.find_in_cluster(|registry| {
-            let (number, all) =
-                (registry.tenant_number_by_name(name)?, registry.list::<TenantRegistryEntry>(())?);
+            let number = registry.tenant_number_by_name(name)?;
+            let all = registry.list::<TenantRegistryEntry>(())?;
             Ok(all.into_iter().find(|entry| Some(entry.number) == number))
         });
         let entry = entry.await?.ok_or(Rejection::NotFound)?;
@@ -168,8 +168,8 @@ impl Tenants<'_> {
         let moving_to = residence.and_then(Residence::moving_to);
         let TenantDomain { present: address, held_urls, .. } =
             node.get_anywhere::<TenantDomain>(number, ()).await?.unwrap_or_default();
-        let (mut merged, key) =
-            (merged.lock().await, (tenant.settings.clone(), address.url.clone()));
+        let mut merged = merged.lock().await;
+        let key = (tenant.settings.clone(), address.url.clone());
         let settings = match merged.get(&key) {
             Some(known) => known.clone(),
             None => Arc::new(node.settings_at(&address, &tenant.own_settings())?),

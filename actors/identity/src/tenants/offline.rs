@@ -42,11 +42,12 @@ impl Tenants<'_> {
         }
         let cluster = self.runtime.node().clock.random();
         self.runtime.cluster(&Context::system(), &ReplaceClusterId { id: cluster }).await?;
-        let (node, mut report) =
-            (self.runtime.node(), ForkReport { cluster, ..ForkReport::default() });
+        let node = self.runtime.node();
+        let mut report = ForkReport { cluster, ..ForkReport::default() };
         let first = node.shards.of(TenantNumber::CLUSTER);
         node.load_agreed_version().await?;
-        let (recovery, mut copies) = (Recovery::of(node), Vec::new());
+        let recovery = Recovery::of(node);
+        let mut copies = Vec::new();
         for shard in node.shards.iter() {
             copies.extend(TenantCopy::all(&shard.follow()?, shard.id())?);
         }
@@ -81,7 +82,8 @@ impl Tenants<'_> {
     async fn remove_incomplete_tenants(self) -> Result<usize, RequestError> {
         let records = self.runtime.node().shards.of(TenantNumber::CLUSTER).read().await?;
         let view = View::new(&records, TenantNumber::CLUSTER);
-        let (known, unsettled) = (view.tenant_registry()?, view.list::<IncompleteTenant>(())?);
+        let known = view.tenant_registry()?;
+        let unsettled = view.list::<IncompleteTenant>(())?;
         let mut removed = 0;
         for TenantRegistryEntry { id, number, slug, .. } in view.list::<TenantRegistryEntry>(())? {
             let node = self.runtime.node();

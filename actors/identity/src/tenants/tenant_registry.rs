@@ -138,8 +138,9 @@ impl Tenants<'_> {
             Some(shard) => vec![require_tenant_shard(node, shard)?],
             None => node.shards.for_tenants().collect(),
         };
-        let (id, slug, shards) =
-            (generated.id.clone(), new.slug.clone(), node.shards.iter().len() as u16);
+        let id = generated.id.clone();
+        let slug = new.slug.clone();
+        let shards = node.shards.iter().len() as u16;
         let command = EncodedCommand::new(&Reserve { id, slug, candidates, shards })?;
         let mut proposal = node.proposal(TenantNumber::CLUSTER, context, command);
         proposal.idempotency_keys = idempotency_keys(context, &key);

@@ -111,7 +111,8 @@ impl<'a> UpstreamLogins<'a> {
 
     /// Lists the built-in providers, then all others that the deployment or the tenant has configured.
     pub async fn provider_setups(self) -> Result<Vec<ProviderSetup>, RequestError> {
-        let (node, settings) = (self.tenant.node(), self.tenant.settings().await?);
+        let node = self.tenant.node();
+        let settings = self.tenant.settings().await?;
         let mut listed = Vec::new();
         for id in self.provider_ids(&settings) {
             let configured = node.upstream.configured.get(id);

@@ -103,8 +103,8 @@ impl UpstreamLogins<'_> {
         let (Some(revision), Some(access)) = (provider.token_revision, &tokens.access) else {
             return Ok(None);
         };
-        let (scope, refresh) =
-            (tokens.scope.as_deref().unwrap_or(requested), tokens.refresh.as_ref());
+        let scope = tokens.scope.as_deref().unwrap_or(requested);
+        let refresh = tokens.refresh.as_ref();
         if scope.len() + access.expose().len() + refresh.map_or(0, |token| token.expose().len())
             > MAX_BYTES
         {
@@ -130,7 +130,9 @@ impl UpstreamLogins<'_> {
 
 /// Refreshes these tokens and stores the result, unless another request has locked or changed them.
 async fn refresh(tenant: TenantRef, before: StoredTokens) -> Result<(), RequestError> {
-    let (node, cached, context) = (tenant.node(), tenant.cached().await?, Context::system());
+    let node = tenant.node();
+    let cached = tenant.cached().await?;
+    let context = Context::system();
     let (Some(own), Some(token)) =
         (cached.settings.oauth.get(&before.provider), &before.tokens.refresh)
     else {

@@ -41,7 +41,8 @@ impl Users<'_> {
         after: Option<UserId>,
         has_organizations: bool,
     ) -> Result<(Vec<ExportedUser>, Option<UserId>), RequestError> {
-        let (records, mut exported) = (self.tenant.read().await?, Vec::new());
+        let records = self.tenant.read().await?;
+        let mut exported = Vec::new();
         let after = after.map(|id| record::key::<User>(self.tenant.number(), id));
         let users = self.tenant.view(&records).next::<User>((), after.as_deref(), PAGE)?;
         for (_, user) in users {

@@ -30,14 +30,16 @@ impl Users<'_> {
         after: u64,
         limit: u32,
     ) -> Result<Export, RequestError> {
-        let (tenant, now) = (self.tenant.clone(), self.tenant.node().clock.now());
+        let tenant = self.tenant.clone();
+        let now = self.tenant.node().clock.now();
         let sessions = Sessions::of(self.tenant).list(id, &PageRequest::all()).await?.items;
         let records = self.tenant.read().await?;
         let user = self.tenant.view(&records).get::<User>(id)?.ok_or(Rejection::NotFound)?;
         self.tenant
             .scan(Payer::of_user(self.tenant.number(), id), move || {
                 let view = tenant.view(&records);
-                let (mut found, mut next) = (Vec::new(), None);
+                let mut found = Vec::new();
+                let mut next = None;
                 view.events_of(id, after, |event| {
                     if found.len() == limit as usize {
                         next = found.last().map(|last: &Event| last.sequence);

@@ -135,7 +135,8 @@ impl RunningImport {
         context: &Context,
         batch: Vec<(u64, ForeignLine)>,
     ) -> Result<Vec<ImportOutcome>, RequestError> {
-        let (mut lines, mut unknown_providers) = (Vec::new(), Vec::new());
+        let mut lines = Vec::new();
+        let mut unknown_providers = Vec::new();
         for (number, line) in batch {
             let mut unknown = Vec::new();
             lines.push(match line {
@@ -177,9 +178,11 @@ impl RunningImport {
         context: &Context,
         lines: &[ImportedLine],
     ) -> Result<Vec<ImportOutcome>, RequestError> {
-        let (node, tenant) = (self.tenant.node(), self.tenant.number());
+        let node = self.tenant.node();
+        let tenant = self.tenant.number();
         let Mode::DryRun(created, earlier) = &mut self.mode else {
-            let (lines, context) = (&lines[..lines.len().min(self.step)], context.for_step());
+            let lines = &lines[..lines.len().min(self.step)];
+            let context = context.for_step();
             let started = Instant::now();
             let import = Import { lines: lines.into() };
             let outcomes = node.propose_anywhere(tenant, &context, &import).await;
@@ -189,8 +192,10 @@ impl RunningImport {
             self.step = if is_busy { MIN_STEP.max(self.step / 2) } else { BATCH };
             return outcomes;
         };
-        let (import, mut writes) = (Import { lines: lines.into() }, std::mem::take(earlier));
-        let (records, now) = (self.tenant.read().await?, node.clock.now());
+        let import = Import { lines: lines.into() };
+        let mut writes = std::mem::take(earlier);
+        let records = self.tenant.read().await?;
+        let now = node.clock.now();
         let authorization = context.authorization.clone();
         let version = node.agreed_version();
         let dry_run = move || {
@@ -282,7 +287,8 @@ impl RunningImport {
         let random = self.id_bits(line, name);
         // Ids are in the order of creation, which searches rely on.
         let created = account.created.unwrap_or_else(|| self.tenant.node().clock.now());
-        let (id, clock) = (UserId::new(created.unix_ms(), random), &self.tenant.node().clock);
+        let id = UserId::new(created.unix_ms(), random);
+        let clock = &self.tenant.node().clock;
         let to_record = |passkey: ForeignPasskey| {
             passkey.into_record(clock.new_id(CredentialId::new), id, clock.now())
         };

@@ -24,9 +24,11 @@ impl Users<'_> {
         self,
         after: Option<UserId>,
     ) -> Result<(Vec<KnownUser>, Option<UserId>), RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
+        let tenant = self.tenant.clone();
+        let records = self.tenant.read().await?;
         let read = move || {
-            let (view, mut found) = (tenant.view(&records), Vec::new());
+            let view = tenant.view(&records);
+            let mut found = Vec::new();
             let users = view.list_after::<User>((), after, PAGE)?;
             let next = users.get(PAGE - 1).map(|last| last.profile.id);
             for user in users.into_iter().filter(|user| user.former_id.is_some()) {

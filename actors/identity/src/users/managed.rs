@@ -81,10 +81,8 @@ impl Users<'_> {
     ) -> Result<ManagedUser, RequestError> {
         let created = self.tenant.propose_with(context, async {
             let settings = self.tenant.settings().await?;
-            let (email, username) = (
-                new.email.as_ref().map(EmailAddress::as_str),
-                new.username.as_ref().map(Username::as_str),
-            );
+            let email = new.email.as_ref().map(EmailAddress::as_str);
+            let username = new.username.as_ref().map(Username::as_str);
             let name = email
                 .or(username.filter(|_| settings.usernames.email_optional))
                 .ok_or_else(|| RequestError::field("email", EMAIL_REQUIRED))?;

@@ -127,8 +127,8 @@ impl<'a> Users<'a> {
                 .await?;
             let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
             let id = self.tenant.new_id(UserId::new);
-            let (name, post_login_redirect) =
-                (registration.first_name.as_deref(), &registration.post_login_redirect);
+            let name = registration.first_name.as_deref();
+            let post_login_redirect = &registration.post_login_redirect;
             let register = Register {
                 verification: EmailVerification::of(self.tenant)
                     .new_mail(email, name, post_login_redirect)

@@ -70,7 +70,8 @@ impl Users<'_> {
         let key = search.text.clone().unwrap_or_default();
         search.text = search.text.as_deref().map(searchable);
         let records = self.tenant.read().await?;
-        let (tenant, now) = (self.tenant.clone(), self.tenant.node().clock.now());
+        let tenant = self.tenant.clone();
+        let now = self.tenant.node().clock.now();
         {
             let view = tenant.view(&records);
             if let Some(page) = search.by_key(&view, now, &key, &request)? {

@@ -18,7 +18,8 @@ impl Dn {
         if text.len() > MAX_BYTES {
             return None;
         }
-        let (mut normalized, mut part) = (String::new(), Vec::new());
+        let mut normalized = String::new();
+        let mut part = Vec::new();
         let mut bytes = text.iter().copied().chain([b',']).peekable();
         while bytes.peek().is_some() {
             let name: String =
@@ -44,7 +45,8 @@ impl Dn {
 
 /// Reads a value in lower case, and the separator behind it.
 fn value(bytes: &mut impl Iterator<Item = u8>) -> Option<(String, u8)> {
-    let (mut value, mut end) = (Vec::new(), 0);
+    let mut value = Vec::new();
+    let mut end = 0;
     let separator = loop {
         let byte = bytes.next()?;
         value.push(match byte {

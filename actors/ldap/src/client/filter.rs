@@ -85,7 +85,8 @@ fn parse(text: &str, depth: usize) -> Option<(Filter, &str)> {
             return Some((item(content)?, rest.trim_start()));
         }
     };
-    let (mut filters, mut rest) = (Vec::new(), text[1..].trim_start());
+    let mut filters = Vec::new();
+    let mut rest = text[1..].trim_start();
     while filters.is_empty() || (tag != NOT && rest.starts_with('(')) {
         let (filter, after) = parse(rest, depth.checked_sub(1)?)?;
         filters.push(filter);
@@ -110,7 +111,8 @@ fn item(text: &str) -> Option<Filter> {
     if value == "*" {
         return Some(Filter(element(PRESENT, attribute)));
     }
-    let (mut parts, last) = (Vec::new(), value.matches('*').count());
+    let mut parts = Vec::new();
+    let last = value.matches('*').count();
     for (index, part) in value.split('*').enumerate().filter(|(_, part)| !part.is_empty()) {
         // The tags of `initial`, `any` and `final`.
         let tag = 0x80 + u8::from(index > 0) + u8::from(index == last);
@@ -142,7 +144,8 @@ fn extensible(left: &str, value: &[u8]) -> Option<Filter> {
 }
 
 fn unescape(text: &str) -> Option<Vec<u8>> {
-    let (mut value, mut bytes) = (Vec::new(), text.bytes());
+    let mut value = Vec::new();
+    let mut bytes = text.bytes();
     while let Some(byte) = bytes.next() {
         value.push(match byte {
             b'\\' => hex_pair(bytes.next()?, bytes.next()?)?,

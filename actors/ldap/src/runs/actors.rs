@@ -82,7 +82,8 @@ impl Actor for Dispatcher {
     ) -> Result<State, ActorProcessingErr> {
         let mut watchers = Vec::new();
         for shard in node.shards.iter() {
-            let (id, dispatcher) = (shard.id(), myself.clone());
+            let id = shard.id();
+            let dispatcher = myself.clone();
             watchers.push(
                 shard.watch_work(move |_| dispatcher.cast(Message::ShardChanged(id)).is_ok()),
             );
@@ -163,7 +164,8 @@ impl State {
     }
 
     fn open_work(&self, tenant: TenantNumber) -> Result<Vec<Work>, ActorProcessingErr> {
-        let (shard, mut open) = (self.node.shards.of(tenant), Vec::new());
+        let shard = self.node.shards.of(tenant);
+        let mut open = Vec::new();
         if !shard.is_leader() {
             return Ok(open);
         }

@@ -87,11 +87,12 @@ impl RawScan {
         mut reader: Reader,
         new_user: impl Fn() -> UserId,
     ) -> Result<Self, LdapError> {
-        let (mut all, deadline) = (Self::default(), Instant::now() + MAX_SCAN);
+        let mut all = Self::default();
+        let deadline = Instant::now() + MAX_SCAN;
         let Reader { client, settings, now } = &mut reader;
         client.limits = LIMITS;
-        let (filter, attributes) =
-            (parse(&settings.users.filter)?, mapping::user_attributes(settings));
+        let filter = parse(&settings.users.filter)?;
+        let attributes = mapping::user_attributes(settings);
         let searched =
             client.search(Search::below(&settings.users.base_dn, &filter, &attributes), |raw| {
                 let entry = mapping::user(&raw, settings, *now);
@@ -137,7 +138,8 @@ impl RawScan {
         let Reader { mut client, settings, .. } = reader;
         client.limits.message_bytes = MAX_GROUP_BYTES;
         let Some(groups) = &settings.groups else { return Ok(()) };
-        let (filter, of_members) = (parse(&groups.filter)?, member_attributes(settings.preset));
+        let filter = parse(&groups.filter)?;
+        let of_members = member_attributes(settings.preset);
         let attributes = [&[settings.attributes.id.as_str(), GROUP_NAME][..], of_members].concat();
         let inside = Search::below(&groups.base_dn, &filter, &attributes);
         let searched = client.search(inside, |raw| {
@@ -185,7 +187,8 @@ impl RawScan {
     async fn read_ranges(&mut self, client: &mut Client, filter: &Filter) -> Result<(), LdapError> {
         const VANISHED: LdapError = LdapError::Protocol("a group has vanished during the scan");
         while let Some(range) = self.ranges.pop() {
-            let (name, mut found) = (format!("{};range={}-*", range.attribute, range.start), None);
+            let name = format!("{};range={}-*", range.attribute, range.start);
+            let mut found = None;
             let search =
                 Search { base: &range.dn, is_subtree: false, filter, attributes: &[&name] };
             let searched = client.search(search, |raw| {
@@ -261,7 +264,8 @@ impl RawScan {
         if self.scan.group_error.is_some() {
             return Ok(self.scan);
         }
-        let (mut ids, mut by_stored_id) = (Vec::new(), HashMap::new());
+        let mut ids = Vec::new();
+        let mut by_stored_id = HashMap::new();
         for (_, group) in &self.scan.groups {
             let id = group.group_id(connection.id);
             ids.push(id);

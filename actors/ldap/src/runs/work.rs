@@ -79,7 +79,8 @@ impl Work {
     /// Counts a run that has ended, and logs its failure.
     fn report(&self, run: &Run) {
         let outcome = if let Some(error) = &run.error {
-            let (tenant, connection) = (self.tenant.id(), run.connection);
+            let tenant = self.tenant.id();
+            let connection = run.connection;
             tracing::warn!(%tenant, %connection, %error, "an LDAP run has failed");
             "failed"
         } else if run.status == RunStatus::Held {
@@ -91,7 +92,8 @@ impl Work {
     }
 
     async fn synchronize(&self) -> Result<RunResult, RequestError> {
-        let (tenant, directories) = (self.tenant.clone(), Ldap::of(&self.tenant).directories()?);
+        let tenant = self.tenant.clone();
+        let directories = Ldap::of(&self.tenant).directories()?;
         let _slot = directories.runners.pool.acquire(tenant.payer(None)).await?;
         let records = retry(|| tenant.read()).await?;
         let (connection, run) = self.run.read(&tenant.view(&records))?;
@@ -101,7 +103,8 @@ impl Work {
         };
         tenant.report_result(Dependency::Ldap, &connection.id.to_string(), None).await;
         let records = retry(|| tenant.read()).await?;
-        let (scanned, planned) = (connection.clone(), run.clone());
+        let scanned = connection.clone();
+        let planned = run.clone();
         let plan = off_runtime(move || {
             let view = tenant.view(&records);
             let scan = raw.resolve(&view, &scanned)?;
@@ -135,7 +138,8 @@ impl Work {
 
     async fn apply(&self, mut rest: &[Change]) -> Result<(), RequestError> {
         while !rest.is_empty() {
-            let (mut changes, mut bytes) = (Vec::new(), 0);
+            let mut changes = Vec::new();
+            let mut bytes = 0;
             while changes.len() < BATCH
                 && bytes < BATCH_BYTES
                 && let Some(change) = rest.get(changes.len())
@@ -154,7 +158,8 @@ impl Work {
     }
 
     async fn mails(&self, run: &Run) -> Result<Vec<(String, OutgoingMessage)>, RequestError> {
-        let (tenant, mut mails) = (&self.tenant, Vec::new());
+        let tenant = &self.tenant;
+        let mut mails = Vec::new();
         let administrators = tenant.node().administrators()?;
         let page = format!("ldap/{}?run={}", run.connection, run.id);
         for to in administrators.contacts(tenant)? {
@@ -179,8 +184,10 @@ struct Comparison {
 impl Comparison {
     /// Returns the changes that have an effect, and collects the problems of all.
     fn effective(&mut self, changes: Vec<(String, Change)>) -> Result<Vec<Change>, RequestError> {
-        let (records, now) = (self.tenant.shard().follow()?, self.tenant.node().clock.now());
-        let (mut transaction, mut effective) = (Transaction::new(&records), Vec::new());
+        let records = self.tenant.shard().follow()?;
+        let now = self.tenant.node().clock.now();
+        let mut transaction = Transaction::new(&records);
+        let mut effective = Vec::new();
         for (dn, change) in changes {
             transaction.reset_read_bytes();
             let mut context = ApplyContext::new(

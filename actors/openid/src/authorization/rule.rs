@@ -31,7 +31,8 @@ pub(super) fn step(
     if session.is_impersonated() {
         return Ok(None);
     }
-    let (login, rule) = (&request.login, client.settings.access.mfa);
+    let login = &request.login;
+    let rule = client.settings.access.mfa;
     let is_requested =
         login.wants_second_factor && (user.profile.mfa_enabled || !login.accepts_single_factor);
     // A trusted provider meets the rule of a client, but does not change `acr`.

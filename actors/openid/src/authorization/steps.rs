@@ -81,7 +81,8 @@ impl Provider {
         caller: &SessionCaller,
         address: IpAddr,
     ) -> Result<Step, OAuthError> {
-        let (active, now) = (&caller.active, self.now());
+        let active = &caller.active;
+        let now = self.now();
         if needs_login(request, caller, now)? {
             return Ok(Step::Login);
         }
@@ -156,7 +157,8 @@ fn needs_login(
     caller: &SessionCaller,
     now: Timestamp,
 ) -> Result<bool, OAuthError> {
-    let (required, session) = (&request.login, &caller.active.session);
+    let required = &request.login;
+    let session = &caller.active.session;
     let is_new = session.authenticated > request.started;
     if required.user.is_some_and(|user| user != session.user) {
         let reason = "Another user than that of id_token_hint has signed in";

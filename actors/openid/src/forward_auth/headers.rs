@@ -90,7 +90,8 @@ impl ProxiedSite {
         user: &UserClaims,
         groups: &[String],
     ) -> Result<IdentityHeaders, RequestError> {
-        let (profile, client) = (&user.profile, &self.client.settings);
+        let profile = &user.profile;
+        let client = &self.client.settings;
         let allows = |scope: &str| !self.client.is_denied_scope(scope);
         let replaces = |name: &str| client.claims.iter().any(|claim| claim.name == name);
         let has_claims = replaces("groups") || replaces("preferred_username");
@@ -117,7 +118,8 @@ impl ProxiedSite {
 
         let names: usize = self.header_names().map(|name| name.len() + ": \r\n".len()).sum();
         let room = &mut MAX_BYTES.saturating_sub(names);
-        let (id, actor) = (profile.id.to_string(), user.impersonation.as_ref());
+        let id = profile.id.to_string();
+        let actor = user.impersonation.as_ref();
         let [id, actor, username, email] = [
             Some(id.as_str()),
             actor.map(|(actor, _)| actor.as_str()),

@@ -69,7 +69,8 @@ impl ProxiedSite {
         family: &Family,
         address: Option<IpAddr>,
     ) -> Result<VisitorCheck, RequestError> {
-        let (provider, client) = (&self.provider, &self.client.settings);
+        let provider = &self.provider;
+        let client = &self.client.settings;
         // The user can add this scope to the authorization request, so only the client's settings count.
         let has_organization = client.organization.is_some()
             || client.default_scopes.iter().any(|name| name == scopes::ORGANIZATION);
@@ -137,7 +138,8 @@ impl ProxiedSite {
         timeouts: &Timeouts,
         is_outdated: bool,
     ) -> Result<(), RequestError> {
-        let (tenant, now) = (&self.provider.tenant, self.provider.now());
+        let tenant = &self.provider.tenant;
+        let now = self.provider.now();
         if is_outdated || !timeouts.allows_lost_activity(session, now) {
             Box::pin(tenant.check(session.user, session.id, Usage::Activity)).await?;
         }

@@ -68,7 +68,8 @@ pub(crate) fn check(settings: &ClientSettings) -> Vec<Detail> {
     let mut details: Vec<_> = broken.map(|(field, _, rule)| Detail::new(field, rule)).collect();
     let mut names = BTreeSet::new();
     for (name, expression) in site.headers.iter().take(MAX_HEADERS) {
-        let (field, name) = (format!("forwardAuth.headers.{name:.64}"), name.to_ascii_lowercase());
+        let field = format!("forwardAuth.headers.{name:.64}");
+        let name = name.to_ascii_lowercase();
         if let Err(rule) = check_header(&name, expression) {
             details.push(Detail::new(field, rule));
         } else if !names.insert(name) {

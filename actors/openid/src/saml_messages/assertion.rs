@@ -99,10 +99,8 @@ impl Provider {
             NameIdFormat::Username => profile.username,
             NameIdFormat::Transient => Some(self.new_saml_id()),
         };
-        let (inputs, definitions) = (
-            ClaimInputs { room: Some(MAX_ATTRIBUTE_BYTES), scopes: &[], ..inputs },
-            definitions(saml),
-        );
+        let inputs = ClaimInputs { room: Some(MAX_ATTRIBUTE_BYTES), scopes: &[], ..inputs };
+        let definitions = definitions(saml);
         let lists = [(*client.id.as_bytes(), definitions.as_slice())];
         let results = CustomClaims::of(&self.tenant).compute(&lists, &inputs).await?;
         let mut values = results.in_order().into_iter();

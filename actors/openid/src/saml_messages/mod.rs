@@ -187,7 +187,8 @@ impl Provider {
         state: Option<String>,
         request_id: Option<String>,
     ) -> Result<AuthorizationRequest, OAuthError> {
-        let (saml, redirect_uri) = (settings_of(client)?, self.acs_url(client, login)?);
+        let saml = settings_of(client)?;
+        let redirect_uri = self.acs_url(client, login)?;
         let max_age = login.forces_login.then_some(Duration::ZERO);
         Ok(AuthorizationRequest {
             client_id: client.client_id(),
@@ -248,7 +249,8 @@ impl Provider {
             Err(OAuthError::Rejected(..)) => Vec::new(),
             Err(error) => return Err(error),
         };
-        let (state, mode) = (request.relay_state.clone(), ResponseMode::Query);
+        let state = request.relay_state.clone();
+        let mode = ResponseMode::Query;
         let target = saml.slo_url.clone().map(|redirect_uri| SamlTarget {
             callback: Callback { redirect_uri, state, mode },
             request_id: Some(request.id.clone()),
@@ -259,7 +261,8 @@ impl Provider {
     }
 
     async fn verify_saml_request(&self, saml: &Saml, request: &Request) -> Result<(), OAuthError> {
-        let (trusted, request) = (saml.certificates.clone(), request.clone());
+        let trusted = saml.certificates.clone();
+        let request = request.clone();
         let verify = move || {
             let trusted = trusted.iter().filter_map(|pem| Certificate::from_pem(pem));
             request.verify(&trusted.collect::<Vec<_>>())
@@ -275,7 +278,8 @@ impl Provider {
 
     /// Returns the URL that reports a completed logout, with a signed query.
     pub async fn saml_logout_url(&self, target: SamlTarget) -> Result<String, RequestError> {
-        let (response, signer) = (self.response_to(&target), self.saml_signer().await?);
+        let response = self.response_to(&target);
+        let signer = self.saml_signer().await?;
         let sign = move || response.logout_url(target.callback.state.as_deref(), &signer);
         self.run_in_saml_pool(sign).await?.map_err(unavailable)
     }
@@ -285,7 +289,8 @@ impl Provider {
     }
 
     fn new_response(&self, destination: String, request_id: Option<String>) -> Response {
-        let (id, issuer) = (self.new_saml_id(), self.issuer());
+        let id = self.new_saml_id();
+        let issuer = self.issuer();
         Response { id, issuer, destination, request_id, now: self.now() }
     }
 

@@ -109,7 +109,8 @@ impl List<'_> {
         let page = ids.iter().skip(self.query.start_index - 1).take(self.query.count);
         let members = if projection.has_members() { Members::All } else { Members::None };
         let passes = 1 + (projection.attributes.len() + projection.excluded.len()) / 8;
-        let (mut resources, mut values) = (Vec::new(), 0);
+        let mut resources = Vec::new();
+        let mut values = 0;
         for id in page {
             if values >= MAX_PAGE_VALUES {
                 break;
@@ -126,7 +127,8 @@ impl List<'_> {
     /// The ids of all resources of a type, in the order of their creation.
     fn all(&self, resource_type: ResourceType) -> Result<Vec<ResourceId>, RequestError> {
         let Reader { view, scope, budget, .. } = self.reader;
-        let (mut ids, mut result) = (Vec::new(), Ok(()));
+        let mut ids = Vec::new();
+        let mut result = Ok(());
         let mut add = |id| {
             ids.push(id);
             result = budget.count(ID_WEIGHT).map_err(request_error);

@@ -61,7 +61,8 @@ impl WantedMembers {
         operations: &[PatchOperation],
         budget: &Budget,
     ) -> Result<Option<(Self, Vec<PatchOperation>)>, RequestError> {
-        let (mut wanted, mut others) = (Self::default(), Vec::new());
+        let mut wanted = Self::default();
+        let mut others = Vec::new();
         for operation in operations {
             let operator = operation.operator;
             match (operation.path.as_deref(), &operation.value) {
@@ -136,7 +137,8 @@ impl WantedMembers {
         reader: Reader<'_>,
         group: GroupId,
     ) -> Result<(Vec<GroupMember>, Vec<UserId>), RequestError> {
-        let (mut added, mut removed) = (Vec::new(), Vec::new());
+        let mut added = Vec::new();
+        let mut removed = Vec::new();
         if self.is_complete {
             reader.visit_members(group, |present| {
                 match self.named.remove(&present.user).flatten() {

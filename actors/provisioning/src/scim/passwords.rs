@@ -20,7 +20,8 @@ pub async fn hash(
     operation: &mut Operation,
 ) -> Result<Option<String>, RequestError> {
     let Some(password) = take(operation) else { return Ok(None) };
-    let (tenant, payer) = (&service.tenant, service.payer().in_background());
+    let tenant = &service.tenant;
+    let payer = service.payer().in_background();
     let (email, names, stored) = match &operation.id {
         Some(id) => {
             let user = id.parse().map_err(|_| Rejection::NotFound)?;

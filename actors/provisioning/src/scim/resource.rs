@@ -148,7 +148,8 @@ impl Reader<'_> {
             let group = group?;
             self.budget.count(ENTRY_WEIGHT).map_err(request_error)?;
             let reference = self.location(ResourceId::Group(group.id));
-            let (value, display) = (group.id.to_string(), group.name);
+            let value = group.id.to_string();
+            let display = group.name;
             groups.push(
                 json!({ "value": value, "$ref": reference, "display": display, "type": "direct" }),
             );
@@ -184,7 +185,8 @@ impl Reader<'_> {
 
     /// Rejects a new group that has the name and the `externalId` of another one. Microsoft Entra ID requires this.
     pub fn require_new_group(&self, data: &GroupData) -> Result<(), RequestError> {
-        let (attribute, name) = (IndexedAttribute::GroupName, data.name.to_lowercase());
+        let attribute = IndexedAttribute::GroupName;
+        let name = data.name.to_lowercase();
         for id in ids_with(&self.view, self.scope, attribute, &name)? {
             let other = self.view.get::<Group>((self.scope, GroupId::from_bytes(id)))?;
             if other.is_some_and(|other| other.indexed == data.indexed) {
@@ -273,7 +275,8 @@ pub fn user_attributes(user: &ScimAccount) -> Result<Attributes, RequestError> {
     let mut attributes = match &user.record {
         Some(record) => parse(&record.attributes)?,
         None => {
-            let (given, family) = (&profile.first_name, &profile.last_name);
+            let given = &profile.first_name;
+            let family = &profile.last_name;
             let names: Vec<_> = [given, family].into_iter().flatten().map(String::as_str).collect();
             let mut name = Attributes::new();
             for (part, value) in [("givenName", given), ("familyName", family)] {

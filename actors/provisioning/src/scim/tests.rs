@@ -39,7 +39,8 @@ fn the_address_of_a_user_is_the_primary_one_or_the_user_name() {
 
 #[test]
 fn requests_that_name_single_members_are_recognized() {
-    let (one, other) = (UserId::new(1, 1), UserId::new(1, 2));
+    let one = UserId::new(1, 1);
+    let other = UserId::new(1, 2);
     let named = |operations: Value| {
         let operations = patch::parse(object(json!({ "Operations": operations })));
         let operations: Result<Vec<_>, _> = operations.expect("a list").into_iter().collect();

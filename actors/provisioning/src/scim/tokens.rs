@@ -45,9 +45,11 @@ pub struct ScimCaller {
 impl ScimCaller {
     /// Records each request during a setup, and otherwise one in a while. The request succeeds even if this fails.
     pub async fn record_request(&self, request: String, status: u16, reason: Option<String>) {
-        let (tenant, organization) = (&self.tenant, self.organization);
+        let tenant = &self.tenant;
+        let organization = self.organization;
         let shorten = |text: String| text.chars().take(MAX_TEXT_LENGTH).collect::<String>();
-        let (request, reason) = (shorten(request), reason.map(shorten));
+        let request = shorten(request);
+        let reason = reason.map(shorten);
         let recorded = async {
             let (links, state) = {
                 let records = tenant.read().await?;

@@ -68,7 +68,8 @@ pub enum Action {
 impl Action {
     /// Reads a PATCH request. Beside a malformed operation, only the deactivation of a user applies.
     pub fn patch(resource_type: ResourceType, body: Attributes) -> Result<Self, RequestError> {
-        let (mut operations, mut malformed) = (Vec::new(), None);
+        let mut operations = Vec::new();
+        let mut malformed = None;
         for operation in patch::parse(body).map_err(request_error)? {
             match operation {
                 Ok(operation) => operations.push(operation),
@@ -79,7 +80,8 @@ impl Action {
         match malformed {
             None => Ok(action),
             Some(_) if resource_type == ResourceType::User && action.deactivates() => {
-                let (path, value) = (Some("active".into()), Some(false.into()));
+                let path = Some("active".into());
+                let value = Some(false.into());
                 Ok(Self::Patch(vec![PatchOperation { operator: Operator::Replace, path, value }]))
             }
             Some(error) => Err(request_error(error)),
@@ -234,7 +236,8 @@ impl ScimService {
                     }
                     _ => None,
                 };
-                let (service, batch) = (self.clone(), batch.clone());
+                let service = self.clone();
+                let batch = batch.clone();
                 match self
                     .run(move |records, budget| service.compute(records, budget, &batch))
                     .await?
@@ -318,7 +321,8 @@ impl ScimService {
             ResourceType::Group => ResourceId::Group(clock.new_id(GroupId::new)),
         });
         let new_ids: Vec<_> = new_ids.collect();
-        let (tenant, now) = (self.tenant.number(), clock.now());
+        let tenant = self.tenant.number();
+        let now = clock.now();
         let features = self.tenant.node().default_self_service();
         let mut dry_run =
             DryRun::new(records, tenant, now, authorization.clone(), features, operations.len());
@@ -332,7 +336,8 @@ impl ScimService {
         for (index, operation) in operations.iter().enumerate() {
             let operation = bulk::resolve(operation, &references);
             let reader = Reader { view: dry_run.view(), ..self.reader(records, budget) };
-            let (new_id, password) = (new_ids[index], hashes[index].clone());
+            let new_id = new_ids[index];
+            let password = hashes[index].clone();
             let change = change::compute(reader, &operation, new_id, password, *may_register);
             let applied = change.and_then(|change| Ok((dry_run.apply(change.clone())?, change)));
             let (id, change) = match applied {

@@ -75,7 +75,8 @@ impl Request {
         limit(id.len(), MAX_ID_BYTES, "bytes in the ID")?;
         let issuer = required(root.child(ASSERTION, "Issuer")?.map(Element::text), "an Issuer")?;
         let destination = root.attribute("Destination").map(str::to_owned);
-        let (xml, parameters) = (text.clone(), parameters.to_owned());
+        let xml = text.clone();
+        let parameters = parameters.to_owned();
         Ok(Self { id, issuer, destination, relay_state, purpose, xml, parameters })
     }
 

@@ -128,9 +128,11 @@ impl Response {
         let [audience, name_id, session_index] =
             [&assertion.audience, &assertion.name_id, &assertion.session_index].map(escape);
         let request = optional("InResponseTo", self.request_id.as_deref());
-        let (now, end) = (self.now, self.now.after(LIFETIME));
+        let now = self.now;
+        let end = self.now.after(LIFETIME);
         let start = Timestamp::from_unix_ms(now.unix_ms().saturating_sub(CLOCK_SKEW_MS));
-        let (context, format) = (escape(&assertion.context), assertion.name_id_format.uri());
+        let context = escape(&assertion.context);
+        let format = assertion.name_id_format.uri();
         let mut attributes: String =
             assertion.attributes.iter().filter_map(Attribute::xml).collect();
         if !attributes.is_empty() {
@@ -154,7 +156,8 @@ impl Response {
 
     fn xml(&self, name: &str, status: &str, content: &str) -> String {
         let [id, issuer, destination] = [&self.id, &self.issuer, &self.destination].map(escape);
-        let (now, request) = (self.now, optional("InResponseTo", self.request_id.as_deref()));
+        let now = self.now;
+        let request = optional("InResponseTo", self.request_id.as_deref());
         format!(
             "<samlp:{name} xmlns:samlp=\"{PROTOCOL}\" xmlns:saml=\"{ASSERTION}\" ID=\"_r{id}\" \
              Version=\"2.0\" IssueInstant=\"{now}\" Destination=\"{destination}\"{request}>\

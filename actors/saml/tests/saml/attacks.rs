@@ -24,7 +24,8 @@ fn within(name: &str, content: &str) -> String {
 #[ignore = "needs xmlsec1"]
 fn wrapping_1_and_2_of_a_signed_response_is_rejected() {
     let original = signed(&response(ASSERTION));
-    let (signature, covered) = (original.element("ds:Signature"), original.without("ds:Signature"));
+    let signature = original.element("ds:Signature");
+    let covered = original.without("ds:Signature");
     let outer = response(&forged()).with("_response", "_outer");
     for moved in [signature.before("</ds:Signature>", &covered), format!("{covered}{signature}")] {
         rejected(&outer.before("<samlp:Status>", &moved), Structure, "received 2");
@@ -35,7 +36,8 @@ fn wrapping_1_and_2_of_a_signed_response_is_rejected() {
 #[ignore = "needs xmlsec1"]
 fn wrapping_3_to_8_of_a_signed_assertion_is_rejected_also_when_encrypted() {
     let original = signed(ASSERTION);
-    let (signature, covered) = (original.element("ds:Signature"), original.without("ds:Signature"));
+    let signature = original.element("ds:Signature");
+    let covered = original.without("ds:Signature");
     for forged in [forged(), forged().with("_forged", "_assertion")] {
         let with_signature = |inner: &str| {
             forged.before("<saml:Subject>", &signature.before("</ds:Signature>", inner))

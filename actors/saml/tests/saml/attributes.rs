@@ -34,7 +34,8 @@ fn address(profile: &Profile) -> Option<&str> {
 #[ignore = "needs xmlsec1"]
 fn the_subject_is_the_name_id_in_lower_case_if_it_is_an_address() {
     let named = |name| accepted(&describing(&ADDRESS.with("ada@example.com", name), &[])).profile;
-    let (opaque, addressed) = (named("\n AbC= "), named("Ada@Example.com"));
+    let opaque = named("\n AbC= ");
+    let addressed = named("Ada@Example.com");
     assert_eq!((&*opaque.subject, address(&opaque)), ("AbC=", None));
     assert_eq!(addressed.subject, "ada@example.com");
     assert_eq!(address(&addressed), Some("ada@example.com"));

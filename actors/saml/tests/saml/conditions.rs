@@ -44,7 +44,8 @@ fn an_assertion_has_version_2_and_reports_a_login() {
     for other in [String::new(), format!("<saml:Advice>{statement}</saml:Advice>")] {
         rejected(&changed(statement, &other), Structure, "an AuthnStatement");
     }
-    let (version, other) = (r#"Version="2.0""#, r#"Version="1.1""#);
+    let version = r#"Version="2.0""#;
+    let other = r#"Version="1.1""#;
     rejected(&changed(version, other), Structure, "the Version 2.0");
     rejected(&response(&signed(ASSERTION)).with(version, other), Structure, "the Version 2.0");
 }
@@ -89,7 +90,8 @@ fn recipient_and_destination_are_the_acs() {
 #[ignore = "needs xmlsec1"]
 fn one_confirmation_must_meet_all_rules() {
     let valid = ASSERTION.element("saml:SubjectConfirmation");
-    let (foreign, expired) = (valid.with("/acs", "/other"), valid.with("12:05", "11:05"));
+    let foreign = valid.with("/acs", "/other");
+    let expired = valid.with("12:05", "11:05");
     rejected(&changed(valid, &format!("{foreign}{expired}")), Recipient, "/other");
     accepted(&changed(valid, &format!("{foreign}{expired}{valid}")));
 }
@@ -146,7 +148,8 @@ fn an_assertion_is_valid_exactly_until_its_id_may_be_forgotten() {
         (long.clone(), "12:13:00"),
         (long.with("12:10", "20:00"), "13:00:00"),
     ] {
-        let (xml, end) = (response(&signed(&assertion)), at(end));
+        let xml = response(&signed(&assertion));
+        let end = at(end);
         assert_eq!(accepted(&xml).expires_at, end);
         validate(
             Validation { now: Timestamp::from_unix_ms(end.unix_ms() - 1), ..validation() },

@@ -90,7 +90,8 @@ impl Bucket {
     }
 
     pub(super) async fn put(&self, name: &str, chunks: Chunks<'_>) -> Result<(), StoreError> {
-        let (key, credentials) = (self.key(name), self.credentials().await?);
+        let key = self.key(name);
+        let credentials = self.credentials().await?;
         let url = self.bucket.create_multipart_upload(Some(&credentials), &key).sign(SIGNED_FOR);
         let created = self.text(Method::POST, url, &[]).await?;
         let created =
@@ -116,7 +117,8 @@ impl Bucket {
         upload: &str,
         mut chunks: Chunks<'_>,
     ) -> Result<(), StoreError> {
-        let (mut buffer, mut tags) = (Vec::new(), Vec::new());
+        let mut buffer = Vec::new();
+        let mut tags = Vec::new();
         while let Some(chunk) = chunks.next().await {
             buffer.extend(chunk?);
             // Some services require that all parts but the last have the same size.
@@ -162,7 +164,8 @@ impl Bucket {
 
     /// Lists the names and sizes of the files whose names begin with `start`.
     pub(super) async fn list(&self, start: &str) -> Result<Vec<(String, u64)>, StoreError> {
-        let (mut files, mut continuation) = (Vec::new(), None::<String>);
+        let mut files = Vec::new();
+        let mut continuation = None::<String>;
         loop {
             let credentials = self.credentials().await?;
             let mut list = self.bucket.list_objects_v2(Some(&credentials));
@@ -195,7 +198,8 @@ impl Bucket {
         name: &str,
         length: usize,
     ) -> Result<Vec<u8>, StoreError> {
-        let (mut response, mut start) = (self.get(name).await?, Vec::new());
+        let mut response = self.get(name).await?;
+        let mut start = Vec::new();
         while start.len() < length
             && let Some(chunk) = response.chunk().await.map_err(|error| self.error(root(&error)))?
         {

@@ -67,7 +67,8 @@ impl IncrementIndex {
 
     /// Finds the increments from a backup to a moment, or as far as they lead.
     pub fn path(&self, cluster: [u8; 16], begun: Timestamp, moment: Timestamp) -> IncrementPath {
-        let (mut reached, mut orphan) = (BTreeMap::new(), None);
+        let mut reached = BTreeMap::new();
+        let mut orphan = None;
         for name in self.after(cluster, begun) {
             if !follows_backup(name, begun) && !reached.contains_key(&name.from) {
                 orphan = orphan.or(Some(*name));
@@ -140,8 +141,8 @@ mod tests {
     /// Returns the ends of the increments of a path, and that of its orphan.
     fn path(index: &IncrementIndex, begun: u64, moment: u64) -> (Vec<u64>, Option<u64>) {
         let [begun, moment] = [begun, moment].map(Timestamp::from_unix_ms);
-        let (path, end) =
-            (index.path(CLUSTER, begun, moment), |one: IncrementName| one.until.unix_ms());
+        let path = index.path(CLUSTER, begun, moment);
+        let end = |one: IncrementName| one.until.unix_ms();
         (path.names.into_iter().map(end).collect(), path.orphan.map(end))
     }
 

@@ -111,7 +111,8 @@ impl RoleSession {
         let [id, secret, token, expires] =
             ["AccessKeyId", "SecretAccessKey", "SessionToken", "Expiration"]
                 .map(|name| element(response, name));
-        let (now, expires) = (now(), expires?.parse::<Timestamp>().ok()?);
+        let now = now();
+        let expires = expires?.parse::<Timestamp>().ok()?;
         let credentials = Credentials::new_with_token(id?, secret?, token?);
         Some(Self { credentials, renewal: now.after(expires.since(now) / 2), expires })
     }

@@ -92,13 +92,15 @@ pub(super) async fn list(directory: &Path) -> Result<Vec<(String, u64)>, StoreEr
 }
 
 pub(super) async fn read_start(path: &Path, length: usize) -> Result<Vec<u8>, StoreError> {
-    let (file, mut start) = (File::open(path).await.map_err(failure(path))?, Vec::new());
+    let file = File::open(path).await.map_err(failure(path))?;
+    let mut start = Vec::new();
     file.take(length as u64).read_to_end(&mut start).await.map_err(failure(path))?;
     Ok(start)
 }
 
 pub(super) async fn read(path: &Path, visit: Visit<'_>) -> Result<(), StoreError> {
-    let (mut file, mut block) = (File::open(path).await.map_err(failure(path))?, vec![0; BLOCK]);
+    let mut file = File::open(path).await.map_err(failure(path))?;
+    let mut block = vec![0; BLOCK];
     loop {
         match file.read(&mut block).await.map_err(failure(path))? {
             0 => return Ok(()),

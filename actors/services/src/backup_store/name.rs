@@ -13,8 +13,11 @@ pub(super) fn format_time(time: Timestamp) -> String {
 }
 
 pub(super) fn parse_time(text: &str) -> Option<Timestamp> {
-    let (year, month, day_and_hour) = (text.get(..4)?, text.get(4..6)?, text.get(6..11)?);
-    let (minute, second) = (text.get(11..13)?, text.get(13..)?);
+    let year = text.get(..4)?;
+    let month = text.get(4..6)?;
+    let day_and_hour = text.get(6..11)?;
+    let minute = text.get(11..13)?;
+    let second = text.get(13..)?;
     format!("{year}-{month}-{day_and_hour}:{minute}:{second}").parse().ok()
 }
 
@@ -29,7 +32,8 @@ pub struct BackupName(String);
 impl BackupName {
     /// Creates the name of a new backup.
     pub fn new(cluster: [u8; 16], started: Timestamp) -> Self {
-        let (time, cluster) = (format_time(started), u128::from_be_bytes(cluster));
+        let time = format_time(started);
+        let cluster = u128::from_be_bytes(cluster);
         Self(format!("{PREFIX}{time}-{cluster:032x}{SUFFIX}"))
     }
 

@@ -161,7 +161,8 @@ impl<T> FairQueue<T> {
         let Some(group) = group.filter(|group| group.size >= max) else { return true };
         let before = group.size;
         group.retain(&is_needed);
-        let (freed, has_room) = (before - group.size, group.size < max);
+        let freed = before - group.size;
+        let has_room = group.size < max;
         let own = visitor.and_then(|key| group.children.get(&key)).map_or(0, |own| own.size);
         let largest =
             Some(group.largest_leaf()).filter(|leaf| visitor.is_some() && leaf.size > own + 1);
@@ -175,7 +176,8 @@ impl<T> FairQueue<T> {
 
 impl<T> Group<T> {
     fn new(turn: u64) -> Self {
-        let (children, order) = (BTreeMap::new(), BTreeSet::new());
+        let children = BTreeMap::new();
+        let order = BTreeSet::new();
         Self { running: 0, turn, children, order, size: 0, waiting: VecDeque::new() }
     }
 
@@ -246,7 +248,8 @@ impl Key {
 
 fn path(payer: Payer) -> Vec<Key> {
     let priority = if payer.is_background { Priority::Background } else { Priority::Interactive };
-    let (tenant, customers) = (Key::Tenant(payer.tenant), Key::Customers(priority));
+    let tenant = Key::Tenant(payer.tenant);
+    let customers = Key::Customers(priority);
     match (payer.party, payer.parent) {
         (Party::Backend, _) => vec![tenant, Key::Own(priority)],
         (Party::Network(network), _) => {

@@ -61,14 +61,18 @@ fn any_number_of_strangers_leaves_slots_for_their_tenant_and_for_others() {
 
 #[test]
 fn tenants_take_turns_whatever_their_number_of_organizations() {
-    let (first, second, third) = (organization(1, 1), organization(2, 2), organization(3, 3));
+    let first = organization(1, 1);
+    let second = organization(2, 2);
+    let third = organization(3, 3);
     let jobs = [first, first, second, third, tenant(2), tenant(2)];
     assert_eq!(order(&jobs), [first, tenant(2), second, tenant(2), third, first]);
 }
 
 #[test]
 fn logins_come_before_the_provisioning_of_their_tenant_only() {
-    let (login, import, other) = (tenant(1), tenant(1).in_background(), tenant(2).in_background());
+    let login = tenant(1);
+    let import = tenant(1).in_background();
+    let other = tenant(2).in_background();
     assert_eq!(order(&[import, login, login, other]), [login, other, login, import]);
 }
 
@@ -91,9 +95,11 @@ async fn a_visitor_takes_a_place_from_the_visitor_who_has_filled_the_queue() {
 #[tokio::test]
 async fn a_full_queue_rejects_only_its_own_party() {
     let pool = Pool::new("test", 1, 1, Duration::from_secs(600));
-    let (heavy, quiet) = (organization(1, 1), organization(2, 2));
+    let heavy = organization(1, 1);
+    let quiet = organization(2, 2);
     let held = pool.acquire(heavy).await;
-    let (mut waiting, mut other) = (pool.acquire(heavy).boxed(), pool.acquire(quiet).boxed());
+    let mut waiting = pool.acquire(heavy).boxed();
+    let mut other = pool.acquire(quiet).boxed();
     assert!((&mut waiting).now_or_never().is_none() && (&mut other).now_or_never().is_none());
     assert!(matches!(pool.acquire(heavy).await, Err(PoolError::Overloaded { .. })));
     drop(waiting);

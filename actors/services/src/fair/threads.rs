@@ -67,7 +67,8 @@ impl<S: Default + 'static> Threads<S> {
             return Ok(thread);
         }
         let (sender, jobs) = mpsc::channel();
-        let (threads, own) = (self.clone(), sender.clone());
+        let threads = self.clone();
+        let own = sender.clone();
         let started = task::named(self.name).spawn_thread(move || threads.work(&own, &jobs));
         started.map_err(|error| PoolError::Thread(error.to_string()))?;
         Ok(sender)
@@ -78,7 +79,8 @@ impl<S: Default + 'static> Threads<S> {
         if cfg!(target_os = "linux") {
             let _ = rustix::process::nice(self.nice);
         }
-        let (id, mut state) = (thread::current().id(), S::default());
+        let id = thread::current().id();
+        let mut state = S::default();
         loop {
             match jobs.recv_timeout(IDLE) {
                 Ok(Job { work, slot }) => {

@@ -114,7 +114,8 @@ fn sha_crypt(is_long: bool, text: &str) -> Option<LegacyHash> {
 /// `CSSSSSSSS` and the hash: the cost, and eight characters of salt.
 fn phpass(text: &str) -> Option<LegacyHash> {
     let cost = LETTERS.iter().position(|letter| text.as_bytes().first() == Some(letter))?;
-    let (salt, output) = (text.get(1..9)?, text.get(9..)?);
+    let salt = text.get(1..9)?;
+    let output = text.get(9..)?;
     let rounds = 1_u64.checked_shl(u32::try_from(cost).ok()?)?;
     let is_formed = output.len() == 22 && output.bytes().all(|byte| LETTERS.contains(&byte));
     is_formed.then(|| LegacyHash::Phpass { rounds, salt: salt.into(), output: output.into() })
@@ -132,7 +133,8 @@ fn firebase(text: &str) -> Option<LegacyHash> {
     let n = 1_u64.checked_shl(number("n")?)?;
     // The output of scrypt is the key of AES-256.
     let scrypt = super::stored::scrypt_of(n, number("r")?, number("p")?, salt, vec![0; 32])?;
-    let (signer_key, output) = (base64(value("sk")?)?, base64(output)?);
+    let signer_key = base64(value("sk")?)?;
+    let output = base64(output)?;
     let is_formed = !signer_key.is_empty() && signer_key.len() == output.len();
     is_formed.then(|| LegacyHash::Firebase { scrypt: Box::new(scrypt), signer_key, output })
 }
@@ -141,7 +143,9 @@ fn firebase(text: &str) -> Option<LegacyHash> {
 /// each third, and the next group begins with another third.
 fn written(digest: &[u8], third: usize) -> String {
     let mut text = String::new();
-    let (mut high, mut middle, mut low) = (0, third, 2 * third);
+    let mut high = 0;
+    let mut middle = third;
+    let mut low = 2 * third;
     for _ in 0..third {
         text += &letters(&[digest[low], digest[middle], digest[high]]);
         (high, middle, low) = if third == 21 {

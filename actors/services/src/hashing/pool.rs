@@ -73,7 +73,8 @@ impl HashingPool {
         password: Plaintext,
     ) -> BoxFuture<'_, Result<String, HashingError>> {
         Box::pin(async move {
-            let (cost, salt) = (self.cost, self.clock.random());
+            let cost = self.cost;
+            let salt = self.clock.random();
             self.run(payer, move |memory| cost.hash(&password, &salt, memory)).await
         })
     }
@@ -92,7 +93,8 @@ impl HashingPool {
         stored: Option<Password>,
     ) -> BoxFuture<'_, Result<PasswordCheck, HashingError>> {
         Box::pin(async move {
-            let (cost, salt) = (self.cost, self.clock.random());
+            let cost = self.cost;
+            let salt = self.clock.random();
             let is_foreign = stored.as_ref().is_some_and(|stored| !cost.wrote(stored));
             let work = move |memory: &mut Memory| {
                 let begun = Instant::now();
@@ -117,7 +119,8 @@ impl HashingPool {
     ) -> Result<T, HashingError> {
         let workers = self.hashing.clone();
         let timed = move |memory: &mut Memory| {
-            let (begun, filled) = (Instant::now(), memory.fills);
+            let begun = Instant::now();
+            let filled = memory.fills;
             let result = work(memory);
             // Rejected jobs and foreign hashes say nothing about the cost of a native hash.
             if memory.fills == filled + 1 {

@@ -180,7 +180,8 @@ fn argon2(text: &str) -> Option<ParsedHash> {
         None => Version::V0x10,
     };
     let params = Params::try_from(&hash).ok()?;
-    let (salt, output) = (hash.salt?.as_ref().to_vec(), hash.hash?.as_ref().to_vec());
+    let salt = hash.salt?.as_ref().to_vec();
+    let output = hash.hash?.as_ref().to_vec();
     Some(ParsedHash::Argon2 { algorithm, version, params, salt, output })
 }
 
@@ -217,7 +218,9 @@ fn scrypt_phc(text: &str) -> Option<ParsedHash> {
     let [_, costs, salt, output] = parts(text)?;
     let mut values = costs.split(',').map(|cost| cost.split_once('='));
     let mut value = |name: &str| values.next()??.1.parse().ok().filter(|_| costs.contains(name));
-    let (log_n, r, p): (u32, u32, u32) = (value("ln=")?, value("r=")?, value("p=")?);
+    let log_n: u32 = value("ln=")?;
+    let r: u32 = value("r=")?;
+    let p: u32 = value("p=")?;
     scrypt_of(1_u64.checked_shl(log_n)?, r, p, base64(salt)?, base64(output)?)
 }
 

@@ -139,7 +139,8 @@ fn a_password_is_bounded_after_normalization() {
 
 #[test]
 fn a_spelling_that_would_take_more_than_a_second_is_not_hashed() {
-    let (sha512, md5) = ("a".repeat(86), "a".repeat(22));
+    let sha512 = "a".repeat(86);
+    let md5 = "a".repeat(22);
     for text in [
         format!("$6$salt${sha512}"),
         format!("$6$rounds=500000$salt${sha512}"),

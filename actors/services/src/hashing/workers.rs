@@ -32,7 +32,8 @@ impl Workers {
     /// must not wait for its end.
     pub fn new(name: &'static str, cores: usize, cost_us: u64) -> Arc<Self> {
         let pool = Pool::new(name, 3 * cores, max_waiting(cores, cost_us), MAX_WAIT);
-        let (interactive, background) = (Threads::preferred(name), Threads::new(name));
+        let interactive = Threads::preferred(name);
+        let background = Threads::new(name);
         Arc::new(Self { pool, interactive, background, cores, cost_us: cost_us.into() })
     }
 

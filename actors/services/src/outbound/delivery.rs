@@ -215,7 +215,8 @@ mod tests {
         let settings = DeliverySettings { pool: "test", slow_pool: "slow_test" };
         let client = DeliveryClient::new(&Outbound::new(network).unwrap(), settings).unwrap();
         // The name may have had an allowed address when the endpoint was created.
-        let (url, headers) = ("http://localhost/".into(), HeaderMap::new());
+        let url = "http://localhost/".into();
+        let headers = HeaderMap::new();
         let request =
             DeliveryRequest { url, source: UrlSource::Server, headers, body: "{}".into() };
         let refused = client.deliver(request).await.unwrap_err();
@@ -245,7 +246,8 @@ mod tests {
         let settings = DeliverySettings { pool: "test", slow_pool: "slow_test" };
         let client = DeliveryClient::new(&Outbound::new(network).unwrap(), settings).unwrap();
         for source in [UrlSource::Server, UrlSource::Stranger] {
-            let (url, headers) = ("https://localhost:9/".into(), HeaderMap::new());
+            let url = "https://localhost:9/".into();
+            let headers = HeaderMap::new();
             let request = DeliveryRequest { url, source, headers, body: "{}".into() };
             let failure = client.deliver(request).await.unwrap_err().to_string();
             assert_eq!(failure.contains("no public address"), source == UrlSource::Stranger);

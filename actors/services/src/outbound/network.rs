@@ -206,7 +206,8 @@ struct Resolver {
 
 impl Resolve for Resolver {
     fn resolve(&self, name: Name) -> Resolving {
-        let (settings, reach) = (self.settings.clone(), self.reach);
+        let settings = self.settings.clone();
+        let reach = self.reach;
         Box::pin(async move {
             let mut found = dns::addresses(name.as_str()).await?;
             found.retain(|address| settings.permits(reach, *address));

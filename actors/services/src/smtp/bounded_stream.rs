@@ -52,7 +52,8 @@ impl AsyncRead for BoundedStream {
         if self.received >= MAX_RECEIVED_BYTES {
             return Poll::Ready(Err(io::Error::other("the replies are too long")));
         }
-        let (stream, space) = (Pin::new(&mut self.stream), buffer.initialize_unfilled());
+        let stream = Pin::new(&mut self.stream);
+        let space = buffer.initialize_unfilled();
         let count = ready!(futures::io::AsyncRead::poll_read(stream, context, space))?;
         buffer.advance(count);
         self.received += count;

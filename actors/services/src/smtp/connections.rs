@@ -141,7 +141,8 @@ impl Connections {
 /// Returns the reply of the server, or the meaning of its error.
 fn result(mail: Mail<'_>, sent: Result<Response, Error>) -> Result<String, SmtpError> {
     let reply = sent.map_err(|error| {
-        let (text, code) = (shortened(&error), error.status().map(u16::from).unwrap_or_default());
+        let text = shortened(&error);
+        let code = error.status().map(u16::from).unwrap_or_default();
         if error.is_client() && text.contains("non-ascii") && has_non_ascii_local_part(mail.to) {
             // RFC 6531 §3.2: only a server with SMTPUTF8 can receive this address.
             SmtpError::Permanent(text)

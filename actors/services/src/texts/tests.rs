@@ -20,7 +20,8 @@ fn every_file_of_texts_is_sorted_and_has_one_text_on_each_line() {
 fn every_language_has_the_same_keys_and_placeholders() {
     let english = entries(&BUILT_IN[0]);
     for language in BUILT_IN {
-        let (tag, texts) = (language.tag, entries(language));
+        let tag = language.tag;
+        let texts = entries(language);
         let missing: Vec<_> = english.keys().filter(|key| !texts.contains_key(*key)).collect();
         assert!(missing.is_empty(), "{tag} lacks {missing:?}");
         for (key, text) in &texts {

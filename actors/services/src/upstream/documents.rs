@@ -233,7 +233,8 @@ pub(super) fn is_same_host(named: &str, requested: &str) -> bool {
 
 async fn get(provider: &Provider, url: &str, client: &Outbound) -> Result<Value, UpstreamError> {
     let request = get_request(url, "application/json", None)?;
-    let (host, trust) = (provider.host.as_deref(), provider.trust.as_ref());
+    let host = provider.host.as_deref();
+    let trust = provider.trust.as_ref();
     let answer = client.send_as(request, provider.source_of(url), host, trust).await?;
     if answer.status() != StatusCode::OK {
         let reason = format!("{url} answered {}", answer.status());

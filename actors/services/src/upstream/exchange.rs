@@ -114,8 +114,8 @@ pub async fn refresh(
     token: &Secret,
     choices: &[ClientAuthentication],
 ) -> Result<Option<Tokens>, UpstreamError> {
-    let (endpoint, token) =
-        (TokenEndpoint { upstream, provider }, RefreshToken::new(token.expose().into()));
+    let endpoint = TokenEndpoint { upstream, provider };
+    let token = RefreshToken::new(token.expose().into());
     let mut refused = String::new();
     for method in choices {
         let client = client(provider, url, None, *method)?;
@@ -211,7 +211,8 @@ fn standardize(answer: &Response) -> Response {
     };
     let values: Map<String, Value> = serde_json::from_slice(body).unwrap_or_else(form);
     let text = |name: &str| values.get(name).and_then(Value::as_str);
-    let (access, id) = (text("access_token"), text("id_token"));
+    let access = text("access_token");
+    let id = text("id_token");
     let (status, body) = if values.get("error").is_some_and(|error| !error.is_null()) {
         (StatusCode::BAD_REQUEST, json!({ "error": text("error").unwrap_or("unknown") }))
     } else if answer.status().is_success() && access.or(id).is_some() {

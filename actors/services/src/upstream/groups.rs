@@ -44,7 +44,8 @@ impl Provider {
 
     /// Returns the mapped groups in these claims.
     pub(super) fn mapped_groups_in(&self, sources: [&Claims; 2]) -> Vec<String> {
-        let (mapped, names) = (&self.groups.names, self.group_claims());
+        let mapped = &self.groups.names;
+        let names = self.group_claims();
         if mapped.is_empty() {
             return Vec::new();
         }

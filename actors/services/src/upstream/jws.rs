@@ -123,7 +123,8 @@ impl ProviderKey {
         let bytes = |name: &str| decode_tolerantly(text(name)?);
         let key = match (text("kty")?, text("crv")) {
             ("RSA", _) => {
-                let (modulus, exponent) = (bytes("n")?, bytes("e")?);
+                let modulus = bytes("n")?;
+                let exponent = bytes("e")?;
                 DecodingKey::from_rsa_raw_components(significant(&modulus), significant(&exponent))
             }
             ("EC", Some("P-256")) => point(&bytes("x")?, &bytes("y")?, 32)?,
@@ -186,7 +187,8 @@ mod tests {
 
     #[test]
     fn a_key_is_found_by_its_id_or_without_one() {
-        let (key, other) = (key(), key());
+        let other = key();
+        let key = key();
         for (published, named, found) in [
             (Some("a"), Some("a"), true),
             (Some("a"), None, true),
@@ -206,7 +208,8 @@ mod tests {
 
     #[test]
     fn a_fourth_key_is_tried_only_if_the_token_names_it() {
-        let (key, other) = (key(), jwk(&key(), None));
+        let other = jwk(&key(), None);
+        let key = key();
         let keys =
             ProviderKeys::of(&json!({ "keys": [other, other, other, jwk(&key, Some("a"))] }));
         assert!(keys.verify(&signed(&key, &json!({ "alg": "ES256", "kid": "a" }))).is_ok());

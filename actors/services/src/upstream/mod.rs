@@ -256,7 +256,8 @@ impl UpstreamClient {
     /// Sends a request to a provider.
     async fn call(&self, provider: &Provider, request: Request) -> Result<Response, UpstreamError> {
         let target_host = request.uri().host().unwrap_or_default().to_owned();
-        let (host, trust) = (provider.host.as_deref(), provider.trust.as_ref());
+        let host = provider.host.as_deref();
+        let trust = provider.trust.as_ref();
         let source = provider.source_of(&request.uri().to_string());
         let answer = self.outbound.send_as(request, source, host, trust).await?;
         Ok(check_status(answer, target_host)?)

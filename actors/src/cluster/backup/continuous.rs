@@ -147,7 +147,8 @@ impl<'a> ClusterBackups<'a> {
         let Some(continuous) = self.continuous() else { return };
         let Ok(_watching) = continuous.watching.try_lock() else { return };
         let Some(records) = self.records() else { return };
-        let (chain, mut oldest) = (continuous.chain(&records), Vec::new());
+        let chain = continuous.chain(&records);
+        let mut oldest = Vec::new();
         let shards = self.node.shards.shards();
         for (number, shard) in shards.iter().enumerate() {
             let Some(&(_, stored)) = chain.as_ref().and_then(|chain| chain.positions.get(number))
@@ -195,7 +196,8 @@ impl<'a> ClusterBackups<'a> {
 
     /// The warning about a store that lags.
     pub(super) fn lag_warning(self) -> Option<String> {
-        let (continuous, lag) = (self.continuous()?, self.lag()?);
+        let continuous = self.continuous()?;
+        let lag = self.lag()?;
         let failure = continuous.progress.lock().failure.clone();
         let is_late = lag >= MAX_LAG || failure.is_some() && lag >= continuous.overdue();
         let cause =

@@ -95,7 +95,8 @@ impl ClusterBackups<'_> {
         key_fingerprint: String,
     ) -> Option<BackupChain> {
         let records = self.records().filter(|records| self.new_chain_delay(records).is_some())?;
-        let (repairs, lacking_since) = (self.repairs(), self.oldest_lacking(&records));
+        let repairs = self.repairs();
+        let lacking_since = self.oldest_lacking(&records);
         // The backup reports a shard that does not answer.
         let positions = self.positions().await.ok()?;
         Some(BackupChain {
@@ -129,7 +130,8 @@ impl ClusterBackups<'_> {
             (progress.behind_since, progress.failure) = (None, None);
             return false;
         };
-        let (now, chain) = (self.node.clock.now(), self.usable_chain(&records));
+        let now = self.node.clock.now();
+        let chain = self.usable_chain(&records);
         let Some(chain) = chain.filter(|chain| records.incomplete_start(chain).is_none()) else {
             continuous.progress.lock().behind_since.get_or_insert(now);
             return false;
@@ -188,7 +190,8 @@ impl ClusterBackups<'_> {
                 "the store has no backup that the increments continue".into(),
             ));
         }
-        let (from, until) = (chain.until, cut.time);
+        let from = chain.until;
+        let until = cut.time;
         let name = IncrementName { cluster: records.cluster, chain: chain.begun, until, from };
         self.upload(schedule, chain, &name, ranges).await?;
         let positions = stored_form(&cut.positions);
@@ -258,7 +261,8 @@ impl ClusterBackups<'_> {
         name: &IncrementName,
         ranges: Vec<(Position, Position)>,
     ) -> Result<(), Failure> {
-        let (node, to) = (self.node, self.recipient().await?);
+        let node = self.node;
+        let to = self.recipient().await?;
         if to.public.fingerprint() != chain.key_fingerprint {
             return Err(Failure::Gap("the recovery key is new".into()));
         }
@@ -266,7 +270,8 @@ impl ClusterBackups<'_> {
         let data_version = node.agreed_version().into();
         let head = IncrementHead { cluster, data_version, chain, from, until };
         let is_on_data_disk = schedule.is_on_data_disk(node).await;
-        let ((sender, pages), random) = (mpsc::channel(WAITING), node.clock.random());
+        let (sender, pages) = mpsc::channel(WAITING);
+        let random = node.clock.random();
         let archive =
             Archive::of_increment(head, ranges.clone(), pages, &to, self.signer()?, &random);
         let chunks =
@@ -294,7 +299,8 @@ impl ClusterBackups<'_> {
             while end.index < last.index {
                 let Some((reached, page)) = reader.read(shard, end.index + 1, last.index).await?
                 else {
-                    let (index, shard) = (end.index + 1, shard.id());
+                    let index = end.index + 1;
+                    let shard = shard.id();
                     return Err(Failure::Gap(format!(
                         "no node has entry {index} of shard {shard}"
                     )));

@@ -52,8 +52,9 @@ async fn inspect(
     chain: &BackupChain,
     now: Timestamp,
 ) -> Result<Findings, StoreError> {
-    let (cluster, increments, backups) =
-        (records.cluster, store.increments().await?, store.list().await?);
+    let cluster = records.cluster;
+    let increments = store.increments().await?;
+    let backups = store.list().await?;
 
     let of_chain = backups.iter().filter_map(|(name, size)| {
         let (owner, begun) = name.origin()?;

@@ -71,7 +71,8 @@ impl<'a> ClusterBackups<'a> {
         recipient: &Recipient,
         replace: bool,
     ) -> Result<(), RequestError> {
-        let (node, key) = (self.node, recipient.authentication.expose());
+        let node = self.node;
+        let key = recipient.authentication.expose();
         let authentication = node.cluster_key.encrypt(node.clock.random(), AUTHENTICATION, key)?;
         let fingerprint = recipient.public.fingerprint();
         let recipient = BackupRecipient { public: recipient.public.0, authentication };
@@ -120,7 +121,8 @@ impl<'a> ClusterBackups<'a> {
         scheduled: Option<Scheduled>,
     ) -> Result<RunningBackup, RequestError> {
         let disputed = self.node.shards.disputed();
-        let (key, mut active) = (to.public, self.register());
+        let key = to.public;
+        let mut active = self.register();
         let node = self.node.shards.shards().node_id();
         let begun =
             scheduled.as_ref().map_or_else(|| self.node.clock.now(), |scheduled| scheduled.time);

@@ -140,7 +140,8 @@ impl ClusterBackups<'_> {
         if let BackupResult::Failed(reason) = &result {
             tracing::warn!(reason, "a backup has failed");
         }
-        let (context, finish) = (Context::system(), FinishBackup { id, result });
+        let context = Context::system();
+        let finish = FinishBackup { id, result };
         if let Err(error) =
             self.node.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await
         {
@@ -165,7 +166,8 @@ impl ClusterBackups<'_> {
             if is_interrupted || is_stalled {
                 let result =
                     BackupResult::Failed(if is_stalled { STALLED } else { INTERRUPTED }.into());
-                let (context, finish) = (Context::system(), FinishBackup { id: backup.id, result });
+                let context = Context::system();
+                let finish = FinishBackup { id: backup.id, result };
                 // The next round repeats a proposal that fails.
                 drop(self.node.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await);
             }

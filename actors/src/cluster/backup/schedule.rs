@@ -69,7 +69,8 @@ impl Schedule {
     /// True if the store is on the disk of the node's data. A mount can change this at any time.
     pub(super) async fn is_on_data_disk(&self, node: &LocalNode) -> bool {
         let probing = self.probing.clone().lock_owned().await;
-        let (store, data) = (self.store.clone(), node.shards.shards().space().path().to_owned());
+        let store = self.store.clone();
+        let data = node.shards.shards().space().path().to_owned();
         let probe = task::named("backup").spawn_blocking(move || {
             let _probing = probing;
             store.shares_disk_with(&data)

@@ -27,7 +27,8 @@ impl TenantRef {
         context: &Context,
         to: &Recipient,
     ) -> Result<Archive, RequestError> {
-        let (node, number) = (self.node(), self.number());
+        let node = self.node();
+        let number = self.number();
         let (cluster, data_version) = ClusterBackups::of(node).cluster_and_version().await?;
         let key = *self.cached().await?.key.expose();
         let recorded =

@@ -67,7 +67,8 @@ impl Upload {
             backups.record_chain(BackupChain { backup: backup.id(), ..chain }).await;
             backups.renew_holds().await;
         }
-        let (node, schedule) = (node.clone(), schedule.clone());
+        let node = node.clone();
+        let schedule = schedule.clone();
         Ok(Self { destination: Destination { node, schedule, records, time, name }, backup })
     }
 
@@ -106,7 +107,8 @@ impl Upload {
 
     /// Compares the stored file with the written bytes. A node cannot decrypt it.
     async fn verify(&self) -> Result<(), StoreError> {
-        let (store, name) = (self.destination.store(), &self.destination.name);
+        let store = self.destination.store();
+        let name = &self.destination.name;
         let mut checksum = Checksum::default();
         let mut add = |chunk: &[u8]| {
             checksum.add(chunk);

@@ -23,7 +23,8 @@ const FAILING: &str =
 impl ClusterBackups<'_> {
     /// The warning that the readiness shows too. It is public, so it names no path.
     pub(crate) fn warning(self) -> Option<&'static str> {
-        let (schedule, records) = (self.schedule()?, self.records()?);
+        let schedule = self.schedule()?;
+        let records = self.records()?;
         if records.key_fingerprint.is_some() {
             records.last_ended().is_some_and(Backup::has_failed).then_some(FAILING)
         } else {
@@ -85,10 +86,11 @@ impl ClusterBackups<'_> {
             return Ok(());
         }
         let Some(runtime) = node.runtime() else { return Ok(()) };
-        let (console, administrators) = (runtime.cluster_tenant().await?, node.administrators()?);
+        let console = runtime.cluster_tenant().await?;
+        let administrators = node.administrators()?;
         let times = node.get_anywhere::<BackupWarningTimes>(TenantNumber::CLUSTER, ()).await?;
-        let (times, mut operators) =
-            (times.unwrap_or_default(), administrators.contacts(&console)?);
+        let times = times.unwrap_or_default();
+        let mut operators = administrators.contacts(&console)?;
         operators.retain(|to| times.is_due(to, node.clock.now()));
         for to in operators {
             let kind = MailKind::Extension("backup_warning".into());

@@ -90,7 +90,8 @@ impl<'a> Certificates<'a> {
 
     /// Describes what the next certificate of a host waits for.
     pub fn describe_wait(self, record: &HostCertificate) -> String {
-        let (due, is_due) = (record.due, record.due <= self.node.clock.now());
+        let due = record.due;
+        let is_due = record.due <= self.node.clock.now();
         if self.is_paused() {
             "`janua cluster resume`: orders are paused since a restore".into()
         } else if !is_due && record.failures > 0 {

@@ -72,7 +72,8 @@ enum OrderError {
 /// Runs one round: it starts a task for each host whose order or check is due. The tasks end with the leadership.
 pub(crate) async fn run_background_jobs(node: Arc<LocalNode>) {
     let Some(certificates) = Certificates::of(&node) else { return };
-    let (shard, now) = (node.shards.of(TenantNumber::CLUSTER), node.clock.now());
+    let shard = node.shards.of(TenantNumber::CLUSTER);
+    let now = node.clock.now();
     if !shard.is_leader() || node.may_deliver() != Ok(true) {
         return;
     }
@@ -111,7 +112,8 @@ impl Certificates<'_> {
             match order.map_err(OrderError::from).flatten() {
                 Ok(issued) => {
                     tracing::info!(host, expires = %issued.expires, "a certificate was issued");
-                    let (due, issued) = (issued.renewal_time(None), Some(issued));
+                    let due = issued.renewal_time(None);
+                    let issued = Some(issued);
                     record = HostCertificate {
                         issued,
                         due,
@@ -193,7 +195,8 @@ impl Certificates<'_> {
                             "the issued certificate is unusable".into(),
                         ));
                     };
-                    let (key, position) = (order.key, u16::from_le_bytes(self.node.clock.random()));
+                    let key = order.key;
+                    let position = u16::from_le_bytes(self.node.clock.random());
                     return Ok(IssuedCertificate {
                         chain,
                         key,

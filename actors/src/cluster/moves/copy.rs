@@ -107,7 +107,8 @@ impl Task {
     ) -> Result<Vec<CopiedRecord>, RequestError> {
         let records = self.shard.follow()?;
         let step = task::named("tenant move").spawn_blocking(move || {
-            let (mut step, mut bytes) = (Vec::new(), 0);
+            let mut step = Vec::new();
+            let mut bytes = 0;
             read(&records, &mut |key, value| {
                 bytes += key.len() + value.len();
                 step.push(CopiedRecord { key: key.to_vec(), value: value.to_vec() });
@@ -126,7 +127,8 @@ impl Task {
 impl Attempt<'_> {
     /// Sends all records, unless the move is cancelled meanwhile.
     async fn send_all(&mut self, residence: Residence) -> Result<(), RequestError> {
-        let (task, tenant) = (self.task, self.task.tenant);
+        let task = self.task;
+        let tenant = self.task.tenant;
         let prepare = PrepareCopy { tenant, generation: self.generation };
         while !task.node.propose_to_any_shard(self.to, &prepare).await? {}
         let mut after = None::<Vec<u8>>;

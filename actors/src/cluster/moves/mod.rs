@@ -121,7 +121,8 @@ impl<'a> Moves<'a> {
 
     fn unsettled_tenants(self, shard: &ShardHandle) -> Result<Vec<TenantNumber>, RequestError> {
         let records = shard.follow()?;
-        let (position, mut unsettled) = (records.next_index(), Vec::new());
+        let position = records.next_index();
+        let mut unsettled = Vec::new();
         if self.node.active_moves.idle_at.lock().get(&shard.id()) == Some(&position) {
             return Ok(unsettled);
         }
@@ -196,7 +197,9 @@ impl Task {
     /// Does steps until one neither changes the residence nor waits.
     async fn work(&self) -> Result<(), RequestError> {
         loop {
-            let (own, mut release, begun) = (self.residence()?, Release::default(), Instant::now());
+            let own = self.residence()?;
+            let mut release = Release::default();
+            let begun = Instant::now();
             while self.residence()? == own {
                 let Some(wait) = self.step(own, &mut release).await? else { break };
                 let warning = self.describe(own, &wait).filter(|_| begun.elapsed() >= LONG_WAIT);

@@ -49,7 +49,8 @@ impl Task {
             return Err(Wait::Recovery);
         } else {
             tracing::warn!(%tenant, %shard, "the target has lost the copy of a tenant, which stays in its shard");
-            let (generation, shard) = (generation + 1, self.shard.id());
+            let generation = generation + 1;
+            let shard = self.shard.id();
             self.advance(residence, generation, ResidenceState::Active)
                 .await
                 .map_err(waits_for(shard))?;
@@ -63,7 +64,8 @@ impl Task {
 
     /// Reads the copies in the tenant's present shard, and then the running backups.
     pub(super) async fn collect_evidence(&self) -> Result<Evidence, Wait> {
-        let (node, shard) = (&self.node, self.node.shards.of(self.tenant));
+        let node = &self.node;
+        let shard = self.node.shards.of(self.tenant);
         let question =
             codec::encode(&(shard.id(), self.tenant)).map_err(|_| Wait::Shard(shard.id()))?;
         let of_leader = |report: CopyReport| match report {

@@ -60,7 +60,8 @@ impl Moves<'_> {
     /// Follows a route that the replica of the shard `reporter` has announced.
     pub(crate) fn follow_route(self, reporter: ShardId, effect: &Effect) {
         let Effect::Route { tenant, generation, shard: named } = *effect else { return };
-        let (before, shard) = (self.node.shards.of(tenant), named.unwrap_or(reporter));
+        let before = self.node.shards.of(tenant);
+        let shard = named.unwrap_or(reporter);
         let Some(shard) = self.node.shards.get(shard) else { return };
         if self.node.shards.routes.learn(tenant, generation, shard.id())
             && before.id() != shard.id()

@@ -84,7 +84,8 @@ impl Restore {
 
     /// Adds records of the backup. Returns false, and adds none, while an earlier copy is still being erased.
     pub async fn add(&mut self, records: Vec<CopiedRecord>) -> Result<bool, RequestError> {
-        let (own, mut accepted) = (record::all_of(self.plan.copy.tenant), Vec::new());
+        let own = record::all_of(self.plan.copy.tenant);
+        let mut accepted = Vec::new();
         for CopiedRecord { key, value } in records {
             let invalid = |_| RequestError::field("records", "has a record that cannot be read");
             let checked = self.within_agreed_version(|| restores::check_record(&key, &value))?;
@@ -142,7 +143,8 @@ impl Restore {
             return Err(Rejection::CopyEnded.into());
         }
         let ends_credentials = !self.plan.keeps_credentials;
-        let (copy, drops_queues) = (self.plan.copy, self.plan.original.is_some());
+        let copy = self.plan.copy;
+        let drops_queues = self.plan.original.is_some();
         if self.repeat(&EndAccess { copy, ends_credentials, drops_queues }).await? {
             self.plan.kept = Some(restores::digest(&self.kept_records().await?));
         }
@@ -191,7 +193,9 @@ impl Restore {
 
     /// Proposes the last step. Returns false if the copy serves only after its handover.
     async fn finish(&mut self, context: &Context) -> Result<bool, RequestError> {
-        let (node, copy, shard) = (self.node.clone(), self.plan.copy, self.plan.shard);
+        let node = self.node.clone();
+        let copy = self.plan.copy;
+        let shard = self.plan.shard;
         let Tenant { id, slug, .. } = self.plan.tenant.clone();
         let signing_key = Recovery::of(&node).next_signing_key(&self.plan.tenant).await?;
         let records = self.kept_records().await?;
@@ -233,7 +237,8 @@ impl Restore {
 
     /// Writes the name of a tenant that serves into the registry.
     async fn publish(self, context: &Context) -> Result<RestoredTenant, RequestError> {
-        let (node, shard) = (&self.node, self.plan.shard);
+        let node = &self.node;
+        let shard = self.plan.shard;
         let Tenant { id, number, slug, name, revision, .. } = self.plan.tenant.clone();
         if self.plan.copy.present == Present::Absent {
             node.propose_anywhere(TenantNumber::CLUSTER, context, &Publish { id, number, name })
@@ -246,7 +251,8 @@ impl Restore {
             Hosts::of(node).reindex(&[number]).await?;
         }
         tracing::info!(tenant = %number, %shard, "a tenant is restored");
-        let (new_keys, has_ended_credentials) = (self.new_keys(), !self.plan.keeps_credentials);
+        let new_keys = self.new_keys();
+        let has_ended_credentials = !self.plan.keeps_credentials;
         Ok(RestoredTenant { tenant: self.plan.tenant, has_ended_credentials, new_keys })
     }
 
@@ -263,7 +269,8 @@ impl Restore {
         let RestoredCopy { tenant, generation, .. } = self.plan.copy;
         let mut rest = records.into_iter().peekable();
         while rest.peek().is_some() {
-            let (mut records, mut bytes) = (Vec::new(), 0);
+            let mut records = Vec::new();
+            let mut bytes = 0;
             while let Some(next) =
                 rest.next_if(|_| records.len() < STEP_RECORDS && bytes < STEP_BYTES)
             {

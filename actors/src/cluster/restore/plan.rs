@@ -143,8 +143,8 @@ impl Restore {
         let number = match &registered {
             Some(entry) => entry.number,
             None => {
-                let (name, former) =
-                    (reservation(node, &id, &slug), (!is_copy).then_some(source.number));
+                let name = reservation(node, &id, &slug);
+                let former = (!is_copy).then_some(source.number);
                 let assign = AssignNumber { name, former };
                 node.propose_anywhere(TenantNumber::CLUSTER, &context.for_step(), &assign).await?
             }
@@ -253,8 +253,8 @@ async fn find(
 }
 
 pub(super) fn reservation(node: &LocalNode, id: &TenantId, slug: &str) -> Reserve {
-    let (candidates, shards) =
-        (node.shards.for_tenants().collect(), node.shards.iter().len() as u16);
+    let candidates = node.shards.for_tenants().collect();
+    let shards = node.shards.iter().len() as u16;
     Reserve { id: id.clone(), slug: slug.into(), candidates, shards }
 }
 
@@ -308,7 +308,8 @@ async fn emptiest_shard(
     tenant: TenantNumber,
     home: ShardId,
 ) -> Result<ShardId, RequestError> {
-    let (records, mut counts) = (node.shards.of(TenantNumber::CLUSTER).follow()?, Vec::new());
+    let records = node.shards.of(TenantNumber::CLUSTER).follow()?;
+    let mut counts = Vec::new();
     for shard in node.shards.for_tenants().filter(|shard| *shard != home) {
         counts.push((View::new(&records, TenantNumber::CLUSTER).tenant_count_of(shard)?, shard));
     }

@@ -92,7 +92,8 @@ impl<'a> CustomClaims<'a> {
         lists: &[(ClaimOwner, &[ClaimDefinition])],
         inputs: &ClaimInputs<'_>,
     ) -> Result<ClaimResults, RequestError> {
-        let (node, mut claims) = (self.tenant.node(), Vec::new());
+        let node = self.tenant.node();
+        let mut claims = Vec::new();
         for (owner, list) in lists.iter().filter(|(_, list)| !list.is_empty()) {
             claims
                 .extend_from_slice(&node.compiled_claims.get((self.tenant.number(), *owner), list));
@@ -114,7 +115,8 @@ impl<'a> CustomClaims<'a> {
 
     /// Records the failures of claims that a client receives.
     pub async fn record_failures(self, results: &ClaimResults) {
-        let (node, mut failures) = (self.tenant.node(), Vec::new());
+        let node = self.tenant.node();
+        let mut failures = Vec::new();
         for (claim, result) in &results.0 {
             let Err(message) = result else { continue };
             dependencies::forbid_reuse();

@@ -115,7 +115,8 @@ impl AccessKeyForm {
         owner: Owner,
         authority: impl FnOnce() -> Result<Authority, Error> + Send,
     ) -> Result<Raw, Error> {
-        let (keys, flow) = (AccessKeys::of(&page.owner), &page.frame.flow);
+        let keys = AccessKeys::of(&page.owner);
+        let flow = &page.frame.flow;
         let list = |query: &str| match owner {
             Owner::User(_) => flow.with(personal::PATH, query),
             Owner::Organization(id) => {
@@ -158,8 +159,10 @@ impl AccessKeyForm {
         owner: Owner,
         tags: impl Fn(&Authority) -> Vec<String> + Send,
     ) -> Result<KeysPage<'a>, Error> {
-        let (handle, t) = (AccessKeys::of(&page.owner), &page.frame.t.keys);
-        let (settings, keys) = (handle.settings().await?, handle.list(owner).await?);
+        let handle = AccessKeys::of(&page.owner);
+        let t = &page.frame.t.keys;
+        let settings = handle.settings().await?;
+        let keys = handle.list(owner).await?;
         let shorter = LIFETIMES.into_iter().filter(|days| DAY * *days < settings.max_ttl);
         let shorter = shorter.map(|days| (days.to_string(), count(&t.days, days as usize)));
         let longest = match settings.max_ttl.as_secs() / DAY.as_secs() {

@@ -39,7 +39,8 @@ impl OrganizationForm for AccessKeyForm {
     }
 
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
-        let (organization, context) = (selected.organization.id, selected.context(WRITE));
+        let organization = selected.organization.id;
+        let context = selected.context(WRITE);
         let authority = || {
             Role::new(&self.role).checked("role").map(|role| Authority::Role { organization, role })
         };
@@ -55,7 +56,8 @@ impl OrganizationForm for AccessKeyForm {
             roles.iter().filter(|one| one.id == *role).map(|one| one.title.clone()).collect()
         };
         let common = self.page(call, page, Owner::Organization(organization.id), tags).await?;
-        let (owner, tabs) = (Some(organization.name.as_str()), selected.tabs(PATH));
+        let owner = Some(organization.name.as_str());
+        let tabs = selected.tabs(PATH);
         let can_change = selected.allows(WRITE);
         page.show(status, &KeysPage { owner, tabs, roles, can_change, ..common })
     }

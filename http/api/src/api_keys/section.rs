@@ -34,8 +34,10 @@ impl Section for ApiKeySection {
         id: Option<&str>,
         fields: CreateApiKeyRequest,
     ) -> Result<String, Error> {
-        let (keys, given) = (ApiKeys::of(plan.tenant), plan.given_secret.take());
-        let (new, id) = (new_key(&fields)?, id.map(parse).transpose()?);
+        let keys = ApiKeys::of(plan.tenant);
+        let given = plan.given_secret.take();
+        let new = new_key(&fields)?;
+        let id = id.map(parse).transpose()?;
         if let Some(given) = &given {
             if plan.view().get::<ApiKey>(given.hash())?.is_some_and(|other| Some(other.id) != id) {
                 return Err(RequestError::conflict(

@@ -73,7 +73,8 @@ async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
 }
 
 async fn describe(call: &Call, status: &Status) -> Result<Data<Cluster>, Error> {
-    let (runtime, advice) = (call.app.runtime()?, advice(call, status.nodes.len()).await?);
+    let runtime = call.app.runtime()?;
+    let advice = advice(call, status.nodes.len()).await?;
     let mut cluster = Cluster::of(status, signer(call)?, runtime.deliveries_paused_since(), advice);
     cluster.backup_lag_seconds = ClusterBackups::of(runtime.node()).lag().map(|lag| lag.as_secs());
     Ok(Data(cluster))

@@ -46,7 +46,8 @@ impl Planner<'_> {
     pub(super) fn save_images(&mut self, patch: &mut Value) -> Result<BTreeSet<String>, Error> {
         let mut changed = BTreeSet::new();
         for (scheme, field) in SCHEMES {
-            let (setting, path) = (format!("branding.{field}"), Mark::path(logos::SECTION, scheme));
+            let setting = format!("branding.{field}");
+            let path = Mark::path(logos::SECTION, scheme);
             let source = self.command.source.clone();
             let is_managed =
                 self.plan.view().managed_by(logos::SECTION, scheme)?.as_ref() == Some(&source);
@@ -65,10 +66,12 @@ impl Planner<'_> {
                 continue;
             }
             self.plan.run(SetLogo { scheme: scheme.into(), logo })?;
-            let (id, key) = (scheme.to_owned(), field.to_owned());
+            let id = scheme.to_owned();
+            let key = field.to_owned();
             let mark =
                 Mark { id, source, key, is_disabled: false, directory_groups: BTreeMap::new() };
-            let (commands, marks) = (self.plan.take_commands(), vec![(path, Some(mark))]);
+            let commands = self.plan.take_commands();
+            let marks = vec![(path, Some(mark))];
             self.command.steps.push(DocumentStep { expected: None, commands, marks });
             changed.insert(setting);
         }

@@ -24,7 +24,8 @@ pub(super) struct Inventory {
 impl Inventory {
     /// Reads all sections.
     pub async fn read_all(plan: &Plan<'_>) -> Result<(Vec<Self>, Keys), Error> {
-        let (mut all, mut keys) = (Vec::new(), Keys::default());
+        let mut all = Vec::new();
+        let mut keys = Keys::default();
         // A document can refer to the group of a directory without describing it.
         let groups = plan.view().list::<Group>(Scope::Tenant)?;
         for group in &groups {
@@ -41,7 +42,8 @@ impl Inventory {
         // Invariant: only a key of the document itself takes the references to the group of a directory.
         for group in groups.into_iter().filter(|group| group.require_unmanaged().is_err()) {
             keys.directory_groups.insert(group.id.to_string(), group.name.clone());
-            let (id, name) = (group.id.to_string(), (Group::SECTION, group.name));
+            let id = group.id.to_string();
+            let name = (Group::SECTION, group.name);
             if keys.ids.get(&name) != Some(&id) {
                 keys.ids.remove(&name);
             }
@@ -58,7 +60,8 @@ impl Inventory {
     fn read(plan: &Plan<'_>, section: SectionType) -> Result<Self, Error> {
         let marks = plan.view().marks(section.outline.name)?;
         let mut taken: BTreeSet<_> = marks.values().map(|mark| mark.key.clone()).collect();
-        let (mut resources, mut repeated) = (BTreeMap::new(), Vec::new());
+        let mut resources = BTreeMap::new();
+        let mut repeated = Vec::new();
         for resource in (section.list)(plan)? {
             if let Some(mark) = marks.get(&resource.definition.id) {
                 resources.insert(mark.key.clone(), resource);
@@ -228,7 +231,8 @@ pub(super) fn referred_keys(
     section: &str,
     given: &Value,
 ) -> Vec<(Reference, String)> {
-    let (mut fields, mut found) = (given.clone(), Vec::new());
+    let mut fields = given.clone();
+    let mut found = Vec::new();
     for reference in outline.references.iter().filter(|one| one.section == section) {
         visit(&mut fields, reference.path, "", &mut |object, _, _| {
             let keys = object.get(reference.name).map(texts_in).unwrap_or_default();

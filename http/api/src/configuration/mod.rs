@@ -174,7 +174,8 @@ impl Input for Request {
 
     fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
         let Query(options) = Query::<Options>::decode(call, body)?;
-        let (expected, is_bootstrap) = (call.entity_tags(&IF_MATCH), call.caller.is_bootstrap);
+        let expected = call.entity_tags(&IF_MATCH);
+        let is_bootstrap = call.caller.is_bootstrap;
         let options = Options { expected, is_bootstrap, ..options };
         Ok(Self(json::decode_fields(body)?, options))
     }
@@ -206,9 +207,11 @@ async fn replace(
 }
 
 async fn export(call: Call, _: Empty) -> Result<Data<ConfigurationDocument>, Error> {
-    let (tenant, context) = (call.tenant()?, call.context());
+    let tenant = call.tenant()?;
+    let context = call.context();
     let _permit = tenant.enter(LimitKey::Configuration, 1).await?;
-    let (stored, records) = (tenant.record().await?, tenant.read().await?);
+    let stored = tenant.record().await?;
+    let records = tenant.read().await?;
     let plan = Plan::new(&call.app, tenant, &context, &records).await?;
     let (inventories, keys) = Inventory::read_all(&plan).await?;
     let mut settings = settings::export(&stored.own_settings(), &keys);

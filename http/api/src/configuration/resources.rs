@@ -121,7 +121,8 @@ impl Planner<'_> {
             self.keys.insert_directory_group(name, &id);
             let commands = self.plan.take_commands();
             self.command.steps.push(DocumentStep { commands, ..DocumentStep::default() });
-            let (path, fields) = (format!("{}.{name}", Group::SECTION), vec!["source".into()]);
+            let path = format!("{}.{name}", Group::SECTION);
+            let fields = vec!["source".into()];
             let change = Change { action: Action::Create, path, fields, skipped: false };
             self.report(change, &Value::Null, Vec::new());
         }
@@ -156,7 +157,8 @@ impl Planner<'_> {
         require_source(mark.cloned(), Some(self.command.source.as_str()))?;
         let id = inventory.resources.get(key).map(|stored| stored.definition.id.as_str());
         if id.is_none() && mark.is_some() && !self.options.force {
-            let (path, fields) = (format!("{}.{key}", outline.name), vec!["revoked".into()]);
+            let path = format!("{}.{key}", outline.name);
+            let fields = vec!["revoked".into()];
             let change = Change { action: Action::Update, path, fields, skipped: true };
             self.report(change, &Value::Null, Vec::new());
             return Ok(None);
@@ -179,9 +181,10 @@ impl Planner<'_> {
         {
             self.keys.insert_directory_group(name, &id);
         }
-        let (commands, generated_secret) =
-            (self.plan.take_commands(), self.plan.generated_secret.take());
-        let (key, warnings) = (key.to_owned(), std::mem::take(&mut self.plan.warnings));
+        let commands = self.plan.take_commands();
+        let generated_secret = self.plan.generated_secret.take();
+        let key = key.to_owned();
+        let warnings = std::mem::take(&mut self.plan.warnings);
         Ok(Some(Draft { key, id, commands, generated_secret, warnings, directory_groups }))
     }
 
@@ -228,7 +231,8 @@ impl Planner<'_> {
     ) -> Result<(), Error> {
         let Draft { key, id, commands, generated_secret, warnings, directory_groups } = draft;
         let section = inventory.section.outline.name;
-        let (before, old_mark) = (inventory.resources.get(&key), inventory.marks.get(&key));
+        let before = inventory.resources.get(&key);
+        let old_mark = inventory.marks.get(&key);
         let old_fields = before.map_or(&Value::Null, |before| &before.fields);
         let is_disabled = after.definition.is_disabled;
         let mut fields = changed_fields(old_fields, &after.fields);
@@ -236,7 +240,8 @@ impl Planner<'_> {
             // An unchanged field may refer to a resource that the plan has replaced.
             fields = changed_fields(interim, &after.fields);
         }
-        let (mut secrets, mut skipped) = (Vec::new(), false);
+        let mut secrets = Vec::new();
+        let mut skipped = false;
         if let Some(before) = before {
             let is_enabling = before.definition.is_disabled && !is_disabled;
             skipped = is_enabling
@@ -286,8 +291,9 @@ fn saving_order<'a>(
     given: &'a Map<String, Value>,
 ) -> Result<Vec<&'a String>, Error> {
     let keys = BTreeSet::from_iter(given.keys());
-    let (mut order, mut started, mut open) =
-        (Vec::new(), BTreeSet::new(), BTreeSet::<&String>::new());
+    let mut order = Vec::new();
+    let mut started = BTreeSet::new();
+    let mut open = BTreeSet::<&String>::new();
     let mut stack: Vec<_> = keys.iter().rev().map(|key| (*key, false)).collect();
     while let Some((key, is_ready)) = stack.pop() {
         if is_ready {

@@ -65,8 +65,10 @@ impl Planner<'_> {
         patch.as_object().map_or(Ok(()), tenant_settings::check)?;
         let cached = self.plan.tenant.cached().await?;
         let before = cached.tenant.own_settings();
-        let (mut step, may_compare) = (DocumentStep::default(), self.options.compares_secrets);
-        let (mut paths, mut skipped) = (self.save_images(&mut patch)?, Vec::new());
+        let mut step = DocumentStep::default();
+        let may_compare = self.options.compares_secrets;
+        let mut paths = self.save_images(&mut patch)?;
+        let mut skipped = Vec::new();
         let mut wanted = setting_values(&patch);
         wanted.retain(|path, value| {
             !(value.is_null() || is_secret_setting(path) && value.as_str() == Some(""))
@@ -75,7 +77,8 @@ impl Planner<'_> {
         let mut planned = before.clone();
         merge(&mut planned, &patch);
         for (path, value) in wanted {
-            let (old, stored) = (marks.get(&path), find(&before, &path));
+            let old = marks.get(&path);
+            let stored = find(&before, &path);
             let source = self.command.source.clone();
             let at = |error| locate(error, &OUTLINE, &Mark::path(OUTLINE.name, &field_name(&path)));
             require_source(old.cloned(), Some(source.as_str())).map_err(|it| at(it.into()))?;
@@ -115,7 +118,8 @@ impl Planner<'_> {
         secrets.retain(|path| {
             may_compare || find(&before, path).is_null() || find(&after, path).is_null()
         });
-        let (before, after) = (export(&before, &self.keys), export(&after, &self.keys));
+        let before = export(&before, &self.keys);
+        let after = export(&after, &self.keys);
         let values: Value =
             fields.iter().map(|path| json!([find(&before, path), find(&after, path)])).collect();
         let change = |fields, skipped| Change {
@@ -137,7 +141,8 @@ impl Planner<'_> {
         before: &Value,
         patch: &mut Value,
     ) -> Vec<(String, Option<Mark>)> {
-        let (given, mut removals) = (patch.clone(), Vec::new());
+        let given = patch.clone();
+        let mut removals = Vec::new();
         for (path, mark) in marks {
             let (parent, name) = path.rsplit_once('.').unwrap_or_default();
             // An absent secret stays as long as the document has its object, such as the provider.
@@ -166,7 +171,8 @@ impl Planner<'_> {
     async fn run_patch(&mut self, cached: &CachedTenant, patch: &Value) -> Result<Value, Error> {
         let settings = patch.as_object().cloned().unwrap_or_default();
         let changes = TenantChanges { settings, ..TenantChanges::default() };
-        let (view, tenant) = (self.plan.view(), TenantConfiguration::of(self.plan.tenant));
+        let view = self.plan.view();
+        let tenant = TenantConfiguration::of(self.plan.tenant);
         let texts = own_catalogue(&view)?;
         let (command, new) =
             tenant.command(self.plan.context, cached, &view, &texts, &changes).await?;

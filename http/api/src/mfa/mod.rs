@@ -214,7 +214,8 @@ async fn set_password(
     call: Call,
     Json(body): Json<SetPasswordRequest>,
 ) -> Result<Data<CompletedLogIn>, Error> {
-    let (token, password) = (body.temp_token.value()?, body.password.value()?);
+    let token = body.temp_token.value()?;
+    let password = body.password.value()?;
     let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
     Ok(Data(Mfa::of(&tenant).set_password(&call.context(), &token, password).await?.into()))
 }

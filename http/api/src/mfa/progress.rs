@@ -56,8 +56,8 @@ impl LoginProgress {
     pub(crate) fn split(result: LoginResult) -> (Profile, Option<SessionTokens>, Self) {
         match result {
             LoginResult::LoggedIn(login) => {
-                let (device_token, password_removed) =
-                    (login.device_token, login.password_removed.then_some(true));
+                let device_token = login.device_token;
+                let password_removed = login.password_removed.then_some(true);
                 (
                     login.profile,
                     Some(login.tokens.into()),

@@ -118,7 +118,8 @@ async fn invite(
         message: body.message,
         redirect_url: body.redirect_url,
     };
-    let (invitations, context) = (Invitations::of(call.tenant()?), call.context());
+    let invitations = Invitations::of(call.tenant()?);
+    let context = call.context();
     let invited = invitations.create(&context, call.organization()?, new).await?;
     Ok(Counted(
         Created(SentInvitation::of(invitations, invited)),
@@ -127,8 +128,10 @@ async fn invite(
 }
 
 async fn resend(call: Call, _: Empty) -> Result<Counted<Data<SentInvitation>>, Error> {
-    let (organization, id) = (call.organization()?, call.parameter("inviteId")?);
-    let (invitations, context) = (Invitations::of(call.tenant()?), call.context());
+    let organization = call.organization()?;
+    let id = call.parameter("inviteId")?;
+    let invitations = Invitations::of(call.tenant()?);
+    let context = call.context();
     let sent = invitations.resend(&context, organization, id).await?;
     Ok(Counted(Data(SentInvitation::of(invitations, sent)), invitations.limit_level(&context)))
 }

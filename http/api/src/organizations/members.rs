@@ -69,7 +69,8 @@ async fn list(
     Filtered(query, page): Filtered<ListQuery>,
 ) -> Result<Data<MemberList>, Error> {
     let list = ListId::new(&call, "members", &query);
-    let (organization, filter) = (call.organization()?, query.try_into()?);
+    let organization = call.organization()?;
+    let filter = query.try_into()?;
     let tenant = call.tenant()?;
     let found = Members::of(tenant).list(organization, &filter, &list.request(page)?).await?;
     let (members, page) = list.split_with(found, |info| Member::of(tenant, info));
@@ -77,7 +78,8 @@ async fn list(
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Member>, Error> {
-    let (organization, user) = (call.organization()?, call.parameter("userId")?);
+    let organization = call.organization()?;
+    let user = call.parameter("userId")?;
     let tenant = call.tenant()?;
     let info = Members::of(tenant).get(organization, user).await?;
     Ok(Data(Member::of(tenant, info)))

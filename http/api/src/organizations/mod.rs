@@ -113,7 +113,8 @@ async fn create(
     call: Call,
     Json(body): Json<CreateOrganizationRequest>,
 ) -> Result<Created<CreatedOrganization>, Error> {
-    let (owner, new) = (body.owner_id.value()?, body.try_into()?);
+    let owner = body.owner_id.value()?;
+    let new = body.try_into()?;
     let created = Organizations::of(call.tenant()?).create(&call.context(), new, owner).await?;
     let role = (created.member_count > 0).then_some(RoleId::OWNER);
     Ok(Created(CreatedOrganization::new(created.organization, created.seats_used, role)))
@@ -151,13 +152,15 @@ async fn transfer(
 }
 
 async fn leave(call: Call, _: Empty) -> Result<Done, Error> {
-    let (caller, organization) = (call.session()?, organization_of(&call)?);
+    let caller = call.session()?;
+    let organization = organization_of(&call)?;
     Organizations::of(&caller.tenant).leave(&call.context(), caller, organization).await?;
     Ok(Done("You have left the organization"))
 }
 
 async fn switch(call: Call, _: Empty) -> Result<Data<SwitchedSession>, Error> {
-    let (caller, organization) = (call.session()?, organization_of(&call)?);
+    let caller = call.session()?;
+    let organization = organization_of(&call)?;
     let token =
         Organizations::of(&caller.tenant).switch(&call.context(), caller, organization).await?;
     Ok(Data(token.into()))

@@ -97,7 +97,8 @@ async fn show(call: Call, _: Empty) -> Result<Data<Role>, Error> {
 }
 
 async fn update(call: Call, Json(body): Json<UpdateRoleRequest>) -> Result<Data<Role>, Error> {
-    let (organization, id) = (call.organization()?, call.parameter("roleId")?);
+    let organization = call.organization()?;
+    let id = call.parameter("roleId")?;
     let changes = RoleChanges {
         name: body.name.value()?,
         description: body.description,
@@ -123,7 +124,8 @@ async fn assign(call: Call, Json(body): Json<AssignRoleRequest>) -> Result<Data<
 }
 
 async fn unassign(call: Call, _: Empty) -> Result<Data<Member>, Error> {
-    let (role, user) = (call.parameter("roleId")?, call.parameter("userId")?);
+    let role = call.parameter("roleId")?;
+    let user = call.parameter("userId")?;
     let tenant = call.tenant()?;
     let info = Roles::of(tenant).unassign(&call.context(), role, user).await?;
     Ok(Data(Member::of(tenant, info)))

@@ -225,7 +225,8 @@ impl Section for PermissionSection {
     fn list(plan: &Plan<'_>) -> Result<Vec<Resource>, Error> {
         let mut found = Vec::new();
         for stored in plan.view().list::<PermissionDefinition>(())? {
-            let (id, shown) = (stored.permission.as_str(), DefinedPermission::from(stored.clone()));
+            let id = stored.permission.as_str();
+            let shown = DefinedPermission::from(stored.clone());
             found.extend(plan.resource::<PermissionDefinition>(id, &stored, id, &shown)?);
         }
         Ok(found)

@@ -35,7 +35,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Resources>, Error> {
-    let (organization, user): (_, UserId) = (call.organization()?, call.parameter("userId")?);
+    let organization = call.organization()?;
+    let user: UserId = call.parameter("userId")?;
     let list = ListId::new(&call, "resources", &user);
     let found =
         Roles::of(call.tenant()?).resource_grants(organization, user, list.request(page)?).await?;
@@ -47,7 +48,8 @@ async fn grant(
     call: Call,
     Json(body): Json<GrantResourceRequest>,
 ) -> Result<Data<Resource>, Error> {
-    let (user, resource): (_, String) = (call.parameter("userId")?, call.parameter("resourceId")?);
+    let user = call.parameter("userId")?;
+    let resource: String = call.parameter("resourceId")?;
     if resource.len() > MAX_ID_BYTES || resource.contains(char::is_control) {
         let rule = format!("must be plain text of at most {MAX_ID_BYTES} bytes");
         return Err(Error::invalid(vec![Detail::new("resourceId", rule)]));
@@ -57,7 +59,8 @@ async fn grant(
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
-    let (user, resource) = (call.parameter("userId")?, call.parameter("resourceId")?);
+    let user = call.parameter("userId")?;
+    let resource = call.parameter("resourceId")?;
     call.propose(RevokeResource { user, resource }).await?;
     Ok(Done("Permissions for the resource removed successfully"))
 }

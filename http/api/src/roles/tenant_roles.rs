@@ -146,11 +146,13 @@ impl Section for RoleSection {
     type Fields = CreateTenantRoleRequest;
 
     fn list(plan: &Plan<'_>) -> Result<Vec<Resource>, Error> {
-        let (mut found, definitions) = (Vec::new(), plan.view().definitions()?);
+        let mut found = Vec::new();
+        let definitions = plan.view().definitions()?;
         for stored in plan.view().list::<TenantRole>(())? {
             let mut shown = stored.clone();
             definitions.remove_deleted(&mut shown.permissions);
-            let (key, shown) = (stored.key, Role::from(shown));
+            let key = stored.key;
+            let shown = Role::from(shown);
             found.extend(plan.resource::<TenantRole>(key, &stored, key.as_str(), &shown)?);
         }
         Ok(found)

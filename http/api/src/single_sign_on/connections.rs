@@ -354,7 +354,9 @@ pub struct ConnectionList {
 
 impl Connection {
     fn of(tenant: &TenantRef, connection: single_sign_on::Connection) -> Self {
-        let (oidc, saml, idp) = (connection.oidc(), connection.saml(), connection.metadata());
+        let oidc = connection.oidc();
+        let saml = connection.saml();
+        let idp = connection.metadata();
         let known = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
         let sp = saml.map(|saml| Saml::of(tenant).service_provider_urls(&connection, saml));
         let mapping =
@@ -424,7 +426,8 @@ async fn update(
     ConnectionBody(body): ConnectionBody,
 ) -> Result<Data<Connection>, Error> {
     let tenant = call.tenant()?;
-    let (id, update) = (call.parameter("connectionId")?, body.into_update()?);
+    let id = call.parameter("connectionId")?;
+    let update = body.into_update()?;
     let connection = Connections::of(tenant).update(&call.context(), id, update).await?;
     Ok(Data(Connection::of(tenant, connection)))
 }

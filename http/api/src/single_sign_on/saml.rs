@@ -178,7 +178,8 @@ impl From<Failure> for ConnectionFailure {
 
 /// Returns the tenant and the connection in the path.
 async fn addressed(call: &Call) -> Result<(TenantRef, ConnectionId), Error> {
-    let (tenant, id): (String, _) = (call.parameter("tenantId")?, call.parameter("connectionId")?);
+    let tenant: String = call.parameter("tenantId")?;
+    let id = call.parameter("connectionId")?;
     Ok((call.tenant_by(Some(&tenant)).await?, id))
 }
 

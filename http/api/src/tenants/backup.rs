@@ -198,8 +198,8 @@ impl From<RestoredTenant> for RestoreResult {
             .new_keys
             .map(|keys| keys.map(|key| Some(key.expose().into())))
             .unwrap_or_default();
-        let (id, credentials_ended) =
-            (restored.tenant.id.to_string(), restored.has_ended_credentials);
+        let id = restored.tenant.id.to_string();
+        let credentials_ended = restored.has_ended_credentials;
         Self { id, credentials_ended, publishable_key, secret_key }
     }
 }

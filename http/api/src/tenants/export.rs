@@ -37,7 +37,8 @@ async fn export(
     call: Call,
     OptionalJson(body): OptionalJson<ExportUsersRequest>,
 ) -> Result<Data<ExportedUsers>, Error> {
-    let (tenant, cursor) = (addressed(&call).await?, body.cursor.as_deref());
+    let tenant = addressed(&call).await?;
+    let cursor = body.cursor.as_deref();
     if body.organizations
         && let Ok(after) = cursor.map(str::parse).transpose()
     {
@@ -115,7 +116,8 @@ fn role_line(key: &str, name: &str, description: &str, permissions: &Permissions
 
 /// Each field is present, also as `null`, so that no default of the other tenant applies.
 fn organization_line(exported: &ExportedOrganization) -> Value {
-    let (organization, settings) = (&exported.organization, &exported.organization.settings);
+    let organization = &exported.organization;
+    let settings = &exported.organization.settings;
     let domains = exported.domains.iter();
     let domains =
         domains.map(|one| json!({ "domain": one.domain, "verified": one.verified.is_some() }));
@@ -164,7 +166,8 @@ fn user_line(exported: ExportedUser, allows_lost_factors: bool) -> Value {
     } = exported;
     user.required_actions.extend(loses_factor.then_some(RequiredAction::EnrollMfa));
     let needs_review = loses_factor && !allows_lost_factors && user.status == Status::Active;
-    let (profile, object) = (user.profile, |text: &str| serde_json::from_str::<Value>(text).ok());
+    let profile = user.profile;
+    let object = |text: &str| serde_json::from_str::<Value>(text).ok();
     let identities = identities
         .iter()
         .map(|one| json!({ "provider": one.account.provider, "subject": one.account.subject }));

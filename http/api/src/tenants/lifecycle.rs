@@ -34,7 +34,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn remove(call: Call, Query(query): Query<DeletionQuery>) -> Result<Done, Error> {
-    let (tenants, context) = (Tenants::of(call.app.runtime()?), call.context());
+    let tenants = Tenants::of(call.app.runtime()?);
+    let context = call.context();
     if let Some(lost) = lost(&call).await? {
         tenants.delete_lost(&context, lost).await?;
     } else if query.purge {
@@ -77,7 +78,8 @@ async fn start_move(
     Json(body): Json<MoveTenantRequest>,
 ) -> Result<Started<Tenant>, Error> {
     let tenant = addressed(&call).await?;
-    let (from, to) = (tenant.shard().id(), ShardId(body.shard));
+    let from = tenant.shard().id();
+    let to = ShardId(body.shard);
     if from != to && tenant.node().shards.disputed().iter().any(|id| [from, to].contains(id)) {
         return Err(Code::ShardDisputed.into());
     }

@@ -66,7 +66,8 @@ async fn upload(
     call: Call,
     Json(body): Json<UploadLogoRequest>,
 ) -> Result<Data<UploadedLogo>, Error> {
-    let (tenant, scheme) = (call.tenant()?, scheme(&call)?);
+    let tenant = call.tenant()?;
+    let scheme = scheme(&call)?;
     let logo = parse_logo("image", body.image.value()?)?;
     let url = url(tenant, scheme, &logo);
     require_unmanaged(&call, scheme).await?;

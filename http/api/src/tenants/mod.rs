@@ -183,8 +183,8 @@ async fn list(
     call: Call,
     Filtered(query, page): Filtered<TenantQuery>,
 ) -> Result<Data<TenantList>, Error> {
-    let (runtime, list) =
-        (call.app.runtime()?, ListId::new(&call, "tenants", &(&query.search, query.order)));
+    let runtime = call.app.runtime()?;
+    let list = ListId::new(&call, "tenants", &(&query.search, query.order));
     let loads = Loads::of(runtime.node()).by_tenant().await;
     let by_load = (query.order == Some(TenantOrder::Load)).then(|| loads.clone());
     let filter = TenantFilter { search: query.search, only: granted(&call), by_load };
@@ -255,7 +255,8 @@ pub(crate) async fn addressed(call: &Call) -> Result<TenantRef, Error> {
 
 /// Returns the tenant in the path, if it is lost.
 async fn lost(call: &Call) -> Result<Option<LostTenantInfo>, Error> {
-    let (runtime, name) = (call.app.runtime()?, call.parameter("tenantId")?);
+    let runtime = call.app.runtime()?;
+    let name = call.parameter("tenantId")?;
     let read = match runtime.tenant_by_id(&name).await {
         // After an interrupted restore, a lost tenant is still in memory.
         Ok(Some(tenant)) => tenant.cached().await.map(drop),
@@ -372,7 +373,8 @@ impl ConfigureRequest {
     async fn apply(self, call: &Call, tenant: &TenantRef) -> Result<TenantInfo, Error> {
         let settings = self.settings.unwrap_or_default();
         tenant_settings::check(&settings)?;
-        let (name, expected) = (self.name.value()?, call.entity_tags(&IF_MATCH));
+        let name = self.name.value()?;
+        let expected = call.entity_tags(&IF_MATCH);
         let Self { public_url: mut url, issuer_path, storage_quota, force, .. } = self;
         let released_host = self.release_host.map(|host| host_of(&host).to_ascii_lowercase());
         if url.is_some() || issuer_path.is_some() || released_host.is_some() {

@@ -93,7 +93,8 @@ pub struct SetTextsRequest {
 
 async fn list(call: Call, _: Empty) -> Result<Data<LanguageList>, Error> {
     let tenant = call.tenant()?;
-    let (settings, records) = (tenant.settings().await?, tenant.read().await?);
+    let settings = tenant.settings().await?;
+    let records = tenant.read().await?;
     let mut languages = Vec::new();
     for texts in settings.texts.languages() {
         let built_in = BUILT_IN.iter().find(|language| language.tag == texts.tag);

@@ -243,7 +243,8 @@ pub(crate) async fn start_login(
     provider: &str,
 ) -> Result<WithCookies<ToProvider>, Error> {
     let tenant = call.tenant_by(query.tenant_id.as_deref()).await?;
-    let (challenge, method) = (query.code_challenge, query.code_challenge_method);
+    let challenge = query.code_challenge;
+    let method = query.code_challenge_method;
     let start = FlowParams {
         redirect_uri: query.redirect_uri,
         page_state: query.state,

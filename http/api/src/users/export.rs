@@ -41,7 +41,8 @@ pub async fn export_user(
 }
 
 async fn read(call: &Call, user: UserId, query: ExportQuery) -> Result<Data<Exported>, Error> {
-    let (after, limit) = (query.after.unwrap_or_default(), query.limit.unwrap_or(MAX_EVENTS));
+    let after = query.after.unwrap_or_default();
+    let limit = query.limit.unwrap_or(MAX_EVENTS);
     let export = Users::of(call.tenant()?).export_personal_data(user, after, limit).await?;
     Ok(Data(Exported::of(call, export).await?))
 }

@@ -169,7 +169,8 @@ async fn manage(call: &Call, action: Action) -> Result<Data<ManagedUser>, Error>
 }
 
 async fn sessions(call: Call, Query(page): Query<PageQuery>) -> Result<Data<SessionList>, Error> {
-    let (tenant, user) = (call.tenant()?, call.parameter("userId")?);
+    let tenant = call.tenant()?;
+    let user = call.parameter("userId")?;
     // An unknown user is an error.
     Users::of(tenant).get(user).await?;
     let list = ListId::new(&call, "sessions", &user);

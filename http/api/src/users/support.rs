@@ -67,7 +67,8 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn overview(call: Call, _: Empty) -> Result<Data<UserOverview>, Error> {
-    let (tenant, id) = (call.tenant()?, call.parameter("userId")?);
+    let tenant = call.tenant()?;
+    let id = call.parameter("userId")?;
     let user = Users::of(tenant).get(id).await?;
     let methods = Users::of(tenant).login_methods(id).await?;
     let failures = Users::of(tenant).login_failures(id).await?;
@@ -108,7 +109,8 @@ async fn check_login(
     call: Call,
     Query(query): Query<LoginCheckQuery>,
 ) -> Result<Data<LoginCheck>, Error> {
-    let (users, user) = (Users::of(call.tenant()?), call.parameter("userId")?);
+    let users = Users::of(call.tenant()?);
+    let user = call.parameter("userId")?;
     let mut blockers: Vec<_> =
         users.login_blockers(user).await?.into_iter().map(LoginBlocker::from).collect();
     if let Some(client_id) = query.client_id {

@@ -70,7 +70,8 @@ async fn confirm(
     call: Call,
     Json(body): Json<ConfirmLoginRequest>,
 ) -> Result<WithCookies<Done>, Error> {
-    let (context, confirmation) = (login_context(&call), body.read()?);
+    let context = login_context(&call);
+    let confirmation = body.read()?;
     let console = Console::of(call.app.runtime()?).await?;
     let logged_in = console.confirm(&context, call.administrator()?, confirmation).await?;
     Ok(WithCookies(Done("Login confirmed successfully"), login_cookies(&call, logged_in)?))

@@ -68,7 +68,8 @@ async fn passkeys(call: Call, _: Empty) -> Result<Data<PasskeyList>, Error> {
 }
 
 async fn remove_passkey(call: Call, _: Empty) -> Result<Done, Error> {
-    let (caller, id) = (call.administrator()?, call.parameter("credentialId")?);
+    let caller = call.administrator()?;
+    let id = call.parameter("credentialId")?;
     Console::of(call.app.runtime()?).await?.remove_passkey(&call.context(), caller, id).await?;
     Ok(Done("Passkey removed successfully"))
 }

@@ -80,7 +80,8 @@ pub async fn parse_grants(
     runtime: &Runtime,
     sent: &[GrantRequest],
 ) -> Result<Vec<RequestedGrant>, Error> {
-    let (mut grants, mut tenants) = (Vec::new(), HashSet::new());
+    let mut grants = Vec::new();
+    let mut tenants = HashSet::new();
     for (index, GrantRequest { role, tenant_id }) in sent.iter().enumerate() {
         let tenant = match tenant_id.value()? {
             Some(name) => Some(Tenants::of(runtime).id_of(name).await?),

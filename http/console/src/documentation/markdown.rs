@@ -63,7 +63,8 @@ fn anchor(heading: &str, earlier: &[Section]) -> String {
     let words = heading.to_lowercase().replace(' ', "-");
     let name =
         words.replace(|letter: char| !letter.is_alphanumeric() && !"-_".contains(letter), "");
-    let (mut anchor, mut count) = (name.clone(), 0);
+    let mut anchor = name.clone();
+    let mut count = 0;
     while earlier.iter().any(|section| section.anchor == anchor) {
         count += 1;
         anchor = format!("{name}-{count}");

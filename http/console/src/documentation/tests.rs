@@ -71,7 +71,8 @@ fn every_diagram_is_drawn_from_its_current_source() {
 fn the_help_of_each_console_page_exists() {
     let navigation = include_str!("../../assets/pages/index.js");
     let pages = navigation.split("help: '").skip(1).filter_map(|rest| rest.split('\'').next());
-    let (pages, site) = (pages.collect::<Vec<_>>(), Site::new(Host::Node));
+    let pages = pages.collect::<Vec<_>>();
+    let site = Site::new(Host::Node);
     assert!(!pages.is_empty());
     for page in pages {
         assert!(site.file(&format!("{page}.html")).is_some(), "{page}");

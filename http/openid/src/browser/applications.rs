@@ -81,7 +81,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn revoke(call: Call, Form(form): Form<RevocationForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
-    let (user, id) = (call.session()?.user(), form.grant.parse().map_err(|_| Error::not_found())?);
+    let user = call.session()?.user();
+    let id = form.grant.parse().map_err(|_| Error::not_found())?;
     ignore_missing(page.owner.propose(&call.context(), RevokeGrant { user, id }).await)?;
     page.go_to_with(PATH, "done=1").map(Raw)
 }

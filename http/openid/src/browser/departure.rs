@@ -186,7 +186,8 @@ impl Departure {
 
     /// Responds with a form that submits itself (OAuth 2.0 Form Post Response Mode).
     fn post(&self, page: &Page) -> Result<Raw, Error> {
-        let (frame, t) = (&page.frame, &page.frame.t.openid);
+        let frame = &page.frame;
+        let t = &page.frame.t.openid;
         let lead = fill(&frame.t.leaving_lead, "host", &self.host());
         let template = FormPost { page: frame, t, lead, action: &self.uri, fields: &self.fields };
         let Raw(mut response) = views::show_without_form(page, StatusCode::OK, &template)?;

@@ -133,7 +133,8 @@ impl Interaction<'_> {
         request: AuthorizationRequest,
         arrival: Arrival,
     ) -> Result<Raw, Error> {
-        let (provider, caller) = (protocol::provider(call)?, page.visit(call).await?);
+        let provider = protocol::provider(call)?;
+        let caller = page.visit(call).await?;
         let interaction = Interaction { call, provider, page, client, request, caller, arrival };
         if arrival == Arrival::ForeignForm && interaction.caller.is_none() {
             return interaction.reload().await;
@@ -279,7 +280,8 @@ impl Interaction<'_> {
         has_consented: bool,
     ) -> Result<Raw, Error> {
         let caller = self.signed_in()?;
-        let (request, client) = (&self.request, &self.client);
+        let request = &self.request;
+        let client = &self.client;
         let context = self.call.context();
         let code = self
             .provider

@@ -137,7 +137,8 @@ pub(crate) async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw,
     if !is_form {
         limit_without_session(call)?;
     }
-    let (provider, page) = (protocol::provider(call)?, first_page(call, sent).await?);
+    let provider = protocol::provider(call)?;
+    let page = first_page(call, sent).await?;
     match parse(call, &provider, sent).await {
         Ok(request) => open(call, page, request, is_form).await,
         Err(error) => views::problem(&page, Subject::default(), error),
@@ -254,7 +255,8 @@ async fn advance(
         return log_out(call, page, request, caller, Arrival::Navigation).await;
     };
     page.frame.path = Some(PATH);
-    let (frame, t) = (&page.frame, &page.frame.t.openid);
+    let frame = &page.frame;
+    let t = &page.frame.t.openid;
     let lead =
         fill(&frame.branded(&t.logout_lead), "email", other.active.user.profile.login_name());
     let rejection = request.destination.rejection(t);
@@ -294,7 +296,8 @@ async fn log_out(
 /// Shows the page that confirms the logout.
 fn confirm(page: &mut Page, destination: &Destination) -> Result<Raw, Error> {
     page.frame.flow.pending = None;
-    let (frame, t) = (&page.frame, &page.frame.t);
+    let frame = &page.frame;
+    let t = &page.frame.t;
     let lead = destination.rejection(&t.openid).unwrap_or(&t.signed_out_lead);
     let link = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     views::show(

@@ -63,7 +63,8 @@ async fn start_unsolicited(
     name: String,
     found: Result<Client, OAuthError>,
 ) -> Result<Raw, Error> {
-    let (provider, page) = (protocol::provider(call)?, first_page(call, &call.query).await?);
+    let provider = protocol::provider(call)?;
+    let page = first_page(call, &call.query).await?;
     let started = found
         .and_then(|client| Ok((provider.start_unsolicited_login(&client, &call.query)?, client)));
     match started {
@@ -86,7 +87,8 @@ async fn by_form(call: Call, FormText(text): FormText) -> Result<Raw, Error> {
 
 async fn receive(call: &Call, sent: &str, arrival: Arrival) -> Result<Raw, Error> {
     logout::limit_without_session(call)?;
-    let (provider, page) = (protocol::provider(call)?, first_page(call, sent).await?);
+    let provider = protocol::provider(call)?;
+    let page = first_page(call, sent).await?;
     // Decision: no XML is parsed above the limit. The account page reports it, and offers a logout.
     if call.require_within_limit().is_err() {
         return page.go_to("/ui/account").map(Raw);

@@ -62,8 +62,10 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
         Step::ConsentBeforeError(_) => return consent(interaction, None).await,
         _ => {}
     }
-    let (page, visitor) = (&interaction.page, visitor_of(&interaction)?);
-    let (frame, t) = (&page.frame, &page.frame.t.openid);
+    let page = &interaction.page;
+    let visitor = visitor_of(&interaction)?;
+    let frame = &page.frame;
+    let t = &page.frame.t.openid;
     let mut template = Requirement::new(frame, visitor, "/ui/authorize");
     template.exit = Some(Button { name: "action", value: "cancel", label: &frame.t.cancel });
     let name = &interaction.client.settings.name;
@@ -152,7 +154,8 @@ pub(super) fn problem(page: &Page, mut subject: Subject, error: OAuthError) -> R
         OAuthError::Rejected(code, reason) => (code, reason),
         OAuthError::Request(error) => return Err(error.into()),
     };
-    let (frame, t) = (&page.frame, &page.frame.t.openid);
+    let frame = &page.frame;
+    let t = &page.frame.t.openid;
     for text in [&mut subject.client_id, &mut subject.redirect_uri].into_iter().flatten() {
         shorten(text);
     }

@@ -44,7 +44,8 @@ async fn for_nginx(call: Call, input: Empty) -> Result<Raw, Error> {
 
 async fn check(call: Call, _: Empty) -> Result<Raw, Error> {
     let caller @ ProxyCaller { site, family, is_logout } = ProxyCaller::of(&call)?;
-    let (headers, no_cookie) = (&*call.headers, || SiteCookie::Family.set(site, "", 0));
+    let headers = &*call.headers;
+    let no_cookie = || SiteCookie::Family.set(site, "", 0);
     // Invariant: nothing precedes the logout. A thief could otherwise use up its rate limit.
     if *is_logout {
         let url = Box::pin(site.log_out(&call.context(), family.as_ref())).await?;

@@ -79,7 +79,8 @@ fn page(app: &App, headers: &HeaderMap, error: &Error) -> Option<String> {
         }
         None => Frame::plain(Catalogue::default().select(languages)),
     };
-    let (t, message) = (&frame.t, error.in_one_line());
+    let t = &frame.t;
+    let message = error.in_one_line();
     let (title, lead) = match error.code() {
         DENIED => (&t.openid.denied_title, None),
         NO_LOGIN => (&t.signed_out_title, None),

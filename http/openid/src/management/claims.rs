@@ -87,7 +87,8 @@ async fn preview(
         None => None,
     };
     let preview = provider.preview_claims(body.user_id.value()?, client, organization, body.claims);
-    let ((results, assertion), mut claims) = (preview.await?, Map::new());
+    let (results, assertion) = preview.await?;
+    let mut claims = Map::new();
     results.add_to(&mut claims, None);
     let errors = results
         .errors()

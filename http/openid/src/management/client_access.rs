@@ -120,7 +120,8 @@ pub(super) async fn check(
     call: Call,
     StrictJson(body, _): StrictJson<AccessCheckRequest, AccessCheck>,
 ) -> Result<Data<AccessCheck>, Error> {
-    let (client, user) = (client_of_path(&call).await?, body.user_id.value()?);
+    let client = client_of_path(&call).await?;
+    let user = body.user_id.value()?;
     let reason = provider(&call)?.check_access(client, user).await?;
     Ok(Data(AccessCheck { granted: reason.is_granted(), reason: reason.name() }))
 }

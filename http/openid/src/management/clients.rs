@@ -127,7 +127,8 @@ async fn list(
             .await?,
     );
     let records = call.tenant()?.read().await?;
-    let (provider, view) = (provider(&call)?, call.tenant()?.view(&records));
+    let provider = provider(&call)?;
+    let view = call.tenant()?.view(&records);
     let clients = stored.iter().map(|it| listed(&provider, &view, it)).collect::<Result<_, _>>()?;
     Ok(Data(Clients { clients, page }))
 }
@@ -160,7 +161,8 @@ fn listed(provider: &Provider, view: &View<'_>, stored: &records::Client) -> Res
 }
 
 async fn shown(call: &Call, stored: records::Client) -> Result<Client, Error> {
-    let (provider, tenant) = (provider(call)?, call.tenant()?);
+    let provider = provider(call)?;
+    let tenant = call.tenant()?;
     let records = tenant.read().await?;
     let mut shown = listed(&provider, &tenant.view(&records), &stored)?;
     shown.refused_redirect_uris = provider.refused_uris(&stored);
@@ -174,8 +176,8 @@ async fn saved(
     stored: records::Client,
     secret: Option<Secret>,
 ) -> Result<ClientWithSecret, Error> {
-    let (secret, ignored) =
-        (ClientSecret::of(&stored, secret), request.ignored_metadata(&stored.settings));
+    let secret = ClientSecret::of(&stored, secret);
+    let ignored = request.ignored_metadata(&stored.settings);
     let mut client = shown(call, stored).await?;
     if let Some(saml) = &mut client.saml {
         saml.ignored_metadata = ignored;
@@ -187,10 +189,12 @@ async fn update(
     call: Call,
     StrictJson(body, _): StrictJson<ClientRequest, Client>,
 ) -> Result<Data<ClientWithSecret>, Error> {
-    let (provider, id) = (provider(&call)?, client_of_path(&call).await?);
+    let provider = provider(&call)?;
+    let id = client_of_path(&call).await?;
     let stored = provider.stored_client(id).await?;
     let body = body.with_metadata(&provider, Some(&stored.settings)).await?;
-    let (change, servers) = (body.changes()?, body.servers());
+    let change = body.changes()?;
+    let servers = body.servers();
     body.credentials().require_unchanged(&stored)?;
     let (client, secret) = provider.update_client(&call.context(), id, &change, &servers).await?;
     saved(&call, &body, client, secret).await.map(Data)
@@ -202,7 +206,8 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 }
 
 async fn rotate_secret(call: Call, _: Empty) -> Result<Data<ClientSecret>, Error> {
-    let (provider, id) = (provider(&call)?, client_of_path(&call).await?);
+    let provider = provider(&call)?;
+    let id = client_of_path(&call).await?;
     let client = provider.stored_client(id).await?;
     let secret = provider.rotate_secret(&call.context(), id).await?;
     Ok(Data(ClientSecret::of(&client, Some(secret))))
@@ -275,7 +280,8 @@ impl Section for ClientSection {
         plan.warnings.extend(fields.ignored_metadata(&settings));
         let given_key = take_given_key(plan, &settings)?;
         let former = before.as_ref().map(|it| it.settings.clone()).unwrap_or_default();
-        let (servers, chosen) = (fields.servers(), fields.credentials());
+        let servers = fields.servers();
+        let chosen = fields.credentials();
         let has_given_secret = chosen.secret.is_some() || given_key.is_some();
         let plain =
             provider.plan_client(&plan.view(), &mut settings, &former, &servers, chosen).await?;
@@ -289,7 +295,8 @@ impl Section for ClientSection {
             plan.run(UpdateClient { id, revision, settings, secret })
         } else {
             // Also a key with `cli_` is only the `client_id`, so the tokens of a deleted client do not return.
-            let (id, chosen_id) = (provider.tenant().new_id(ClientId::new), Some(key.to_owned()));
+            let id = provider.tenant().new_id(ClientId::new);
+            let chosen_id = Some(key.to_owned());
             plan.run(CreateClient { id, chosen_id, settings, secret, registration: None })
         };
         let client = saved.map_err(explain_taken_key).map_err(explain_organization)?;

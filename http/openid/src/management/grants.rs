@@ -129,7 +129,8 @@ async fn list_of_client(call: Call, Query(page): Query<PageQuery>) -> Result<Dat
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
-    let (user, id) = (user_of(&call)?, call.parameter("grantId")?);
+    let user = user_of(&call)?;
+    let id = call.parameter("grantId")?;
     call.propose(RevokeGrant { user, id }).await?;
     Ok(Done("Grant revoked successfully"))
 }

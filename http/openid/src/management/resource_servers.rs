@@ -277,7 +277,8 @@ async fn update(
     call: Call,
     StrictJson(body, _): StrictJson<UpdateResourceServerRequest, ResourceServer>,
 ) -> Result<Data<ResourceServer>, Error> {
-    let (provider, id) = (provider(&call)?, call.parameter("resourceServerId")?);
+    let provider = provider(&call)?;
+    let id = call.parameter("resourceServerId")?;
     if let Some(identifier) = &body.identifier
         && provider.resource_server(id).await?.identifier != *identifier
     {

@@ -64,7 +64,8 @@ struct TenantSamlCertificate {
 
 impl From<records::SamlCertificate> for TenantSamlCertificate {
     fn from(stored: records::SamlCertificate) -> Self {
-        let (id, expires_at) = (stored.id.to_string(), stored.expires.to_string());
+        let id = stored.id.to_string();
+        let expires_at = stored.expires.to_string();
         Self { id, certificate: stored.pem, active: stored.is_active, expires_at }
     }
 }

@@ -165,7 +165,8 @@ async fn update(
     call: Call,
     StrictJson(body, _): StrictJson<TrustedIssuerRequest, TrustedIssuer>,
 ) -> Result<Data<TrustedIssuer>, Error> {
-    let (provider, id) = (provider(&call)?, call.parameter("issuerId")?);
+    let provider = provider(&call)?;
+    let id = call.parameter("issuerId")?;
     let updated = provider.update_trusted_issuer(&call.context(), id, body.into()).await?;
     Ok(Data(shown(&call, updated).await?))
 }
@@ -185,8 +186,8 @@ impl Section for TrustedIssuerSection {
     fn list(plan: &Plan<'_>) -> Result<Vec<Resource>, Error> {
         let mut found = Vec::new();
         for trusted in plan.view().list::<records::TrustedIssuer>(())? {
-            let (url, shown) =
-                (Url::parse(&trusted.issuer).ok(), TrustedIssuer::from(trusted.clone()));
+            let url = Url::parse(&trusted.issuer).ok();
+            let shown = TrustedIssuer::from(trusted.clone());
             let host = url.as_ref().and_then(Url::host_str).unwrap_or_default();
             found.extend(plan.resource(trusted.id, &trusted, host, &shown)?);
         }

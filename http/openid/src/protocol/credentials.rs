@@ -71,7 +71,8 @@ fn read<'a>(
 ) -> Result<(String, Credentials<'a>), OAuthError> {
     let invalid =
         |description: &'static str| OAuthError::new(ErrorCode::InvalidClient, description);
-    let (secret, assertion) = (form.get("client_secret"), form.get("client_assertion"));
+    let secret = form.get("client_secret");
+    let assertion = form.get("client_assertion");
     let assertion_type = form.get("client_assertion_type").unwrap_or_default();
     let (named, credentials) = match (authorization(headers, "Basic"), secret, assertion) {
         (None, None, None) => (None, Credentials::None),

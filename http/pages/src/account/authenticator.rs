@@ -82,7 +82,8 @@ async fn act(call: Call, Form(form): Form<AuthenticatorForm>) -> Result<Raw, Err
 }
 
 async fn change(page: &mut Page, call: &Call, form: &AuthenticatorForm) -> Result<Raw, Error> {
-    let (caller, context) = (call.session()?, call.context());
+    let caller = call.session()?;
+    let context = call.context();
     let tenant = &caller.tenant;
     let code = OneTimeCode::new(form.code.trim());
     let (codes, cookie) = match form.action.as_str() {

@@ -66,7 +66,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn unlink(call: Call, Form(form): Form<IdentityForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    let (caller, context) = (call.session()?, call.context());
+    let caller = call.session()?;
+    let context = call.context();
     let unlinked =
         UpstreamLogins::of(&caller.tenant).unlink(&context, caller, &form.identity, None).await;
     match ignore_missing(unlinked) {
@@ -85,7 +86,8 @@ async fn render(
     status: StatusCode,
     done: Option<&str>,
 ) -> Result<Raw, Error> {
-    let (caller, t) = (call.session()?, &page.frame.t);
+    let caller = call.session()?;
+    let t = &page.frame.t;
     let providers = crate::upstream::linkable(page, call).await?;
     let identities = UpstreamLogins::of(&caller.tenant).identities(caller).await?;
     let is_linked = |id: &str| identities.iter().any(|one| one.account.provider == id);

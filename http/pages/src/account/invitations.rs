@@ -54,7 +54,8 @@ pub(crate) async fn join(
     organization: &str,
     id: &str,
 ) -> Result<OrganizationId, Error> {
-    let (caller, context) = (call.session()?, call.context());
+    let caller = call.session()?;
+    let context = call.context();
     let organization = organization.parse().map_err(|_| Error::not_found())?;
     let id = id.parse().map_err(|_| Error::not_found())?;
     Invitations::of(&caller.tenant).accept_listed(&context, caller, organization, id).await?;

@@ -156,7 +156,9 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
     if let Some(organization) = caller.active.restriction {
         return show_restricted(page, organization);
     }
-    let (frame, t, user) = (&page.frame, &page.frame.t, &caller.active.user);
+    let frame = &page.frame;
+    let t = &page.frame.t;
+    let user = &caller.active.user;
     let done = parameter(&call.query, "done").filter(|_| !frame.has_errors());
     let done = done.and_then(|what| match what.as_str() {
         "linked" => Some(t.link_done.as_str()),
@@ -227,7 +229,8 @@ fn show_restricted(page: &Page, organization: OrganizationId) -> Result<Raw, Err
 
 async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
-    let (caller, context) = (call.session()?, call.context());
+    let caller = call.session()?;
+    let context = call.context();
     match form.action.as_str() {
         "accept" => {
             call.require_within_limit()?;

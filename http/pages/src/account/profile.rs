@@ -90,7 +90,8 @@ async fn act(call: Call, Form(form): Form<ProfileForm>) -> Result<Raw, Error> {
 
 /// Applies the form. Returns the name of the message for the visitor.
 async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> {
-    let (caller, context) = (call.session()?, call.context());
+    let caller = call.session()?;
+    let context = call.context();
     match form.action.as_str() {
         "save" => {
             let email = None;
@@ -145,7 +146,8 @@ async fn render(
     status: StatusCode,
     form: ProfileForm,
 ) -> Result<Raw, Error> {
-    let (t, profile) = (&page.frame.t, &call.session()?.active.user.profile);
+    let t = &page.frame.t;
+    let profile = &call.session()?.active.user.profile;
     let done = parameter(&call.query, "done").filter(|_| !page.frame.has_errors());
     let pending = profile.pending_email(call.app.services.clock.now());
     let done = done.and_then(|done| match done.as_str() {

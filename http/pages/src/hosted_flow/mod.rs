@@ -344,7 +344,8 @@ fn challenge(query: &str) -> Result<Option<Challenge>, Error> {
             None => Ok(value),
         }
     };
-    let (text, method) = (one("code_challenge")?, one("code_challenge_method")?);
+    let text = one("code_challenge")?;
+    let method = one("code_challenge_method")?;
     Ok(pkce::challenge(text.as_deref(), method.as_deref())?)
 }
 

@@ -47,7 +47,8 @@ impl Report {
     /// Returns a sentence for each text that the mails omit. All invitations of a form have the same texts.
     pub(super) fn omissions<'a>(&self, selected: &'a Selected) -> Vec<&'a str> {
         let Some((first, _)) = self.invited.first() else { return Vec::new() };
-        let (invitations, t) = (Invitations::of(&selected.page.owner), &selected.page.frame.t);
+        let invitations = Invitations::of(&selected.page.owner);
+        let t = &selected.page.frame.t;
         let sentence = |omitted| match omitted {
             "message" => t.invitation_omits_message.as_str(),
             _ => t.invitation_omits_name.as_str(),
@@ -103,7 +104,9 @@ impl Batch {
         let subject = call.caller.rate_limit_subject(CountedFor::Server, Network::of(call.client));
         // With the id of the request, each further command would return the outcome of the first one.
         let context = self.context.for_step();
-        let (mut invited, mut failed, mut statuses) = (Vec::new(), Vec::new(), Vec::new());
+        let mut invited = Vec::new();
+        let mut failed = Vec::new();
+        let mut statuses = Vec::new();
         for (index, address) in addresses.into_iter().enumerate() {
             if statuses.last().is_some_and(StatusCode::is_server_error) {
                 failed.push((address, page.frame.t.invite_failed.clone()));
@@ -131,7 +134,8 @@ impl Batch {
 
 /// Returns the text for an address that was not invited.
 fn reason(selected: &Selected, error: Error) -> String {
-    let (frame, t) = (&selected.page.frame, &selected.page.frame.t);
+    let frame = &selected.page.frame;
+    let t = &selected.page.frame.t;
     match error.code() {
         Code::InsufficientPermissions => t.not_allowed.clone(),
         Code::MemberLimitReached => t.seats_full.clone(),
@@ -156,7 +160,8 @@ pub(super) fn parse(text: &str, t: &Texts) -> Result<Vec<String>, Error> {
         Ok(valid) => valid.as_str().to_owned(),
         Err(_) => address.to_owned(),
     };
-    let (mut addresses, mut keys) = (Vec::new(), BTreeSet::new());
+    let mut addresses = Vec::new();
+    let mut keys = BTreeSet::new();
     for address in split(&without_quoted_names(text)) {
         if keys.insert(key(address)) {
             addresses.push(address.to_owned());

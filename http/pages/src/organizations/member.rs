@@ -79,7 +79,8 @@ impl OrganizationForm for MemberForm {
     }
 
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
-        let (tenant, user) = (&selected.page.owner, user_id(self)?);
+        let tenant = &selected.page.owner;
+        let user = user_id(self)?;
         let role = || self.role.checked("role");
         let members = selected.context(WRITE);
         let roles = selected.context(WRITE_ROLES);
@@ -112,7 +113,8 @@ impl OrganizationForm for MemberForm {
     }
 
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
-        let (page, id) = (&selected.page, selected.organization.id);
+        let page = &selected.page;
+        let id = selected.organization.id;
         let frame = &page.frame;
         let MemberInfo { member, user, .. } =
             Members::of(&page.owner).get(id, user_id(self)?).await?;

@@ -135,7 +135,8 @@ impl OrganizationForm for MembersForm {
     }
 
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
-        let (tenant, id) = (&selected.page.owner, selected.organization.id);
+        let tenant = &selected.page.owner;
+        let id = selected.organization.id;
         let invitations = selected.context(WRITE_INVITATIONS);
         let sent = match self.action.as_str() {
             "invite" => return self.invite(selected).await,
@@ -195,8 +196,11 @@ impl MembersForm {
         status: StatusCode,
         report: Report,
     ) -> Result<Raw, Error> {
-        let (page, id) = (&selected.page, selected.organization.id);
-        let (frame, t, query) = (&page.frame, &page.frame.t, &selected.call.query);
+        let page = &selected.page;
+        let id = selected.organization.id;
+        let frame = &page.frame;
+        let t = &page.frame.t;
+        let query = &selected.call.query;
         let (done, unsent) = match invitation_result(&report, t) {
             Some((text, MailState::Sent)) => (Some(text), None),
             Some((text, _)) => (None, Some(text)),
@@ -247,7 +251,8 @@ impl MembersForm {
         };
         let next_invitations = next_invitations
             .map(|cursor| selected.address(PATH, &format!("&invitations={cursor}")));
-        let (used, max) = (selected.seats_used, selected.organization.max_members);
+        let used = selected.seats_used;
+        let max = selected.organization.max_members;
         let seats = fill(&t.seats_used, "used", &used.to_string());
         let free = max.map(|max| max.saturating_sub(used) as usize);
         let few_seats = free.filter(|free| *free < report.invited.len());
@@ -325,8 +330,10 @@ fn invitation_result(report: &Report, t: &Texts) -> Option<(String, MailState)> 
 
 /// Returns the message about the change that the page follows. The query has only ids, so a link cannot choose the text.
 async fn confirmation(selected: &Selected) -> Result<Option<String>, Error> {
-    let (tenant, t) = (&selected.page.owner, &selected.page.frame.t);
-    let (organization, query) = (&selected.organization, &selected.call.query);
+    let tenant = &selected.page.owner;
+    let t = &selected.page.frame.t;
+    let organization = &selected.organization;
+    let query = &selected.call.query;
     Ok(match selected.done().as_deref() {
         Some("created") => Some(fill(&t.organization_created, "name", &organization.name)),
         Some("mailed") => Some(t.openid.verify_sent.clone()),

@@ -131,7 +131,8 @@ async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Err
 }
 
 async fn change(page: &mut Page, call: &Call, form: &OrganizationsForm) -> Result<Response, Error> {
-    let (caller, context) = (call.session()?, call.context());
+    let caller = call.session()?;
+    let context = call.context();
     let organizations = Organizations::of(&caller.tenant);
     if form.action == "create" {
         let id = create(call, &form.name).await?;
@@ -168,7 +169,8 @@ async fn render(
     done: Option<&str>,
     new: &str,
 ) -> Result<Raw, Error> {
-    let (caller, t) = (call.session()?, &page.frame.t);
+    let caller = call.session()?;
+    let t = &page.frame.t;
     let found = memberships(call).await?;
     let is_only = found.len() == 1;
     let mut organizations = Vec::new();
@@ -321,7 +323,8 @@ impl Selected {
         let is_owner = role == Some(RoleId::System(SystemRole::Owner));
         let permissions = found.membership.map(|membership| membership.permissions);
         let permissions = permissions.unwrap_or_default();
-        let (organization, seats_used) = (found.organization, found.seats_used);
+        let organization = found.organization;
+        let seats_used = found.seats_used;
         if is_owner && call.session().is_ok_and(|caller| !caller.active.user.is_verified()) {
             page.frame.unverified_owner_of = Some(organization.id.to_string());
         }

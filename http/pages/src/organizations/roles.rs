@@ -95,7 +95,8 @@ impl OrganizationForm for RoleForm {
     }
 
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
-        let (tenant, context) = (&selected.page.owner, selected.context(WRITE));
+        let tenant = &selected.page.owner;
+        let context = selected.context(WRITE);
         if self.action == "delete" {
             Roles::of(tenant)
                 .delete(&context, fields::Role::new(&self.role).checked("role")?)
@@ -129,7 +130,8 @@ impl OrganizationForm for RoleForm {
     }
 
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
-        let (page, t) = (&selected.page, &selected.page.frame.t);
+        let page = &selected.page;
+        let t = &selected.page.frame.t;
         let id = selected.organization.id;
         let changes_roles = selected.allows(WRITE);
         let roles =

@@ -296,8 +296,8 @@ async fn update(
     StrictJson(body, _): StrictJson<UpdateGroupRequest, GroupResponse>,
 ) -> Result<Data<GroupResponse>, Error> {
     let UpdateGroupRequest { name, description, external_id, member_of } = body;
-    let (id, changes) =
-        (call.parameter("groupId")?, GroupChanges { name, description, external_id, member_of });
+    let id = call.parameter("groupId")?;
+    let changes = GroupChanges { name, description, external_id, member_of };
     Ok(Data(Groups::of(call.tenant()?).update(&call.context(), id, &changes).await?.into()))
 }
 
@@ -315,8 +315,10 @@ async fn members(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Group
 }
 
 async fn set_member(call: Call, is_member: bool) -> Result<Done, Error> {
-    let (group, user) = (call.parameter("groupId")?, call.parameter("userId")?);
-    let (groups, context) = (Groups::of(call.tenant()?), call.context());
+    let group = call.parameter("groupId")?;
+    let user = call.parameter("userId")?;
+    let groups = Groups::of(call.tenant()?);
+    let context = call.context();
     if is_member {
         groups.change_member(&context, group, AddGroupMember { group, user }).await?;
         return Ok(Done("Member added successfully"));

@@ -16,7 +16,8 @@ use super::{base_url, list_response};
 
 /// The endpoints that describe the service. They need no credential (RFC 7643 §5).
 pub fn endpoints() -> Vec<Endpoint> {
-    let (access, limit) = (Access::Service, Limit::Free);
+    let access = Access::Service;
+    let limit = Limit::Free;
     vec![
         get("/scim/v2/ServiceProviderConfig", access, limit, service_provider_config)
             .describes("Get the features of the SCIM service"),

@@ -15,7 +15,8 @@ use super::MEDIA_TYPE;
 
 /// Creates the response for an error.
 pub fn response(error: Error) -> Response {
-    let (status, body) = (status(&error), body(&error));
+    let status = status(&error);
+    let body = body(&error);
     let mut response = error.into_response();
     *response.status_mut() = status;
     *response.body_mut() = Body::from(body.to_string());

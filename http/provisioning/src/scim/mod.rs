@@ -85,7 +85,8 @@ pub fn capability() -> Capability {
 }
 
 fn endpoints() -> Vec<Endpoint> {
-    let (users, groups) = (ResourceType::User, ResourceType::Group);
+    let users = ResourceType::User;
+    let groups = ResourceType::Group;
     let service = [
         discovery::endpoints(),
         resources(users, "/scim/v2/Users", "/scim/v2/Users/.search", "/scim/v2/Users/{userId}"),

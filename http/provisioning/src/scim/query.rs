@@ -139,7 +139,8 @@ impl ResourceQuery {
         let within = |number: Option<i64>, min: i64| {
             number.map(|number| usize::try_from(number.max(min)).unwrap_or(usize::MAX))
         };
-        let (attributes, excluded_attributes) = (self.attributes, self.excluded_attributes);
+        let attributes = self.attributes;
+        let excluded_attributes = self.excluded_attributes;
         Ok(ListQuery {
             resource_types: resource_types.to_vec(),
             filter: filter.as_deref().map(filter::parse).transpose().map_err(request_error)?,

@@ -34,7 +34,8 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<ScimState>, Error> {
-    let (tokens, organization) = (ScimTokens::of(call.tenant()?), call.organization()?);
+    let tokens = ScimTokens::of(call.tenant()?);
+    let organization = call.organization()?;
     let (state, token_issued_at) = tokens.directory_state(organization).await?;
     let failure = tokens.directory_failure(organization).await?;
     Ok(Data(ScimState {

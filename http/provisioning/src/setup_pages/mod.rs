@@ -296,7 +296,8 @@ async fn find(page: &Page, token: &Secret) -> Result<Option<Setup>, Error> {
 }
 
 fn ended(page: &Page) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, &page.frame.t.setup);
+    let frame = &page.frame;
+    let t = &page.frame.t.setup;
     page.show(StatusCode::OK, &Notice::new(frame, &t.ended_title, [&t.ended_lead]))
 }
 
@@ -323,7 +324,8 @@ async fn render(
     form: &SetupForm,
     view: View,
 ) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, &page.frame.t.setup);
+    let frame = &page.frame;
+    let t = &page.frame.t.setup;
     if !setup.features.allows(Features::WITH_DOMAINS) {
         let text = form_errors::text(&Code::FeatureNotEnabled.into(), frame).unwrap_or_default();
         return page

@@ -44,7 +44,8 @@ impl<'a> MappingRow<'a> {
     /// Returns the fields of a SAML connection.
     pub(super) fn all(frame: &'a Frame, connection: Option<&'a Connection>) -> Vec<Self> {
         let Some(saml) = connection.and_then(Connection::saml) else { return Vec::new() };
-        let (t, names) = (&frame.t, &saml.attribute_mapping);
+        let t = &frame.t;
+        let names = &saml.attribute_mapping;
         let rows = [
             ("firstName", &t.first_name, &names.first_name),
             ("lastName", &t.last_name, &names.last_name),

@@ -47,7 +47,8 @@ fn oidc(form: &SetupForm) -> Result<ConnectionUpdate, Error> {
 /// Empty fields leave the present metadata. A document replaces the present URL, which the form contains.
 fn saml(form: &SetupForm, present: Option<&Connection>) -> Result<ConnectionUpdate, Error> {
     let stored = present.and_then(Connection::metadata);
-    let (stored_url, xml) = (stored.and_then(|idp| idp.url.as_deref()), given(&form.metadata_xml));
+    let stored_url = stored.and_then(|idp| idp.url.as_deref());
+    let xml = given(&form.metadata_xml);
     let url = given(&form.metadata_url).filter(|url| xml.is_none() || Some(*url) != stored_url);
     let metadata = MetadataSource::of(url.map(Into::into), xml.map(Into::into))?;
     if metadata.is_none() && stored.is_none() {

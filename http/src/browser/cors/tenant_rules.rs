@@ -83,7 +83,8 @@ async fn apply_credentials(
     headers: &mut HeaderMap,
 ) -> Result<(), RetryReason> {
     let Some(origin) = super::origin(&request.headers) else { return Ok(()) };
-    let (path, text) = (request.uri.path(), origin.to_str().unwrap_or_default());
+    let path = request.uri.path();
+    let text = origin.to_str().unwrap_or_default();
     match app.protocols.at(path).allows_credentials(app, path, text).await {
         Ok(true) => super::allow_credentials(headers, origin),
         Ok(false) => {}

@@ -249,7 +249,8 @@ fn read_known(from: &mut Bytes, buckets: &[&'static str]) -> Option<Known> {
 fn read_token(from: &mut Bytes) -> Option<VerifiedToken> {
     let tenant = TenantNumber(from.try_get_u32().ok()?);
     let key = from.try_get_u32().ok()?;
-    let (mut user, mut session) = ([0; 16], [0; 16]);
+    let mut user = [0; 16];
+    let mut session = [0; 16];
     from.try_copy_to_slice(&mut user).ok()?;
     from.try_copy_to_slice(&mut session).ok()?;
     Some(VerifiedToken {

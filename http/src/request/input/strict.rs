@@ -30,7 +30,8 @@ where
 
     fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
         let mut named = Schemas::new();
-        let (request, response) = (reference::<T>(&mut named), reference::<R>(&mut named));
+        let request = reference::<T>(&mut named);
+        let response = reference::<R>(&mut named);
         let fields = Value::Object(json::decode_fields(body)?);
         if let Some(path) = find_unknown(&fields, vec![&request, &response], &named) {
             return Err(Error::invalid(vec![Detail::new(&path[1..], "is not known")]));
@@ -50,7 +51,8 @@ fn find_unknown<'a>(
     mut schemas: Vec<&'a RefOr<Schema>>,
     named: &'a Schemas,
 ) -> Option<String> {
-    let (mut properties, mut items) = (Vec::new(), Vec::<&RefOr<Schema>>::new());
+    let mut properties = Vec::new();
+    let mut items = Vec::<&RefOr<Schema>>::new();
     while let Some(schema) = schemas.pop() {
         match schema {
             RefOr::Ref(link) => {

@@ -77,7 +77,8 @@ pub struct Exported {
 impl Exported {
     /// Converts the data about a user, and adds that of the extensions.
     pub async fn of(call: &Call, export: Export) -> Result<Self, Error> {
-        let (mut grants, mut credentials) = (Vec::new(), Vec::new());
+        let mut grants = Vec::new();
+        let mut credentials = Vec::new();
         let mut directories = Vec::from_iter(export.ldap.as_ref().map(ldap_entry));
         for (field, list) in &call.app.exports {
             let entries = list(call, export.user.profile.id).await?;

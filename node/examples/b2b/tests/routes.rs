@@ -85,7 +85,8 @@ async fn an_invited_member_has_access_until_the_removal() -> Outcome {
 #[tokio::test]
 async fn an_admin_appoints_no_owner() -> Outcome {
     let trellis = Trellis::start().await?;
-    let (admin, member) = (trellis.member("admin").await?, trellis.member("member").await?);
+    let admin = trellis.member("admin").await?;
+    let member = trellis.member("member").await?;
     let path = format!("/members/{}/role", member.id);
     assert_eq!(trellis.post(&admin, &path, "role=owner").await?, 403);
     assert_eq!(trellis.post(&admin, &path, "role=viewer").await?, 303);

@@ -77,8 +77,8 @@ pub fn read(api: &dyn Api, notes: &mut Notes) -> Result<Product, Error> {
     let mut servers = HashMap::new();
     for Role { id, name, description, r#type, owner_id } in by_page(api, "/api/v2/roles", "roles")?
     {
-        let (path, mut permissions) =
-            (format!("/api/v2/roles/{}/permissions", encode(&id)), Vec::new());
+        let path = format!("/api/v2/roles/{}/permissions", encode(&id));
+        let mut permissions = Vec::new();
         for Permission { permission_name: id, description, resource_server_identifier: server } in
             by_page(api, &path, "permissions")?
         {
@@ -90,10 +90,8 @@ pub fn read(api: &dyn Api, notes: &mut Notes) -> Result<Product, Error> {
             permissions.push(id.clone());
             product.permissions.push(product::Permission { id, name: None, description });
         }
-        let (key, organization) = (
-            product::key_of(&name),
-            owner_id.filter(|_| r#type.as_deref() == Some("organization")),
-        );
+        let key = product::key_of(&name);
+        let organization = owner_id.filter(|_| r#type.as_deref() == Some("organization"));
         product.roles.push(product::Role {
             id,
             key,
@@ -110,8 +108,8 @@ pub fn read(api: &dyn Api, notes: &mut Notes) -> Result<Product, Error> {
 }
 
 fn read_organization(api: &dyn Api, organization: Organization) -> Result<Product, Error> {
-    let (Organization { id, name, display_name, branding }, mut part) =
-        (organization, Product::default());
+    let Organization { id, name, display_name, branding } = organization;
+    let mut part = Product::default();
     let path = format!("/api/v2/organizations/{}", encode(&id));
     let members = format!("{path}/members?fields=user_id,roles&include_fields=true&");
     for Member { user_id, roles } in by_checkpoint(api, &members, "members")? {

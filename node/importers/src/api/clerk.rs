@@ -147,10 +147,12 @@ pub fn read(api: &dyn Api, export: &mut Export) -> Result<Product, Error> {
     let creators: HashMap<_, _> = organizations.iter().map(|it| (&it.id, &it.created_by)).collect();
     let mut product = Product { has_all_users: true, ..Product::default() };
     for Membership { role, organization, public_user_data, created_at } in memberships {
-        let (organization, user) = (organization.id, public_user_data.user_id);
+        let organization = organization.id;
+        let user = public_user_data.user_id;
         let is_creator = creators.get(&organization).is_some_and(|id| id.as_ref() == Some(&user));
         let is_owner = is_creator && role.as_deref() == Some("org:admin");
-        let (roles, joined_at) = (Vec::from_iter(role), time(&created_at));
+        let roles = Vec::from_iter(role);
+        let joined_at = time(&created_at);
         product.memberships.push(product::Membership {
             organization,
             user,

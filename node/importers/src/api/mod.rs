@@ -55,7 +55,9 @@ impl dyn Api + '_ {
         path: &str,
         names: &CursorNames,
     ) -> Result<Vec<T>, Error> {
-        let (mut all, mut cursors, mut next) = (Vec::new(), HashSet::new(), path.to_owned());
+        let mut all = Vec::new();
+        let mut cursors = HashSet::new();
+        let mut next = path.to_owned();
         loop {
             let page = self.json(&next)?;
             all.extend(parse::<Vec<T>>(path, &page[names.entries])?);
@@ -81,7 +83,9 @@ fn by_offset<T: DeserializeOwned>(
     mut page: impl FnMut(usize) -> Result<(Value, Value), Error>,
 ) -> Result<Vec<T>, Error> {
     'reading: for _ in 0..MAX_READINGS {
-        let (mut all, mut ids, mut first_total) = (Vec::new(), HashSet::new(), None);
+        let mut all = Vec::new();
+        let mut ids = HashSet::new();
+        let mut first_total = None;
         loop {
             let (Value::Array(entries), Some(total)) =
                 page(all.len()).map(|(list, total)| (list, total.as_u64()))?
@@ -109,7 +113,8 @@ fn for_each<T: Send, R: Send>(
     items: Vec<T>,
     read: impl Fn(T) -> Result<R, Error> + Sync,
 ) -> Result<Vec<R>, Error> {
-    let (mut items, mut results) = (items.into_iter(), Vec::new());
+    let mut items = items.into_iter();
+    let mut results = Vec::new();
     while items.len() > 0 {
         let joined = thread::scope(|scope| {
             let running =

@@ -157,8 +157,8 @@ fn read_user(
 }
 
 fn read_organization(api: &dyn Api, organization: Organization) -> Result<Product, Error> {
-    let (Organization { id, name, created_at, domains }, mut part) =
-        (organization, Product::default());
+    let Organization { id, name, created_at, domains } = organization;
+    let mut part = Product::default();
     let query =
         format!("organization_id={}&statuses=active,inactive,pending&limit=100", encode(&id));
     let path = format!("/user_management/organization_memberships?{query}");

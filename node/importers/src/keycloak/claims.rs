@@ -114,7 +114,8 @@ impl<'a> ClientClaims<'a> {
         of: Option<&ClientScope<'a>>,
         entry: &mut Value,
     ) -> Result<(), &'static str> {
-        let (config, scope) = (&mapper["config"], of.and_then(ClientScope::condition));
+        let config = &mapper["config"];
+        let scope = of.and_then(ClientScope::condition);
         let targets = targets(config);
         if let Some(mut claim) = role_claim(mapper, &targets) {
             if let Some(scope) = scope {
@@ -219,7 +220,8 @@ pub fn expression_of(
     has_service: bool,
     notes: &mut Notes,
 ) -> Option<String> {
-    let (mut of_user, mut of_service) = (Vec::new(), Vec::new());
+    let mut of_user = Vec::new();
+    let mut of_service = Vec::new();
     for part in parts {
         of_user.push((&part.path[1..], part.expression.clone()));
         if part.reads_roles {
@@ -228,7 +230,8 @@ pub fn expression_of(
             of_service.push((&part.path[1..], literal(&part.of_service)));
         }
     }
-    let (mut expression, of_service) = (nest(&of_user), nest(&of_service));
+    let mut expression = nest(&of_user);
+    let of_service = nest(&of_service);
     // An exchange gives even a client without logins the token of a user.
     if has_service && expression != of_service {
         expression = format!("!has(user.id) ? {of_service} : {expression}");

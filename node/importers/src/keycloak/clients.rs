@@ -240,8 +240,8 @@ impl Translation<'_> {
     fn add_claims(&mut self, realm: &Realm) {
         let client = self.client;
         let client_id = client["clientId"].as_str().unwrap_or_default();
-        let (service, has_service) =
-            (realm.service_account(client_id), self.has_grant("client_credentials"));
+        let service = realm.service_account(client_id);
+        let has_service = self.has_grant("client_credentials");
         let mut scopes = ClientScope::of(client, realm, self.notes);
         if has_service {
             self.limit_service(&service, &realm.roles_of(&service), &mut scopes);

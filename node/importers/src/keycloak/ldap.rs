@@ -156,8 +156,8 @@ fn search(component: &Value, base: &str, classes: &str, filter: &str) -> Option<
 fn add_mappers(entry: &mut Value, mappers: &[Value], notes: &mut Notes) {
     let mut lost = Vec::new();
     for mapper in mappers {
-        let (field, attribute) =
-            (setting(mapper, "user.model.attribute"), setting(mapper, "ldap.attribute"));
+        let field = setting(mapper, "user.model.attribute");
+        let attribute = setting(mapper, "ldap.attribute");
         match (mapper["providerId"].as_str().unwrap_or_default(), field.zip(attribute)) {
             ("user-attribute-ldap-mapper", Some((field, attribute))) => match field.as_str() {
                 "createTimestamp" | "modifyTimestamp" => {}

@@ -137,7 +137,8 @@ impl Mappers<'_> {
 
     /// Lists the roles of the realm and of all clients, with those that other mappers add or rename.
     fn saml_roles(&self, all: &[&Value]) -> Vec<Part> {
-        let (mut renamed, mut parts) = (Vec::new(), Vec::new());
+        let mut renamed = Vec::new();
+        let mut parts = Vec::new();
         for mapper in all {
             let option = |name: &str| mapper["config"][name].as_str().unwrap_or_default();
             if mapper["protocolMapper"] == "saml-hardcode-role-mapper" {
@@ -146,7 +147,8 @@ impl Mappers<'_> {
                 let role = roles::named(&self.realm.fields, option("role"));
                 let pair = json!([role.client, role.name]);
                 if self.sees(&role) && !renamed.contains(&pair) {
-                    let (group, name) = (quote(&role.group()), quote(option("new.role.name")));
+                    let group = quote(&role.group());
+                    let name = quote(option("new.role.name"));
                     parts.push(list(format!("{group} in user.groups ? [{name}] : []")));
                     renamed.push(pair);
                 }
@@ -198,13 +200,15 @@ impl Mappers<'_> {
             Some("JSON") => Err("expressions cannot parse JSON"),
             _ => Ok(value.to_owned()),
         };
-        let (is_list, key) = (is_true(&config["multivalued"]), quote(name));
+        let is_list = is_true(&config["multivalued"]);
+        let key = quote(name);
         let read = |values: String| match (is_list, cast("v")?) {
             (false, _) => cast(&format!("{values}[0]")),
             (true, plain) if plain == "v" => Ok(values),
             (true, cast) => Ok(format!("{values}.map(v, {cast})")),
         };
-        let (all, none) = ("user.appMetadata.attributes", if is_list { "[]" } else { "null" });
+        let all = "user.appMetadata.attributes";
+        let none = if is_list { "[]" } else { "null" };
         let imported = read(format!("{all}[{key}]"))?;
         let mut expression = format!("has({all}) && {key} in {all} ? {imported} : {none}");
         if let Some(is_multi_valued) = self.realm.ldap_attributes.get(name) {
@@ -224,7 +228,8 @@ impl Mappers<'_> {
 
     fn groups(&self, config: &Value) -> Part {
         let Realm { hierarchy, has_directory, .. } = self.realm;
-        let (has_path, subgroups) = (is_true(&config["full.path"]), &hierarchy.subgroups);
+        let has_path = is_true(&config["full.path"]);
+        let subgroups = &hierarchy.subgroups;
         let is_own = format!("!g.startsWith({})", quote(ROLE_PREFIX));
         let own = format!("user.directGroups.filter(g, {is_own})");
         let of_service = super::groups_of(self.service).map(|name| {
@@ -271,11 +276,13 @@ impl Mappers<'_> {
         let name = text(&config["claim.name"]).ok_or("it names no claim")?;
         let kind = if of_clients { "clientRoleMapping" } else { "realmRoleMapping" };
         let option = |name: &str| text(&config[format!("usermodel.{kind}.{name}")]);
-        let (only, start) = (option("clientId"), option("rolePrefix").unwrap_or_default());
+        let only = option("clientId");
+        let start = option("rolePrefix").unwrap_or_default();
         let path = path_of(&name);
         let part = |path, expression| Part { path, reads_roles: true, ..list(expression) };
         let of_client = |id: &str| {
-            let (key, replace) = (quote(id), |text: &str| text.replace(EACH_CLIENT, id));
+            let key = quote(id);
+            let replace = |text: &str| text.replace(EACH_CLIENT, id);
             let names = with_prefix(&format!("roles.clients[{key}]"), &replace(&start));
             let expression = format!("{key} in roles.clients ? {names} : []");
             part(path.iter().map(|step| replace(step)).collect(), expression)

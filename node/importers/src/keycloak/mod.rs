@@ -469,8 +469,8 @@ impl<'a> Credential<'a> {
         let kind = credential["type"].as_str().unwrap_or_default();
         let secret = embedded_json(&credential["secretData"]);
         if secret.is_null() {
-            let (value, salt) =
-                (credential["hashedSaltedValue"].clone(), credential["salt"].clone());
+            let value = credential["hashedSaltedValue"].clone();
+            let salt = credential["salt"].clone();
             return Self { kind, value, salt, parameters: credential.clone() };
         }
         let parameters = embedded_json(&credential["credentialData"]);
@@ -478,7 +478,8 @@ impl<'a> Credential<'a> {
     }
 
     fn seed(&self) -> Result<Seed, InvalidSeed> {
-        let (secret, parameters) = (self.value.as_str().unwrap_or_default(), &self.parameters);
+        let secret = self.value.as_str().unwrap_or_default();
+        let parameters = &self.parameters;
         let seed: Seed = if parameters["secretEncoding"] == "BASE32" {
             secret.parse()?
         } else {
@@ -498,7 +499,8 @@ impl<'a> Credential<'a> {
             return Some(bcrypt);
         }
         let unpadded = |value: &Value| Some(value.as_str()?.trim_end_matches('=').to_owned());
-        let (salt, hash) = (unpadded(&self.salt)?, unpadded(&self.value)?);
+        let salt = unpadded(&self.salt)?;
+        let hash = unpadded(&self.value)?;
         let iterations = text(&self.parameters["hashIterations"])?;
         let parameter = |name: &str, default: &str| {
             text(&self.parameters["additionalParameters"][name][0])
@@ -510,7 +512,8 @@ impl<'a> Credential<'a> {
             }
             "argon2" => {
                 let version = if parameter("version", "1.3") == "1.0" { 16 } else { 19 };
-                let (memory, lanes) = (parameter("memory", "7168"), parameter("parallelism", "1"));
+                let memory = parameter("memory", "7168");
+                let lanes = parameter("parallelism", "1");
                 let costs = format!("m={memory},t={iterations},p={lanes}");
                 Some(format!(
                     "$argon2{}$v={version}${costs}${salt}${hash}",

@@ -30,7 +30,8 @@ impl Nesting {
             notes.decisions.extend(names(&description, cycle.iter().map(String::as_str)));
             nesting.heads.extend(cycle.into_iter().map(|name| (name, head.clone())));
         }
-        let (mut entries, mut named) = (0, BTreeSet::new());
+        let mut entries = 0;
+        let mut named = BTreeSet::new();
         for name in realm.groups.iter().chain(realm.directory_groups.keys()) {
             let mut given = nesting.targets(realm, realm.hierarchy.given_by(name));
             given.extend(nesting.heads.keys().filter(|it| nesting.head(it) == name).cloned());
@@ -55,7 +56,8 @@ impl Nesting {
 
     /// The groups that an entry names for some others. One that the import does not create is replaced by all that it gives.
     pub fn targets(&self, realm: &Realm, mut open: Vec<String>) -> BTreeSet<String> {
-        let (mut targets, mut replaced) = (BTreeSet::new(), BTreeSet::new());
+        let mut targets = BTreeSet::new();
+        let mut replaced = BTreeSet::new();
         while let Some(name) = open.pop() {
             if realm.groups.contains(&name) {
                 targets.insert(self.head(&name).to_owned());

@@ -25,7 +25,8 @@ pub fn add(user: &mut ExportedUser, credential: &Value, known: &mut HashSet<Vec<
 /// Keycloak gives authenticators the text of the user's id as the user handle.
 fn convert(credential: &Value, user_id: &str, known: &mut HashSet<Vec<u8>>) -> Option<Value> {
     let data = embedded_json(&credential["credentialData"]);
-    let (id, key) = (data["credentialId"].as_str()?, data["credentialPublicKey"].as_str()?);
+    let id = data["credentialId"].as_str()?;
+    let key = data["credentialPublicKey"].as_str()?;
     let decode = |text: &str| Binary::new(text).checked("credentialData").ok();
     let passkey = ForeignPasskey::new(decode(id)?, &decode(key)?, user_id.into())?;
     known.insert(passkey.credential).then_some(json!({

@@ -102,7 +102,8 @@ pub struct UserFacts {
 impl Realm {
     /// Derives the roles and groups, after all files are read.
     pub fn resolve(&mut self, notes: &mut Notes) {
-        let (hierarchy, users) = (Hierarchy::of(&self.fields), &self.users);
+        let hierarchy = Hierarchy::of(&self.fields);
+        let users = &self.users;
         let mut used = &users.roles | &hierarchy.defaults;
         used.extend(hierarchy.defined().filter(|role| !roles::is_built_in(role)).cloned());
         used.extend(Flow::of_login(&self.fields, &Value::Null).factor_roles);
@@ -246,8 +247,8 @@ fn groups(
     }
     let mut taken = BTreeSet::from_iter(realm.groups.iter().map(|name| name.to_lowercase()));
     for (path, provider) in &realm.directory_groups {
-        let (name, roles) =
-            (realm.hierarchy.own_name(path), realm.hierarchy.effective(RoleSet::new(), [&**path]));
+        let name = realm.hierarchy.own_name(path);
+        let roles = realm.hierarchy.effective(RoleSet::new(), [&**path]);
         let describe = |fate: &str| {
             names(&format!("groups: {path}: its roles {fate}"), roles.iter().map(|it| &*it.name))
         };

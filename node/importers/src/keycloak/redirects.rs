@@ -45,7 +45,9 @@ impl Translation<'_> {
         uris: impl Iterator<Item = &'u str>,
         options: &Options,
     ) -> Vec<String> {
-        let (mut exact, mut origins, mut patterns) = (Vec::new(), Vec::new(), Vec::new());
+        let mut exact = Vec::new();
+        let mut origins = Vec::new();
+        let mut patterns = Vec::new();
         for given in uris {
             let uri = self.resolve(if given == "*" { "/*" } else { given });
             let Err(rule) = check_uri(self.client, &uri) else {

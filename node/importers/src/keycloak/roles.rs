@@ -96,7 +96,8 @@ impl Hierarchy {
         }
         let usual = format!("default-roles-{}", realm["realm"].as_str().unwrap_or_default());
         let name = realm["defaultRole"]["name"].as_str().map_or(usual.to_lowercase(), Into::into);
-        let (default, composites) = (Role::new(None, &name), &realm["defaultRole"]["composites"]);
+        let default = Role::new(None, &name);
+        let composites = &realm["defaultRole"]["composites"];
         let contained = all.composites.entry(default.clone()).or_default();
         contained.extend(listed(&composites["realm"], &composites["client"]));
         contained.extend(listed(&realm["defaultRoles"], &Value::Null));
@@ -179,7 +180,8 @@ impl Hierarchy {
         let groups =
             groups.into_iter().flat_map(|name| successors(Some(name), |&it| self.parent(it)));
         let of_groups = groups.filter_map(|name| self.groups.get(name)).flatten();
-        let (mut open, mut all) = (Vec::from_iter(of_groups.chain(&own)), RoleSet::new());
+        let mut open = Vec::from_iter(of_groups.chain(&own));
+        let mut all = RoleSet::new();
         while let Some(role) = open.pop() {
             if all.insert(role.clone()) {
                 open.extend(self.composites.get(role).into_iter().flatten());

@@ -210,7 +210,8 @@ impl Translation<'_> {
     fn add_attributes(&mut self, mappers: &Mappers<'_>, all: &[&Value]) {
         let mut found: Vec<(String, &Value, Vec<Part>)> = Vec::new();
         for mapper in all {
-            let (config, title) = (&mapper["config"], mapper["name"].as_str().unwrap_or_default());
+            let config = &mapper["config"];
+            let title = mapper["name"].as_str().unwrap_or_default();
             let name = text(&config["attribute.name"]).unwrap_or_default();
             let position = found.iter().position(|(other, ..)| *other == name);
             match (mappers.translate_saml(mapper, all), position) {

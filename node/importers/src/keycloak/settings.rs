@@ -50,8 +50,8 @@ pub fn required_action<'a>(realm: &'a Value, alias: &str) -> &'a Value {
 /// The section `login`. It has the second factors too, so that a new `access` of a client cannot remove them.
 fn login(realm: &Realm, notes: &mut Notes) -> Value {
     let fields = &realm.fields;
-    let (flow, providers) =
-        (Flow::of_login(fields, &Value::Null), elements(&fields["identityProviders"]));
+    let flow = Flow::of_login(fields, &Value::Null);
+    let providers = elements(&fields["identityProviders"]);
     let mut flows = elements(&fields["clients"])
         .iter()
         .chain([&Value::Null])
@@ -132,7 +132,8 @@ fn add_providers(
     notes: &mut Notes,
 ) {
     for provider in elements(&realm["identityProviders"]) {
-        let (alias, config) = (provider["alias"].as_str().unwrap_or_default(), &provider["config"]);
+        let alias = provider["alias"].as_str().unwrap_or_default();
+        let config = &provider["config"];
         let first = Flow::bound(
             realm,
             &provider["firstBrokerLoginFlowAlias"],
@@ -189,8 +190,8 @@ fn plain_values(Realm { fields: realm, users, .. }: &Realm, notes: &mut Notes) -
     let number = |name: &str, default: u64| {
         text(&realm[name]).and_then(|it| it.parse().ok()).filter(|it| *it > 0).unwrap_or(default)
     };
-    let (lifespan, idle) =
-        (number("ssoSessionMaxLifespan", 36_000), number("ssoSessionIdleTimeout", 1800));
+    let lifespan = number("ssoSessionMaxLifespan", 36_000);
+    let idle = number("ssoSessionIdleTimeout", 1800);
     let mut settings = json!({
         "requireVerifiedEmail": is_true(&realm["verifyEmail"]),
         "tokens": {

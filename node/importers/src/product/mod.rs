@@ -182,8 +182,9 @@ impl Product {
         tenant: &mut TenantData,
     ) -> Result<Members, Error> {
         let keys = RoleKeys::assign(&self.roles, &destination.roles, owner_roles)?;
-        let (mut by_user, mut held, mut owned) =
-            (BTreeMap::<_, (Vec<_>, Vec<_>)>::new(), BTreeSet::new(), HashSet::new());
+        let mut by_user = BTreeMap::<_, (Vec<_>, Vec<_>)>::new();
+        let mut held = BTreeSet::new();
+        let mut owned = HashSet::new();
         for membership in &self.memberships {
             let (list, problems) = by_user.entry(membership.user.clone()).or_default();
             let Some(entry) = membership.translate(&keys, problems) else { continue };
@@ -192,7 +193,8 @@ impl Product {
             owned.extend((main == Some(SystemRole::Owner)).then_some(&membership.organization));
             list.push(entry);
         }
-        let (rights, domains) = (rights::translate(&self, &keys, &held), Domains::of(&self));
+        let rights = rights::translate(&self, &keys, &held);
+        let domains = Domains::of(&self);
         tenant.lines.extend(rights.permissions);
         // An organization gives up a domain before another one verifies it.
         let mut ordered = Vec::from_iter(&self.organizations);
@@ -254,8 +256,8 @@ impl Membership {
 impl Organization {
     /// Invariant: no value that a customer chooses fails the line. It may close the organization, or end a domain.
     fn line(&self, domains: &Domains, has_owner: bool, is_closed: bool) -> ExportedLine {
-        let (mut line, mut problems) =
-            (json!({ "type": "organization", "formerId": self.id }), Vec::new());
+        let mut line = json!({ "type": "organization", "formerId": self.id });
+        let mut problems = Vec::new();
         line["name"] = valid_name(self.name.as_deref(), &self.id, &mut problems).into();
         for (name, value) in self.fields.as_object().into_iter().flatten() {
             add_field(&mut line, name, value.clone(), &mut problems);

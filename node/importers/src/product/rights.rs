@@ -38,7 +38,8 @@ pub fn translate(product: &Product, keys: &RoleKeys<'_>, held: &BTreeSet<SystemR
         product.roles.iter().flat_map(|role| &role.permissions).map(|id| (id.as_str(), None));
     let all: BTreeMap<_, _> =
         of_roles.chain(product.permissions.iter().map(|it| (it.id.as_str(), Some(it)))).collect();
-    let (mut rights, mut names) = (Rights::default(), Names(BTreeMap::new()));
+    let mut rights = Rights::default();
+    let mut names = Names(BTreeMap::new());
     for (&id, definition) in &all {
         if let Some((_, built_in)) = product.equivalents.iter().find(|(name, _)| *name == id) {
             names.0.insert(id, built_in.iter().map(ToString::to_string).collect());

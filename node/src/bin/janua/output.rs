@@ -75,7 +75,8 @@ impl Output {
     /// Prints the link that creates the first operator account. A write error is only logged, because
     /// `janua admin link` prints another one.
     pub fn print_setup_link(&self, link: &SetupLink) {
-        let (url, expires) = (link.url.expose(), link.expires.to_string());
+        let url = link.url.expose();
+        let expires = link.expires.to_string();
         let object = json!({ "event": "setupLink", "url": url, "expiresAt": expires });
         let text = format!(
             "Open this link to create your account for the console. It works once, for 30 minutes:\n\n  {url}\n\n"

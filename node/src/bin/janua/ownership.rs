@@ -59,7 +59,8 @@ pub fn is_of_caller(path: &Path) -> bool {
 /// Returns the entry whose owner controls a path; `None` for root. The path need not exist. Only links that root alone
 /// controls are followed.
 fn owner(path: &Path) -> io::Result<Option<Metadata>> {
-    let (mut walked, mut rest) = (PathBuf::new(), path.components());
+    let mut walked = PathBuf::new();
+    let mut rest = path.components();
     while let Some(name) = rest.next() {
         walked.push(name);
         let entry = match fs::symlink_metadata(&walked) {

@@ -365,7 +365,8 @@ impl OperatorClient {
         limit: Option<NonZeroUsize>,
     ) -> Result<List<T>, Failure> {
         let limit = limit.map_or(usize::MAX, NonZeroUsize::get);
-        let (mut items, mut cursor) = (Vec::new(), None::<String>);
+        let mut items = Vec::new();
+        let mut cursor = None::<String>;
         loop {
             let size = (limit - items.len()).min(MAX_PAGE_SIZE).to_string();
             let paging = [("limit", Some(size.as_str())), ("cursor", cursor.as_deref())];

@@ -205,7 +205,8 @@ mod tests {
 
     #[test]
     fn each_release_adds_a_sample_and_keeps_the_earlier_ones() {
-        let (first, second) = (samples::<First>(encode), samples::<Second>(encode));
+        let first = samples::<First>(encode);
+        let second = samples::<Second>(encode);
         let third = samples::<Third>(encode);
         assert_eq!((first.len(), second.len(), third.len()), (1, 2, 3));
         assert!(second.starts_with(&first) && third.starts_with(&second));

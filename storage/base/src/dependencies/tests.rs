@@ -13,7 +13,8 @@ fn write(watches: &Watches, key: &str) {
 
 #[test]
 fn a_write_invalidates_exactly_the_values_that_have_read_its_key() {
-    let (watches, other_map) = (Watches::default(), Watches::default());
+    let watches = Watches::default();
+    let other_map = Watches::default();
     let ((), of_key) = record(NOW, || watches.watch_key(b"user/1"));
     let ((), of_range) = record(NOW, || watches.watch_prefix(b"groups/1/"));
     ["user/2", "user/11", "groups/2/a", "g"].iter().for_each(|key| write(&watches, key));
@@ -27,7 +28,8 @@ fn a_write_invalidates_exactly_the_values_that_have_read_its_key() {
 
 #[test]
 fn a_long_prefix_is_watched() {
-    let (watches, prefix) = (Watches::default(), "a".repeat(100));
+    let watches = Watches::default();
+    let prefix = "a".repeat(100);
     let ((), read) = record(NOW, || watches.watch_prefix(prefix.as_bytes()));
     write(&watches, &format!("{prefix}b"));
     assert!(!read.are_unchanged());
@@ -88,7 +90,9 @@ fn watches_are_bounded_and_end_with_their_values() {
 #[test]
 fn no_value_stays_valid_after_a_concurrent_write_is_visible() {
     const WRITES: u64 = 50_000;
-    let (watches, value, keys) = (Watches::default(), AtomicU64::new(0), [b"a".to_vec()]);
+    let watches = Watches::default();
+    let value = AtomicU64::new(0);
+    let keys = [b"a".to_vec()];
     std::thread::scope(|scope| {
         scope.spawn(|| {
             for next in 1..=WRITES {

@@ -94,7 +94,8 @@ impl Watches {
 
 impl Table {
     fn mark_key(&mut self, key: &[u8]) {
-        let (mut part, mut lengths) = (Some(key), self.prefix_lengths);
+        let mut part = Some(key);
+        let mut lengths = self.prefix_lengths;
         while let Some(bytes) = part {
             self.watches.remove(&xxh3_64(bytes)).into_iter().for_each(mark);
             part = key.get(..lengths.trailing_zeros() as usize).filter(|_| lengths != 0);

@@ -34,9 +34,11 @@ pub fn encrypted_values<T: DeserializeOwned>() -> usize {
 
 /// Visits each sample, with the number of its encrypted values.
 fn visit_samples<T: DeserializeOwned>(mut visit: impl FnMut(T, usize)) {
-    let (mut version, mut newest) = (OLDEST, OLDEST);
+    let mut version = OLDEST;
+    let mut newest = OLDEST;
     while version <= newest {
-        let (mut round, mut rounds) = (0, 1);
+        let mut round = 0;
+        let mut rounds = 1;
         while round < rounds {
             let mut sampler = Sampler {
                 choice: round,
@@ -205,7 +207,8 @@ impl<'de> Deserializer<'de> for &mut Sampler {
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
-        let (choice, combinations) = (self.choice, self.combinations);
+        let choice = self.choice;
+        let combinations = self.combinations;
         self.choice = choice / variants.len();
         self.combinations = combinations * variants.len();
         self.rounds = self.rounds.max(self.combinations);

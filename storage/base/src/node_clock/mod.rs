@@ -251,7 +251,8 @@ impl State {
         let reached = clocks[clocks.len().checked_sub(quorum)?];
         let agree = |clocks: &&[i64]| clocks[quorum - 1] - clocks[0] <= TOLERANCE;
         self.agreed = clocks.windows(quorum).find(agree).map(|clocks| (clocks[0], uptime));
-        let (lower, upper) = (clocks[(clocks.len() - 1) / 2], clocks[clocks.len() / 2]);
+        let lower = clocks[(clocks.len() - 1) / 2];
+        let upper = clocks[clocks.len() / 2];
         self.is_deviating = system < lower - TOLERANCE || system > upper + TOLERANCE;
         Some(reached)
     }

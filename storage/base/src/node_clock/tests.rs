@@ -19,12 +19,14 @@ struct Machine {
 
 impl Machine {
     fn new(error: i64) -> Self {
-        let (uptime, error) = (Arc::<AtomicI64>::default(), Arc::new(AtomicI64::new(error)));
+        let uptime = Arc::<AtomicI64>::default();
+        let error = Arc::new(AtomicI64::new(error));
         let read = |clock: &Arc<AtomicI64>| {
             let clock = clock.clone();
             move || clock.load(Ordering::Relaxed)
         };
-        let (up, wrong) = (read(&uptime), read(&error));
+        let up = read(&uptime);
+        let wrong = read(&error);
         let system = move || Timestamp::from_unix_ms((START + up() + wrong()).cast_unsigned());
         let up = read(&uptime);
         let up = move || Duration::from_millis(up().cast_unsigned());
@@ -157,7 +159,8 @@ fn a_node_that_starts_with_a_wrong_clock_takes_the_time_of_the_others() {
 
 #[test]
 fn of_two_nodes_that_disagree_at_their_start_the_earlier_time_is_confirmed() {
-    let (ahead, right) = (Machine::new(DAY), Machine::new(0));
+    let ahead = Machine::new(DAY);
+    let right = Machine::new(0);
     for (machine, other) in [(&ahead, 0), (&right, DAY)] {
         machine.clock.require_quorum();
         machine.compare(&[other]);

@@ -290,7 +290,8 @@ fn write_stopped(
 
 /// Writes a shard whose log has one blank entry.
 fn write_empty(shard: ShardId, archive: &mut Writer<'_, Encryptor>) -> Result<(), StorageError> {
-    let (log_id, time) = (LogId::new(1.into(), 0), Timestamp::default());
+    let log_id = LogId::new(1.into(), 0);
+    let time = Timestamp::default();
     archive.item(&Item::Shard(ShardHead { shard, snapshot: None, time }))?;
     write_entries(&[Entry { log_id, payload: EntryPayload::Blank }], archive)?;
     archive.item(&Item::ShardEnd(ShardEnd { last: position(&log_id), time }))
@@ -372,7 +373,8 @@ fn write_snapshot(
     snapshot: &SnapshotFile,
     archive: &mut Writer<'_, impl Encryption>,
 ) -> Result<(), StorageError> {
-    let (bytes, mut at) = (snapshot.bytes(), 0);
+    let bytes = snapshot.bytes();
+    let mut at = 0;
     archive.item(&Item::Snapshot(bytes))?;
     let mut block = vec![0; BLOCK];
     while at < bytes {

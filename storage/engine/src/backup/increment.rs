@@ -90,7 +90,8 @@ impl Shard {
     pub fn log_page(&self, from: u64, last: u64) -> Result<LogPage, StorageError> {
         let Ok(applied) = self.applied() else { return Ok(LogPage::Missing) };
         let end = last.min(applied.index()) + 1;
-        let (mut page, mut bytes) = (Vec::<Entry>::new(), 0);
+        let mut page = Vec::<Entry>::new();
+        let mut bytes = 0;
         let mut next = from;
         while next < end && bytes < PAGE_BYTES {
             let read = self.core.log.entries_with_held(next, end.min(next + BATCH))?;

@@ -105,7 +105,8 @@ impl<R: Read> Decryptor<R> {
         let wanted = RecoveryPublicKey(public_key(&head[12..]));
         let given = key.public()?;
         if wanted != given {
-            let (wanted, given) = (wanted.fingerprint(), given.fingerprint());
+            let wanted = wanted.fingerprint();
+            let given = given.fingerprint();
             return Err(ArchiveError::WrongKey { wanted, given });
         }
         let key = key.decrypt(&public_key(&head[44..]))?;
@@ -162,7 +163,8 @@ impl<R: Read> Decryptor<R> {
         let mut length = [0; 4];
         self.read(&mut length)?;
         let length = u32::from_be_bytes(length);
-        let (last, length) = (length & LAST != 0, (length & !LAST) as usize);
+        let last = length & LAST != 0;
+        let length = (length & !LAST) as usize;
         if !(TAG..=CHUNK + TAG).contains(&length) {
             return Err(ArchiveError::Damaged(format!("no part of it begins at {}", self.at)));
         }
@@ -302,7 +304,8 @@ mod tests {
 
     #[test]
     fn every_truncation_is_detected() {
-        let (content, bytes) = (content(), encrypted(&content(), 1));
+        let bytes = encrypted(&content(), 1);
+        let content = content();
         let ends = [0, 7, 20, HEAD, HEAD + 2, HEAD + 500, HEAD + 4 + CHUNK + TAG, bytes.len() - 1];
         for end in ends {
             assert!(decrypted(&bytes[..end], content.len()).is_err(), "cut at {end}");
@@ -311,7 +314,8 @@ mod tests {
 
     #[test]
     fn every_flipped_bit_is_detected() {
-        let (content, bytes) = (content(), encrypted(&content(), 1));
+        let bytes = encrypted(&content(), 1);
+        let content = content();
         for at in (0..bytes.len()).step_by(997).chain(0..HEAD + 4) {
             let mut bytes = bytes.clone();
             bytes[at] ^= 1;
@@ -321,7 +325,8 @@ mod tests {
 
     #[test]
     fn moved_parts_are_detected() {
-        let (content, bytes) = (content(), encrypted(&content(), 1));
+        let bytes = encrypted(&content(), 1);
+        let content = content();
         let part = 4 + CHUNK + TAG;
         let places = |order: [usize; 2], from: &[u8]| {
             let [first, second] = order.map(|index| &from[HEAD + index * part..][..part]);

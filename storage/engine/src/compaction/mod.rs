@@ -89,7 +89,8 @@ impl Compactor {
     }
 
     async fn purge_shard(&self, shard: &Shard, last: u64) -> Result<(), StorageError> {
-        let (core, mut polls) = (&shard.core, 0);
+        let core = &shard.core;
+        let mut polls = 0;
         let failed = || StorageError::Io(format!("the log of shard {} was not purged", shard.id()));
         while core.log.purged().is_none_or(|purged| purged.index() < last) {
             let running = shard.running().filter(|_| polls < MAX_POLLS).ok_or_else(failed)?;
@@ -115,7 +116,8 @@ impl Compactor {
     async fn rewrite_state(self: &Arc<Self>) -> Result<(), StorageError> {
         self.require_room(self.stored_bytes())?;
         let trees = self.shards.iter().map(|shard| shard.core.tree());
-        let (trees, own) = (trees.collect::<Result<Vec<_>, _>>()?, self.clone());
+        let trees = trees.collect::<Result<Vec<_>, _>>()?;
+        let own = self.clone();
         let rewrite =
             move || own.store.rewrite(&trees, || own.require_room(0)).map(|()| own.unused_bytes());
         self.unused_after_rewrite.store(blocking::run(rewrite).await??, Ordering::Relaxed);

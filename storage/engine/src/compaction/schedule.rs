@@ -156,13 +156,15 @@ impl Schedule {
     /// Performs the work that is due.
     pub async fn check(&mut self, now: Timestamp) -> Result<(), StorageError> {
         let compactor = self.compactor.clone();
-        let (mut marks, mut is_due) = (self.marks.clone(), false);
+        let mut marks = self.marks.clone();
+        let mut is_due = false;
         for (mark, shard) in marks.iter_mut().zip(&compactor.shards) {
             mark.update(&shard.core, now)?;
             is_due |= mark.is_due(&shard.core, |time| now.since(time) >= self.max_age)?;
         }
         self.save(marks).await?;
-        let (kept, writes) = (compactor.kept_bytes(), compactor.log.progress().writes());
+        let kept = compactor.kept_bytes();
+        let writes = compactor.log.progress().writes();
         self.peak_bytes = self.peak_bytes.max(kept);
         if is_due {
             let marks = compactor.shards.iter().map(|shard| Mark::of(&shard.core, now));
@@ -184,7 +186,8 @@ impl Schedule {
     /// Compacts a full disk after a tenth of its records was deleted. Otherwise purges a long log near the reserve, and
     /// rewrites a database that is mostly unused. Returns false if that has to wait.
     async fn reclaim_space(&mut self, kept: u64) -> Result<bool, StorageError> {
-        let (compactor, space) = (self.compactor.clone(), self.compactor.store.space());
+        let compactor = self.compactor.clone();
+        let space = self.compactor.store.space();
         let free = space.measure().map_or(u64::MAX, |disk| disk.free);
         let is_low = space.state() != SpaceState::Normal;
         self.low_since = is_low.then(|| self.low_since.unwrap_or_else(Instant::now));
@@ -216,7 +219,8 @@ impl Schedule {
 
     async fn save(&mut self, marks: Vec<Mark>) -> Result<(), StorageError> {
         if marks != self.marks {
-            let (own, bytes) = (self.compactor.clone(), codec::encode(&marks)?);
+            let own = self.compactor.clone();
+            let bytes = codec::encode(&marks)?;
             blocking::run(move || write_durably(&*own.disk, &own.dir.join(FILE), &bytes)).await??;
             self.marks = marks;
         }

@@ -150,7 +150,8 @@ mod tests {
         let mut decided = disputed.clone();
         decided.decide(1, &[2].into());
         for ended in [after(&disputed, 7, false), decided] {
-            let (mut absent, mut present) = (disputed.clone(), ended.clone());
+            let mut absent = disputed.clone();
+            let mut present = ended.clone();
             absent.merge(&ended);
             present.merge(&disputed);
             assert_eq!([&absent, &present], [&ended; 2]);

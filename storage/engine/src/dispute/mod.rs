@@ -80,7 +80,8 @@ impl Disputes {
 
     /// Changes the state, and queues its write. Returns `false` if the log is too busy; the next call then repeats it.
     fn update(&self, change: impl FnOnce(&mut State)) -> bool {
-        let (mut state, mut stored) = (self.state.lock(), self.stored.lock());
+        let mut state = self.state.lock();
+        let mut stored = self.stored.lock();
         change(&mut state);
         if *state != *stored
             && codec::encode(&*state).is_ok_and(|bytes| self.log.try_put(self.shard, KEY, bytes))
@@ -124,7 +125,8 @@ impl Shard {
         if !self.is_disputed() {
             return;
         }
-        let (me, voters) = (self.core.node, self.voters());
+        let me = self.core.node;
+        let voters = self.voters();
         self.disputes.update(|State { findings, copy }| {
             let Ok(tree) = self.core.tree() else { return };
             let has_proof = |position: u64| {
@@ -160,7 +162,8 @@ impl Shard {
         if self.elected_term().is_none() {
             return Ok(false);
         }
-        let (me, voters) = (self.core.node, self.voters());
+        let me = self.core.node;
+        let voters = self.voters();
         if !self.is_disputed() && !self.findings().losers().contains(&node) {
             return Ok(true);
         }
@@ -242,14 +245,16 @@ impl Shard {
 
     /// Adopts the findings of a node, and compares its replica with this one.
     pub(crate) fn compare_with(&self, node: u64, report: Option<&ReplicaReport>, now: Timestamp) {
-        let (me, shard) = (self.core.node, self.id().0);
+        let me = self.core.node;
+        let shard = self.id().0;
         let voters = if self.is_witness() { Vec::new() } else { self.voters() };
         self.disputes.update(|State { findings, copy }| {
             if let Some(report) = report {
                 findings.merge(&report.findings);
             }
             let Ok(tree) = self.core.tree() else { return };
-            let (mut comparison, losers) = (tree.comparison.lock(), findings.losers());
+            let mut comparison = tree.comparison.lock();
+            let losers = findings.losers();
             losers.iter().for_each(|loser| comparison.forget(*loser));
             // The digests of an earlier round may be those of a replica that is deleted by now.
             let current = report.filter(|report| {

@@ -152,7 +152,8 @@ impl MemoryDisk {
         for (path, content) in &image.0 {
             let path = dir.join(path);
             path.parent().map_or(Ok(()), fs::create_dir_all)?;
-            let (now, synced) = (Mutex::new(content.clone()), Mutex::new(content.clone()));
+            let now = Mutex::new(content.clone());
+            let synced = Mutex::new(content.clone());
             names.insert(path, Arc::new(Inode { now, synced }));
         }
         *self.0.synced_names.lock() = names;
@@ -279,7 +280,8 @@ impl DiskFile for MemoryFile {
         }
         let torn = faults.torn_writes.load(Ordering::SeqCst);
         let bytes = if torn { &bytes[..bytes.len() / 2] } else { bytes };
-        let (start, end) = (offset as usize, offset as usize + bytes.len());
+        let start = offset as usize;
+        let end = offset as usize + bytes.len();
         let mut content = self.inode.now.lock();
         if content.len() < end {
             content.resize(end, 0);

@@ -92,7 +92,8 @@ impl AcceptState {
         if let Some(oldest) = oldest {
             oldest.cancel();
         }
-        let (number, ended) = (pending.next, CancellationToken::new());
+        let number = pending.next;
+        let ended = CancellationToken::new();
         pending.next += 1;
         *pending.of_address.entry(address).or_default() += 1;
         pending.slots.push_back((number, address, ended.clone()));

@@ -64,7 +64,8 @@ async fn read_all(
                 Read::Understood(Outgoing::Ping { leaving, leads, writes }) => {
                     link.record_leaders(from, leaving, &leads);
                     link.seen.record_writes(from, run, writes);
-                    let (time, condition) = (link.clock().system_time(), link.condition(pongs));
+                    let time = link.clock().system_time();
+                    let condition = link.condition(pongs);
                     pongs += 1;
                     answers.send(Incoming::Pong { time, condition }).await.map_err(gone)?;
                 }
@@ -135,7 +136,8 @@ async fn write_all(
     mut to: impl AsyncWrite + Unpin,
     mut waiting: mpsc::Receiver<Incoming>,
 ) -> io::Result<()> {
-    let (mut buffer, mut round) = (BytesMut::new(), Vec::new());
+    let mut buffer = BytesMut::new();
+    let mut round = Vec::new();
     let mut silence = pin!(sleep(KEEP_ALIVE));
     loop {
         tokio::select! {

@@ -191,7 +191,8 @@ impl Link {
 
     /// Starts to accept connections.
     pub fn listen(self: &Arc<Self>, listener: TcpListener) {
-        let (link, listener) = (self.clone(), Arc::new(listener));
+        let link = self.clone();
+        let listener = Arc::new(listener);
         let accept = move || accept::accept(link.clone(), listener.clone());
         task::named("cluster listener").on(&self.runtime).spawn_restarting(accept).detach();
     }

@@ -77,7 +77,8 @@ impl<'a> Connection<'a> {
         stream: Stream,
         waiting: &mut mpsc::Receiver<QueuedRequest>,
     ) -> io::Error {
-        let (authority, opened) = (authority_of(&stream), Instant::now());
+        let authority = authority_of(&stream);
+        let opened = Instant::now();
         let (from, to) = tokio::io::split(stream);
         tokio::select! {
             biased;
@@ -107,7 +108,9 @@ impl<'a> Connection<'a> {
     ) -> io::Result<()> {
         let has_pings = self.lane == Lane::Heartbeats;
         let mut next_ping = pin!(sleep(Duration::ZERO));
-        let (mut buffer, mut round, mut next_id) = (BytesMut::new(), Vec::new(), 0);
+        let mut buffer = BytesMut::new();
+        let mut round = Vec::new();
+        let mut next_id = 0;
         loop {
             tokio::select! {
                 biased;
@@ -156,7 +159,8 @@ impl<'a> Connection<'a> {
     }
 
     async fn read(&self, from: impl AsyncRead + Unpin) -> io::Result<()> {
-        let (mut reader, node) = (Reader::new(from, wire::MAX_FRAME_BYTES), self.peer.node());
+        let mut reader = Reader::new(from, wire::MAX_FRAME_BYTES);
+        let node = self.peer.node();
         let run = self.link.seen.connected_run(node);
         loop {
             match reader.next().await? {

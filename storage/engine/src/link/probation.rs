@@ -161,7 +161,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn an_isolated_node_does_not_blame_the_others() {
-        let (mut first, mut third) = (connected_to([2, 3]), connected_to([1, 2]));
+        let mut first = connected_to([2, 3]);
+        let mut third = connected_to([1, 2]);
         lose(&mut third, &[1, 2]).await;
         first.adopt(&third.report());
         assert_eq!((first.remaining(1), first.remaining(2)), (None, None));

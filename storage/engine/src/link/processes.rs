@@ -232,7 +232,8 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let running = listener.local_addr().expect("an address").to_string();
         let process = ProcessInfo { address: running.clone(), run: 5, ..ProcessInfo::default() };
-        let (runtime, changed) = (Handle::current(), Arc::default());
+        let runtime = Handle::current();
+        let changed = Arc::default();
         let versions = one.data_versions.clone();
         let two = Link::new(2, process, identity(SECRET, 2), runtime, changed, versions, clock());
         two.belong_to([1; 16]);

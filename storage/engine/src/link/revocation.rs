@@ -77,7 +77,8 @@ mod tests {
         let (one, address) = echo(1).await;
         let mut accepted = one.actor_connections().expect("connections for actors");
         shows(&one, 1, SECRET, Some(NEXT));
-        let (mut old, mut new) = (Vec::new(), Vec::new());
+        let mut old = Vec::new();
+        let mut new = Vec::new();
         for channel in CHANNELS {
             old.push(connects(&address, 2, SECRET, channel).await);
             new.push(connects(&address, 3, NEXT, channel).await);
@@ -109,7 +110,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_node_ends_its_own_connections_to_peers_with_a_retired_secret() {
-        let ((one, first), (two, second)) = (echo(1).await, echo(2).await);
+        let (one, first) = echo(1).await;
+        let (two, second) = echo(2).await;
         one.learn(2, &second);
         two.learn(1, &first);
         shows(&one, 1, SECRET, Some(NEXT));
@@ -133,8 +135,10 @@ mod tests {
     #[tokio::test]
     async fn a_request_under_way_is_not_answered_to_a_retired_secret() {
         let (one, address) = echo(1).await;
-        let (begun, goes_on) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
-        let (began, go_on) = (begun.clone(), goes_on.clone());
+        let begun = Arc::new(Notify::new());
+        let goes_on = Arc::new(Notify::new());
+        let began = begun.clone();
+        let go_on = goes_on.clone();
         let slow = Link::new(
             1,
             process(&address),
@@ -145,7 +149,8 @@ mod tests {
             clock(),
         );
         slow.answer_control(Arc::new(move |_, _| {
-            let (began, go_on) = (began.clone(), go_on.clone());
+            let began = began.clone();
+            let go_on = go_on.clone();
             let answer = async move {
                 began.notify_one();
                 go_on.notified().await;

@@ -37,7 +37,8 @@ impl RoundTrip {
         self.samples.truncate(SAMPLES - 1);
         self.samples.push_front(sample);
         let usual = self.usual().unwrap_or(sample);
-        let (delay, known) = (sample - usual, self.recent_delay());
+        let delay = sample - usual;
+        let known = self.recent_delay();
         if delay >= known / 2 {
             // A process that was stopped for long counts like one lost packet.
             self.delay = Some((delay.max(known).min(usual + RETRANSMISSION), Instant::now()));
@@ -98,7 +99,8 @@ impl Link {
         let mut nodes = BTreeMap::from([(self.node, PeerLatency::default())]);
         for (node, peer) in self.peers.lock().iter() {
             let round_trip = peer.round_trip.lock().usual().unwrap_or_default();
-            let (is_down, margin) = (!peer.is_up(), peer.margin());
+            let is_down = !peer.is_up();
+            let margin = peer.margin();
             nodes.insert(*node, PeerLatency { is_down, round_trip, margin });
         }
         for shard in self.shards.get().into_iter().flatten().filter_map(Weak::upgrade) {

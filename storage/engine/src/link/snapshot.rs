@@ -109,7 +109,8 @@ async fn keep_alive<T>(to: &mut (impl AsyncWrite + Unpin), work: impl Future<Out
 }
 
 async fn read_chunk(from: &mut (impl AsyncRead + Unpin), length: usize) -> io::Result<Vec<u8>> {
-    let (mut chunk, mut filled) = (vec![0; length], 0);
+    let mut chunk = vec![0; length];
+    let mut filled = 0;
     while filled < length {
         match unless_silent(from.read(&mut chunk[filled..])).await? {
             0 => return Err(io::ErrorKind::UnexpectedEof.into()),
@@ -162,13 +163,15 @@ async fn take(
     while at < head.bytes {
         let chunk =
             read_chunk(stream, CHUNK.min((head.bytes - at) as usize)).await.map_err(text)?;
-        let (file, length) = (received.snapshot.clone(), chunk.len() as u64);
+        let file = received.snapshot.clone();
+        let length = chunk.len() as u64;
         blocking::run(move || file.write_chunk(at, &chunk)).await.flatten().map_err(text)?;
         at += length;
         // The leader is alive, even if the snapshot delays its heartbeats.
         shard.liveness.record_message(shard.liveness.now());
     }
-    let (file, id) = (received.snapshot.clone(), shard.id());
+    let file = received.snapshot.clone();
+    let id = shard.id();
     let classify = shard.core.logic.classifier();
     let checked = blocking::run(move || {
         file.sync()?;

@@ -61,7 +61,8 @@ async fn echo_that_speaks(node: u64, version: u16) -> (Arc<Link>, String) {
 }
 
 pub(super) fn hello(from: u64, to: u64) -> Hello {
-    let (cluster, address) = (Some([1; 16]), "127.0.0.1:1".into());
+    let cluster = Some([1; 16]);
+    let address = "127.0.0.1:1".into();
     Hello { cluster, from, to, data: DATA, address, ..Hello::default() }
 }
 
@@ -218,7 +219,9 @@ async fn a_length_within_a_frame_that_exceeds_the_frame_is_rejected_on_every_cha
     let named = BTreeMap::from([(2, BasicNode::new(TEXT))]);
     let members = openraft::Membership::new(vec![BTreeSet::from([2])], named).expect("members");
     let log_id = LogId::new(1.into(), 1);
-    let (prev_log_id, leader_commit, vote) = (None, None, Vote::new(1, 2));
+    let prev_log_id = None;
+    let leader_commit = None;
+    let vote = Vote::new(1, 2);
     let entries = vec![Entry { log_id, payload: EntryPayload::Membership(members.clone()) }];
     let append = AppendEntriesRequest { vote, prev_log_id, entries, leader_commit };
     let append = wire::Outgoing::Request {
@@ -258,7 +261,8 @@ async fn an_unknown_request_of_a_newer_node_does_not_end_the_connection() {
     let (mut stream, _) =
         connect(&two, &address, Channel::Raft, hello(2, 1)).await.expect("a connection");
     // Encoding, kind of message, id; for a request also the shard and the kind of request.
-    let (unknown_message, unknown_request) = ([1, 9, 7, 1, 2, 3], [1, 0, 8, 0, 99, 4]);
+    let unknown_message = [1, 9, 7, 1, 2, 3];
+    let unknown_request = [1, 0, 8, 0, 99, 4];
     for frame in [unknown_message, unknown_request] {
         stream.write_u32(frame.len() as u32).await.expect("a write");
         stream.write_all(&frame).await.expect("a write");
@@ -401,7 +405,8 @@ async fn idle_unauthenticated_connections_do_not_block_members() {
 #[tokio::test]
 async fn secrets_are_rotated_without_losing_connections() {
     const NEXT: &str = "what the members will know from now on";
-    let ((one, first), (two, second)) = (echo(1).await, echo(2).await);
+    let (one, first) = echo(1).await;
+    let (two, second) = echo(2).await;
     one.learn(2, &second);
     two.learn(1, &first);
     let hear_each_other = async || {

@@ -126,7 +126,8 @@ impl Log {
         };
         let (requests, thread) =
             writer.spawn().map_err(|error: io::Error| failed(error.to_string()))?;
-        let (engine, thread) = (RwLock::new(Some(engine)), Mutex::new(thread));
+        let engine = RwLock::new(Some(engine));
+        let thread = Mutex::new(thread);
         Ok(Self {
             engine,
             disk,
@@ -197,7 +198,8 @@ impl Log {
         let (sender, done) = oneshot::channel();
         self.send(Request::Discard(last_file, sender)).await?;
         done.await.map_err(|_| self.failure())?;
-        let (disk, dir) = (self.disk.clone(), self.dir.clone());
+        let disk = self.disk.clone();
+        let dir = self.dir.clone();
         crate::blocking::run(move || disk.sync_dir(&dir)).await?
     }
 
@@ -230,8 +232,8 @@ impl Log {
 
     /// Queues the write of a value, and returns `false` if the queue is full. A failed write stops the node.
     pub fn try_put(&self, shard: ShardId, key: &'static [u8], value: Vec<u8>) -> bool {
-        let (items, waiting) =
-            (vec![writer::Item::Put(key, value)], writer::Waiting::Task(oneshot::channel().0));
+        let items = vec![writer::Item::Put(key, value)];
+        let waiting = writer::Waiting::Task(oneshot::channel().0);
         self.requests.try_send(Request::Write { region: region(shard), items, waiting }).is_ok()
     }
 

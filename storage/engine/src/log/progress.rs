@@ -107,7 +107,8 @@ impl Progress {
         let written = write();
         self.started_ms.store(0, Ordering::Relaxed);
         if has_content {
-            let (duration, mut durations) = (start.elapsed(), self.durations.lock());
+            let duration = start.elapsed();
+            let mut durations = self.durations.lock();
             durations.rotate_right(1);
             durations[0] = duration;
             metrics::histogram!("janua_log_sync_seconds").record(duration.as_secs_f64());

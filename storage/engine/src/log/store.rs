@@ -188,12 +188,14 @@ impl ShardLog {
         let written = self.0.log.last_index(self.0.shard);
         let items = {
             let mut state = self.0.state.lock();
-            let (vote, held) = (state.vote.take(), state.held.max(state.last));
+            let vote = state.vote.take();
+            let held = state.held.max(state.last);
             // The last entries of the stopped replica may still wait to be written.
             let last = written.max(state.last.map(|last| last.index));
             let compact = Item::Compact(last.map_or(0, |last| last + 1));
             let kept = [Item::Put(HELD, bytes(&held)?), Item::Put(FORGOTTEN, Vec::new())];
-            let (committed_written, forgotten) = (true, true);
+            let committed_written = true;
+            let forgotten = true;
             *state = State { vote, held, committed_written, forgotten, ..State::default() };
             let deleted = [COMMITTED, PURGED, END].map(Item::Delete);
             deleted.into_iter().chain([compact]).chain(kept).collect()
@@ -253,7 +255,8 @@ impl ShardLog {
         if read.is_err() && bounds != (from, until) {
             return self.entries(bounds.0, bounds.1);
         }
-        let (mut entries, (from, until)) = (read?, bounds);
+        let mut entries = read?;
+        let (from, until) = bounds;
         entries.extend(recent);
         entries.retain(|entry| (from..until).contains(&entry.log_id.index()));
         let whole = (from..until).eq(entries.iter().map(|entry| entry.log_id.index()));

@@ -69,7 +69,9 @@ pub fn log_files(disk: &dyn Disk, dir: &Path) -> Vec<PathBuf> {
 /// Returns the offset at which the intact batches of a file end, unless that is its end.
 fn first_undecodable(path: &Path, file: &dyn DiskFile) -> io::Result<Option<u64>> {
     let Some(signature) = signature(path) else { return Ok(None) };
-    let (size, mut at, mut batch) = (file.size()?, FILE_HEAD, Vec::new());
+    let size = file.size()?;
+    let mut at = FILE_HEAD;
+    let mut batch = Vec::new();
     while at < size {
         let mut head = [0; HEAD];
         file.read_at(at, &mut head)?;
@@ -115,7 +117,9 @@ fn is_batch(bytes: &[u8], signature: u32) -> bool {
     if bytes.len() < HEAD {
         return false;
     }
-    let (length, compression, footer) = (length(bytes), bytes[7], word(bytes, 8));
+    let length = length(bytes);
+    let compression = bytes[7];
+    let footer = word(bytes, 8);
     // Torn bytes can claim any position.
     let footer_end = footer.saturating_add(FOOTER_MIN);
     if compression > 1 || length > bytes.len() || footer < HEAD || footer_end > length {

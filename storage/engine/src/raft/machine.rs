@@ -155,7 +155,8 @@ impl Core {
     pub fn take_snapshot(&self, tree: &Tree) -> Result<(SnapshotMeta, SnapshotFile), StorageError> {
         let _one_at_a_time = self.snapshotting.lock();
         let grown = self.log.grown();
-        let (purged, wanted) = (self.log.purged(), || self.is_present(tree));
+        let purged = self.log.purged();
+        let wanted = || self.is_present(tree);
         let taken = self.snapshots.take(self.shard, tree, purged, &self.closing, wanted);
         match &taken {
             Ok((_, snapshot)) => {
@@ -195,8 +196,10 @@ impl Core {
     fn apply_run(&self, tree: &Tree, queue: &mut Entries) -> Result<(), StorageError> {
         let mut replies = Vec::with_capacity(queue.len());
         let mut transaction = Transaction::new(tree);
-        let (mut last, mut membership) = (None, None);
-        let (started, mut in_logic) = (Instant::now(), Duration::ZERO);
+        let mut last = None;
+        let mut membership = None;
+        let started = Instant::now();
+        let mut in_logic = Duration::ZERO;
         let is_bulk = starts_with_bulk(queue);
         // The run ends at the limit of changes, and before and after a bulk entry.
         while transaction.accepted_changes() < MAX_RUN_CHANGES
@@ -347,7 +350,8 @@ impl Machine {
         }
         while !queue.is_empty() {
             if starts_with_bulk(&queue) {
-                let (own, mut bulk) = (self.clone(), queue.drain(..1).collect::<Entries>());
+                let own = self.clone();
+                let mut bulk = queue.drain(..1).collect::<Entries>();
                 let apply = move || own.apply_guarded(&mut bulk).map(drop);
                 blocking::run_at_normal_priority(apply).await??;
             } else if self.apply_guarded(&mut queue)?.is_continue() {
@@ -427,8 +431,10 @@ impl RaftStateMachine<Types> for Machine {
         _meta: &SnapshotMeta,
         snapshot: SnapshotFile,
     ) -> Result<(), io::Error> {
-        let (core, own) = (&self.core, self.tree());
-        let (filling, source) = (core.clone(), snapshot.clone());
+        let core = &self.core;
+        let own = self.tree();
+        let filling = core.clone();
+        let source = snapshot.clone();
         let filled = blocking::run(move || filling.loaded_tree(&source)).await;
         let tree = filled?.map_err(io::Error::other)?;
         let adopted = core.snapshots.adopt(core.shard, &snapshot, || core.is_present(&own));

@@ -191,7 +191,9 @@ fn append(
     shipments: Arc<Shipments>,
     request: AppendEntriesRequest<Types>,
 ) -> impl Future<Output = AppendAnswer> + use<> {
-    let (term, node, sent) = (request.vote.leader_id.term, peer.node(), TokioInstant::now());
+    let term = request.vote.leader_id.term;
+    let node = peer.node();
+    let sent = TokioInstant::now();
     let promise = lease::promise_for(shard.round_trip(), shard.liveness.idle_allowance());
     let promise_ms = u16::try_from(promise.as_millis()).unwrap_or(u16::MAX);
     let shipment = matches!(lane, Lane::Entries).then(|| Shipment::start(&shipments));
@@ -330,7 +332,8 @@ impl RaftNetworkV2<Types> for PeerClient {
             }
         };
         let _shipment = Shipment::start(&self.shipments);
-        let (meta, file) = (snapshot.meta, snapshot.snapshot);
+        let meta = snapshot.meta;
+        let file = snapshot.snapshot;
         let unsent = |problem: String| {
             tracing::warn!(
                 node = self.node,

@@ -183,7 +183,8 @@ impl<'a> Reader<'a> {
     /// Visits the next records without copying them. Returns false if the end was reached before them, and the
     /// checksum matches.
     pub fn visit_run(&mut self, mut visit: impl FnMut(&[u8], &[u8])) -> Result<bool, StorageError> {
-        let (first, mut bytes) = (self.count, 0);
+        let first = self.count;
+        let mut bytes = 0;
         while !self.ended && self.count - first < RUN as u64 && bytes < RUN_BYTES {
             let key = self.source.number()?;
             if key == END {
@@ -260,7 +261,9 @@ impl Source<'_> {
 
     /// Appends the content of the next frame to the buffer.
     fn read_frame(&mut self) -> Result<(), StorageError> {
-        let (start, mut length, mut checksum) = (self.at, [0; 4], [0; 8]);
+        let start = self.at;
+        let mut length = [0; 4];
+        let mut checksum = [0; 8];
         self.read_exact(&mut length)?;
         self.read_exact(&mut checksum)?;
         let length = u32::from_be_bytes(length) as usize;
@@ -336,7 +339,8 @@ mod tests {
     }
 
     fn read(file: &dyn DiskFile) -> Result<Vec<Record>, StorageError> {
-        let (mut reader, mut records) = (Reader::open(file, ShardId(0))?, Vec::new());
+        let mut reader = Reader::open(file, ShardId(0))?;
+        let mut records = Vec::new();
         while reader.visit_run(|key, value| records.push((key.to_vec(), value.to_vec())))? {}
         Ok(records)
     }

@@ -109,7 +109,9 @@ impl SnapshotFile {
         shard: ShardId,
         classify: Classify,
     ) -> Result<u64, StorageError> {
-        let (mut reader, mut events, mut others) = (Reader::open(&*self.file, shard)?, 0, 0);
+        let mut reader = Reader::open(&*self.file, shard)?;
+        let mut events = 0;
+        let mut others = 0;
         let mut count = |key: &[u8], value: &[u8]| {
             let sum = if classify(key) == RecordClass::Event { &mut events } else { &mut others };
             *sum += (key.len() + value.len()) as u64;
@@ -130,7 +132,8 @@ impl SnapshotFile {
     /// matches.
     pub fn load(&self, shard: ShardId, tree: &Tree) -> Result<(), StorageError> {
         let mut reader = Reader::open(&*self.file, shard)?;
-        let (digest, meta) = (Digest(reader.head.digest), reader.head.clone().into());
+        let digest = Digest(reader.head.digest);
+        let meta = reader.head.clone().into();
         tree.load(&meta, digest, || reader.next_run())
     }
 }

@@ -79,7 +79,8 @@ pub struct Space {
 impl Space {
     /// Creates the space of a locked directory, with the ballast of the last run.
     pub(crate) fn open(disk: &Arc<dyn Disk>, options: &Options) -> Self {
-        let (dir, min_reserve) = (options.data_dir.clone(), options.reserve_bytes);
+        let dir = options.data_dir.clone();
+        let min_reserve = options.reserve_bytes;
         Self {
             disk: disk.space(&dir).map(|_| disk.clone()),
             ballast: Mutex::new(Ballast::new(&dir, MAX_BALLAST.min(min_reserve / 3))),
@@ -118,10 +119,11 @@ impl Space {
 
     /// Releases the ballast if a write of this size needs it, and updates the state.
     fn measure_for(&self, bytes: u64) -> Option<DiskSpace> {
-        let (disk, mut ballast) = (self.disk.as_ref()?, self.ballast.lock());
+        let disk = self.disk.as_ref()?;
+        let mut ballast = self.ballast.lock();
         let mut space = disk.space(&self.dir)?;
-        let (is_short, reserve) =
-            (space.free < bytes.saturating_add(2 * FULL_BYTES), self.reserve());
+        let is_short = space.free < bytes.saturating_add(2 * FULL_BYTES);
+        let reserve = self.reserve();
         space.free += ballast.bytes();
         let state = next_state(self.state(), space.free, reserve);
         if is_short && space.free >= bytes {
@@ -194,7 +196,8 @@ impl Shards {
 
     /// Measures the room above the reserve; `None` for a disk that reports no size.
     pub fn room(&self) -> Option<Room> {
-        let ((log, database), space) = (self.bytes(), self.space());
+        let (log, database) = self.bytes();
+        let space = self.space();
         let left = space.measure()?.free.saturating_sub(space.reserve());
         let snapshots: u64 = self.iter().map(|shard| shard.core.snapshot_bytes()).sum();
         let used = log + database + snapshots + space.reserve().saturating_sub(space.min_reserve);

@@ -27,7 +27,8 @@ pub async fn take_snapshot(
     tree: &Arc<Tree>,
 ) -> std::result::Result<(SnapshotMeta, SnapshotFile), StorageError> {
     loop {
-        let (writer, written) = (core.clone(), tree.clone());
+        let writer = core.clone();
+        let written = tree.clone();
         match blocking::run(move || writer.take_snapshot(&written)).await? {
             Err(error) if core.store.space().is_cause_of(&error) => {
                 tokio::time::sleep(SNAPSHOT_PAUSE).await

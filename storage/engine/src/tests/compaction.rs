@@ -100,7 +100,8 @@ async fn a_late_removal_has_the_time_of_the_expiry() {
 #[tokio::test(flavor = "multi_thread")]
 async fn compactions_during_writes_lose_nothing() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (shards, mut next) = (open(dir.path(), 2).await, 0);
+    let shards = open(dir.path(), 2).await;
+    let mut next = 0;
     for _ in 0..2 {
         let mut compaction = std::pin::pin!(shards.compactor.compact());
         let compacted = loop {

@@ -60,7 +60,8 @@ impl RaftSnapshotBuilder<Types> for AnyState {
     type SnapshotData = SnapshotFile;
 
     async fn build_snapshot(&mut self) -> Result<SnapshotOf<Types, SnapshotFile>, io::Error> {
-        let (core, tree) = (&self.0, self.0.tree().expect("a tree"));
+        let core = &self.0;
+        let tree = self.0.tree().expect("a tree");
         let taken = core.snapshots.take(core.shard, &tree, None, &core.closing, || true);
         let (meta, snapshot) = taken.map_err(io::Error::other)?;
         Ok(SnapshotOf::<Types, SnapshotFile> { meta, snapshot })

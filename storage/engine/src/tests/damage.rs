@@ -168,7 +168,8 @@ async fn a_damaged_snapshot_that_is_needed_is_named() {
     content[middle] ^= 1;
     fs::write(&path, content).expect("a flipped byte");
 
-    let (state, aside) = (dir.path().join("state"), dir.path().join("aside"));
+    let state = dir.path().join("state");
+    let aside = dir.path().join("aside");
     fs::rename(&state, &aside).expect("a removed state");
     let text = refused(dir.path()).await;
     assert!(text.contains(&path.display().to_string()), "{text}");

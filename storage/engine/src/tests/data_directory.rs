@@ -28,7 +28,8 @@ async fn a_directory_in_use_is_rejected() {
 async fn a_directory_of_a_newer_version_is_rejected_untouched() {
     let dir = tempfile::tempdir().expect("a directory");
     open(dir.path(), 2).await.close().await;
-    let (newest, newer) = (DATA_VERSION, DATA_VERSION + 1);
+    let newest = DATA_VERSION;
+    let newer = DATA_VERSION + 1;
     fs::write(dir.path().join("format"), format!("janua data version {newer}\n")).expect("a file");
     let text = refused(dir.path()).await;
     let wanted = format!("data version {newer}, this program reads up to {newest}");

@@ -43,7 +43,8 @@ async fn a_proposal_continues_behind_a_slow_batch_and_without_its_writer() {
     disk.faults().stuck_sync.store(true, Ordering::SeqCst);
     let mut writers = Vec::new();
     for number in 0..2 {
-        let (before, mut writer) = (shard.core.log.last(), Box::pin(shard.write(proposal(number))));
+        let before = shard.core.log.last();
+        let mut writer = Box::pin(shard.write(proposal(number)));
         while shard.core.log.last() == before {
             assert!(futures::poll!(&mut writer).is_pending());
             tokio::task::yield_now().await;
@@ -109,7 +110,8 @@ impl Logic for Stuck {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_write_is_answered_although_its_raft_instance_has_ended() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (disk, logic) = (MemoryDisk::default(), Arc::new(Stuck::default()));
+    let disk = MemoryDisk::default();
+    let logic = Arc::new(Stuck::default());
     let components =
         Components { disk: Arc::new(disk.clone()), logic: logic.clone(), ..Components::new(Pairs) };
     let shards =

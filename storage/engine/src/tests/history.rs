@@ -90,7 +90,8 @@ fn compressed_events_follow_all_changes_also_during_a_rewrite() {
     let store = store(dir.path());
     let tree = store.fresh(ShardId(0)).expect("a tree");
     commit(&tree, &(0..2_000).map(event).collect());
-    let (mut dice, mut expected) = (Dice(1), everything(&tree));
+    let mut dice = Dice(1);
+    let mut expected = everything(&tree);
     let mut change = || {
         let mut writes = Writes::new();
         for _ in 0..30 {

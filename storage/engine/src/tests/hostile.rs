@@ -52,7 +52,8 @@ fn hostile(dice: &mut Dice, valid: &[Vec<u8>]) -> Vec<u8> {
 
 #[test]
 fn random_bytes_neither_panic_nor_cost_more_than_their_size() {
-    let (mut dice, valid) = (Dice(1), valid_values());
+    let mut dice = Dice(1);
+    let valid = valid_values();
     let costs: [(&str, Cost); 9] = [
         ("Payload", cost::<Payload>),
         ("Entry", cost::<Entry>),

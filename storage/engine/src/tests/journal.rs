@@ -79,7 +79,8 @@ fn the_journal_stays_small_and_each_restart_finds_all_values() {
     // The small cache drops deferred records, and its journal becomes full.
     for (cache_bytes, max_bytes) in [(LARGE_CACHE, 1_000_000), (400_000, 350_000)] {
         let (_dir, _store, mut tree) = filled(cache_bytes);
-        let (mut dice, mut expected) = (Dice(1), everything(&tree));
+        let mut dice = Dice(1);
+        let mut expected = everything(&tree);
         for version in 1..=80 {
             let record = |_| (dice.roll(RECORDS), (dice.roll(50) > 0).then_some(version));
             for (key, value) in write(&tree, (0..200).map(record)) {
@@ -128,7 +129,8 @@ fn a_concurrent_scan_finds_no_older_value_during_a_sweep() {
 #[test]
 fn a_rewrite_of_the_database_keeps_the_writes_between_its_steps() {
     let (dir, store, tree) = filled(LARGE_CACHE);
-    let (mut dice, trees) = (Dice(1), [tree.clone()]);
+    let mut dice = Dice(1);
+    let trees = [tree.clone()];
     let mut change = || {
         let record = |_| (dice.roll(2 * RECORDS), dice.roll(9).checked_sub(2));
         write(&tree, (0..200).map(record));
@@ -169,7 +171,8 @@ fn small_tree(dir: &Path) -> (Store, Arc<Tree>) {
 fn a_crash_at_each_step_of_a_rewrite_leaves_all_records() {
     let dir = tempfile::tempdir().expect("a directory");
     let (store, tree) = small_tree(dir.path());
-    let (mut dice, mut images) = (Dice(1), Vec::new());
+    let mut dice = Dice(1);
+    let mut images = Vec::new();
     let mut crash = || {
         write(&tree, (0..200).map(|_| (dice.roll(2_000), dice.roll(9).checked_sub(2))));
         // A walk makes sled write its file.
@@ -214,7 +217,8 @@ fn a_rewrite_that_fails_at_any_step_leaves_the_old_database_in_use() {
 fn a_new_database_that_loses_its_end_while_it_is_closed_is_not_used() {
     let dir = tempfile::tempdir().expect("a directory");
     let (store, tree) = small_tree(dir.path());
-    let (before, path) = (everything(&tree), dir.path().join("state/1/db"));
+    let before = everything(&tree);
+    let path = dir.path().join("state/1/db");
     let rewritten = store.rewrite(std::slice::from_ref(&tree), || {
         let file = fs::File::options().write(true).open(&path)?;
         if file.try_lock().is_ok() {

@@ -66,7 +66,8 @@ async fn what_an_old_instance_has_under_way_does_not_reach_the_reloaded_tree() {
         tokio::runtime::Handle::current().spawn(async move { shard.write(proposal(number)).await })
     };
     let owners = Arc::strong_count(&reloaded.core);
-    let (reached, released) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
+    let reached = Arc::new(AtomicBool::new(false));
+    let released = Arc::new(AtomicBool::new(false));
     let barrier = (reached.clone(), released.clone());
     reloaded.observe(Arc::new(move |_| {
         barrier.0.store(true, Ordering::SeqCst);

@@ -18,7 +18,8 @@ impl Logic for Bulk {
         transaction: &mut Transaction<'_>,
         entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
-        let (earlier, first) = (transaction.accepted_changes(), number_of(&entry.content) * 100);
+        let earlier = transaction.accepted_changes();
+        let first = number_of(&entry.content) * 100;
         (first..first + 100).for_each(|number| transaction.put(left(number), vec![1]));
         transaction.accept();
         Ok((earlier as u64).to_be_bytes().into())
@@ -53,7 +54,8 @@ impl Logic for Places {
 
 #[tokio::test]
 async fn a_bulk_entry_is_a_run_of_its_own() {
-    let (directory, (sender, places)) = (tempfile::tempdir().unwrap(), std::sync::mpsc::channel());
+    let directory = tempfile::tempdir().unwrap();
+    let (sender, places) = std::sync::mpsc::channel();
     let components = Components::new(Places(sender));
     let shards = Shards::open(options(directory.path(), 2), components).await.unwrap();
     wait_until_it_leads(shard(&shards)).await;
@@ -82,7 +84,8 @@ async fn a_bulk_entry_leaves_no_batch_to_the_next_entry() {
 
 #[tokio::test]
 async fn a_restore_keeps_the_writes_of_only_one_entry_in_a_transaction() {
-    let (directory, (sender, places)) = (tempfile::tempdir().unwrap(), std::sync::mpsc::channel());
+    let directory = tempfile::tempdir().unwrap();
+    let (sender, places) = std::sync::mpsc::channel();
     let target = RecoveryTarget::begin(&options(directory.path(), 1), Places(sender)).unwrap();
     let mut shard = target.shard(janua_base::ids::ShardId(0), None).unwrap();
     for index in 0..3 {

@@ -90,7 +90,8 @@ fn a_start_detects_a_lost_block_of_other_records() {
 #[test]
 fn the_sums_follow_changes_and_rewrites_between_crashes() {
     with_history(|store, mut tree| {
-        let (mut dice, mut expected) = (Dice(1), history());
+        let mut dice = Dice(1);
+        let mut expected = history();
         for round in 0..6 {
             tree = after_crash(store, tree);
             assert!(!tree.is_verified(), "round {round}: the start has read all events");

@@ -53,7 +53,8 @@ struct Writer {
 
 impl Writer {
     fn start(shard: &Arc<Shard>) -> Self {
-        let (shard, ended) = (shard.clone(), Arc::new(AtomicBool::new(false)));
+        let shard = shard.clone();
+        let ended = Arc::new(AtomicBool::new(false));
         let has_ended = ended.clone();
         let task = tokio::runtime::Handle::current().spawn(async move {
             let mut written = 0;

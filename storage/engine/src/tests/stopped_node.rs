@@ -61,7 +61,8 @@ async fn a_database_with_a_wrong_digest_is_not_used() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_entries_before_the_damage_count_if_the_database_is_older() {
     let dir = tempfile::tempdir().unwrap();
-    let (state, older) = (dir.path().join("state"), dir.path().join("older"));
+    let state = dir.path().join("state");
+    let older = dir.path().join("older");
     write_and_stop(dir.path(), 0..5).await;
     copy(&state, &older);
     write_and_stop(dir.path(), 5..50).await;

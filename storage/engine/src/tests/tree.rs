@@ -166,7 +166,8 @@ fn writes_continue_while_background_work_stalls_in_a_chunk() {
 #[test]
 fn a_snapshot_beside_a_writing_thread_matches_its_digest() {
     let (_dir, store) = store();
-    let (tree, mut course) = (store.fresh(ShardId(0)).expect("a tree"), Course::new(1));
+    let tree = store.fresh(ShardId(0)).expect("a tree");
+    let mut course = Course::new(1);
     std::thread::scope(|scope| {
         let writer = scope.spawn(|| (0..500).for_each(|_| course.goes_on(&tree)));
         while !writer.is_finished() {
@@ -198,7 +199,8 @@ impl Course {
     }
 
     fn key(&mut self) -> Vec<u8> {
-        let (directory, number) = (self.dice.roll(5), self.dice.roll(300));
+        let directory = self.dice.roll(5);
+        let number = self.dice.roll(300);
         format!("{}/{number}", ["a", "b", "ba", "c", "d"][directory as usize]).into_bytes()
     }
 
@@ -313,7 +315,8 @@ fn holds_what_was_written(seed: u64) {
                 let mut expected = course.now.clone();
                 let prefix = expected.keys().next().map_or(vec![1], |key| key[..1].to_vec());
                 expected.retain(|key, _| key.starts_with(&prefix) && *key != prefix);
-                let (mut walk, mut found) = (RangeWalk::new(tree.clone(), prefix), BTreeMap::new());
+                let mut walk = RangeWalk::new(tree.clone(), prefix);
+                let mut found = BTreeMap::new();
                 course.goes_on(&tree);
                 while let Some(records) = walk.next_chunk().expect("a chunk") {
                     found.extend(records);
@@ -356,7 +359,8 @@ fn a_concurrent_scan_visits_every_record_once() {
     const RECORDS: usize = 30;
     let (_dir, store) = store();
     let tree = store.fresh(ShardId(0)).expect("a tree");
-    let (written, ended) = (AtomicU64::new(0), AtomicBool::new(false));
+    let written = AtomicU64::new(0);
+    let ended = AtomicBool::new(false);
     let run = |number: u64| {
         // Values grow, so that their blocks are split.
         let value = || Some(number.to_be_bytes().repeat(1 + number as usize / 20));

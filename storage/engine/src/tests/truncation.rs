@@ -36,7 +36,8 @@ fn entries(term: u64, indexes: std::ops::RangeInclusive<u64>) -> Vec<Entry> {
 async fn entries_can_be_read_while_others_are_purged() {
     let dir = tempfile::tempdir().expect("a directory");
     let (_log, mut shard) = open(dir.path());
-    let (reader, is_over) = (shard.clone(), Arc::new(AtomicBool::new(false)));
+    let reader = shard.clone();
+    let is_over = Arc::new(AtomicBool::new(false));
     let stop = is_over.clone();
     let reading = std::thread::spawn(move || {
         while !stop.load(Ordering::Relaxed) {

@@ -129,7 +129,9 @@ pub fn pack(records: &[(impl AsRef<[u8]>, impl AsRef<[u8]>)]) -> Vec<(IVec, IVec
     }
     let total: usize = sizes.iter().sum();
     let average = total.div_ceil(total.div_ceil(SIZE).max(1));
-    let (mut blocks, mut first, mut filled) = (Vec::new(), 0, 0);
+    let mut blocks = Vec::new();
+    let mut first = 0;
+    let mut filled = 0;
     for (last, size) in sizes.iter().enumerate() {
         filled += size;
         if filled >= average || sizes.get(last + 1).is_none_or(|next| filled + next > SIZE) {
@@ -194,9 +196,11 @@ pub fn encode(records: &[(impl AsRef<[u8]>, impl AsRef<[u8]>)]) -> (IVec, IVec) 
 
 /// Returns the key and the content of a block.
 fn encode_records(records: &[(impl AsRef<[u8]>, impl AsRef<[u8]>)]) -> (IVec, Vec<u8>) {
-    let (mut stored, mut previous) = (Vec::with_capacity(2 * SIZE), &[][..]);
+    let mut stored = Vec::with_capacity(2 * SIZE);
+    let mut previous = &[][..];
     for (key, value) in records {
-        let (key, value) = (key.as_ref(), value.as_ref());
+        let key = key.as_ref();
+        let value = value.as_ref();
         let shared = shared_length(previous, key);
         for length in [shared, key.len() - shared, value.len()] {
             write_length(&mut stored, length);
@@ -225,7 +229,9 @@ fn shared_length(one: &[u8], other: &[u8]) -> usize {
 
 /// Replaces the previous key by the next one, and returns its value.
 fn read_record<'a>(rest: &mut &'a [u8], key: &mut Vec<u8>) -> Option<&'a [u8]> {
-    let (shared, own, value) = (read_length(rest)?, read_length(rest)?, read_length(rest)?);
+    let shared = read_length(rest)?;
+    let own = read_length(rest)?;
+    let value = read_length(rest)?;
     key.truncate(shared);
     key.extend_from_slice(rest.split_off(..own)?);
     rest.split_off(..value)
@@ -240,7 +246,8 @@ fn write_length(stored: &mut Vec<u8>, mut length: usize) {
 }
 
 fn read_length(rest: &mut &[u8]) -> Option<usize> {
-    let (mut length, mut shift) = (0, 0);
+    let mut length = 0;
+    let mut shift = 0;
     loop {
         let byte = *rest.split_off_first()?;
         length |= usize::from(byte & 0x7f).checked_shl(shift)?;
@@ -303,7 +310,8 @@ mod tests {
         let records = records([500, 500, 500, 500, 500, 2 * compression::MAX_CONTENT, 500]);
         let is_event = |key: &[u8]| matches!(key.last(), Some(b'1' | b'2' | b'5'));
         let Packed { blocks, saved_bytes } = pack_with_events(&records, is_event);
-        let (mut found, mut saved) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut saved = Vec::new();
         for (key, stored) in blocks {
             let block = Block::open(key, stored.clone()).expect("a valid block");
             assert!(block.to_stored() == stored);

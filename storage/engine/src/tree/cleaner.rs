@@ -106,7 +106,8 @@ impl State {
 
     fn start_burst(&mut self, space: Arc<Space>) {
         self.is_stopping.store(false, Ordering::Relaxed);
-        let (db, is_stopping) = (self.db.clone(), self.is_stopping.clone());
+        let db = self.db.clone();
+        let is_stopping = self.is_stopping.clone();
         let writes = self.blocks.min(self.bytes() / block::SIZE as u64) * WRITES_PER_BLOCK;
         let burst = task::named("sled-cleaner").spawn_thread(move || {
             reset_priority();

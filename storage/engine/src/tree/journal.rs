@@ -115,7 +115,8 @@ impl Journal {
         max_bytes: usize,
         cache: &TreeCache,
     ) -> Result<(Self, Deferred), StorageError> {
-        let (mut deferred, mut bytes) = (Deferred::default(), 0);
+        let mut deferred = Deferred::default();
+        let mut bytes = 0;
         for key in blocks.clone().map(key_of) {
             let block = guarded(|| records.get(&key))?.and_then(|stored| Block::open(key, stored));
             let block = block.ok_or_else(|| StorageError::Damaged("journal of a tree".into()))?;
@@ -134,7 +135,8 @@ impl Journal {
         }
         let Some(sweep) = &mut self.sweep else { return Vec::new() };
         let rest = (Bound::Excluded(sweep.cursor.as_slice()), Bound::Unbounded);
-        let (mut swept, mut bytes) = (Vec::new(), 0);
+        let mut swept = Vec::new();
+        let mut bytes = 0;
         for record in deferred.records.range::<[u8], _>(rest) {
             swept.push(record);
             bytes += record.bytes();
@@ -149,7 +151,9 @@ impl Journal {
 
     /// Adds entries and the removal of obsolete blocks to a batch.
     pub fn append(&mut self, changes: &[Entry], batch: &mut Batch) {
-        let (mut records, mut filled, first) = (Vec::<(&[u8], &[u8])>::new(), 0, self.blocks.end);
+        let mut records = Vec::<(&[u8], &[u8])>::new();
+        let mut filled = 0;
+        let first = self.blocks.end;
         for (index, change) in changes.iter().enumerate() {
             records.push((change.key(), change.tail()));
             filled += change.bytes();
@@ -173,8 +177,10 @@ impl Journal {
 impl Tree {
     /// Selects the destination of each pending write, and adds the next records of the sweep.
     pub(super) fn divide_pending(&self, journal: &mut Journal) -> Destinations {
-        let (writes, deferred) = (self.pending.writes(), self.deferred.read());
-        let (mut direct, mut changes) = (BTreeMap::<IVec, _>::new(), Vec::new());
+        let writes = self.pending.writes();
+        let deferred = self.deferred.read();
+        let mut direct = BTreeMap::<IVec, _>::new();
+        let mut changes = Vec::new();
         for record in journal.sweep(&deferred) {
             if !writes.contains_key(record.key()) {
                 direct.insert(record.key().into(), record.value().map(IVec::from));

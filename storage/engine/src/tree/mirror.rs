@@ -58,7 +58,8 @@ impl Tree {
         self.check_usable()?;
         self.write_down(&mut progress)?;
         let journal_start = progress.journal.blocks.end;
-        let (records, missed) = (Some(records), BTreeSet::new());
+        let records = Some(records);
+        let missed = BTreeSet::new();
         *self.batches.lock() = Some(Mirror { records, missed, cursor: META.into(), journal_start });
         Ok(())
     }
@@ -69,7 +70,8 @@ impl Tree {
         self.check_usable()?;
         let mirror = mirror.as_mut().ok_or_else(failed)?;
         let records = mirror.records.as_ref().ok_or_else(failed)?;
-        let (cursor, mut copied) = (mirror.cursor.clone(), 0);
+        let cursor = mirror.cursor.clone();
+        let mut copied = 0;
         let blocks = (*cursor < *JOURNAL).then(|| self.blocks_between_batches(&cursor));
         for block in blocks.into_iter().flatten().chain(self.blocks_of_sums(&cursor)).take(CHUNK) {
             let block = block?;

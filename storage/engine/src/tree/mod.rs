@@ -146,10 +146,13 @@ impl Tree {
                 return Err(StorageError::Damaged(format!("no head in tree of shard {shard}")));
             }
         };
-        let (next_index, term) = (AtomicU64::new(meta.next_index()), AtomicU64::new(meta.term()));
-        let (bytes, saved_bytes) = (AtomicU64::new(meta.bytes), AtomicU64::new(meta.saved_bytes));
+        let next_index = AtomicU64::new(meta.next_index());
+        let term = AtomicU64::new(meta.term());
+        let bytes = AtomicU64::new(meta.bytes);
+        let saved_bytes = AtomicU64::new(meta.saved_bytes);
         let (pending, space, damage, damaged) = Default::default();
-        let (cache, kinds) = (TreeCache::new(cache), TreeCache::new(cache));
+        let kinds = TreeCache::new(cache);
+        let cache = TreeCache::new(cache);
         let (journal, deferred) = Journal::open(&records, blocks, journal_bytes, &cache)?;
         let mut comparison = Comparison::default();
         comparison.advance(&meta);
@@ -274,7 +277,8 @@ impl Tree {
     ) -> Result<(), StorageError> {
         let mut progress = self.progress.lock();
         self.check_usable()?;
-        let (mut digest, mut bytes) = (progress.meta.digest, progress.meta.bytes);
+        let mut digest = progress.meta.digest;
+        let mut bytes = progress.meta.bytes;
         let mut verified = progress
             .verification
             .as_ref()
@@ -285,7 +289,8 @@ impl Tree {
                 return Err(StorageError::Damaged("a record under the tree's own key".into()));
             }
             // Find the old value: the size and the digest must subtract it.
-            let (shared_key, pending) = (IVec::from(key.as_slice()), self.pending.get(key));
+            let shared_key = IVec::from(key.as_slice());
+            let pending = self.pending.get(key);
             // A new value for a cached record goes to the journal, and needs no block.
             let cached = value.as_ref().and_then(|_| self.cache.peek(key));
             let block;
@@ -375,7 +380,8 @@ impl Tree {
         // the batch.
         let mut journal = progress.journal.clone();
         let Destinations { direct, changes } = self.divide_pending(&mut journal);
-        let (mut meta, changed) = (progress.meta.clone(), std::mem::take(&mut progress.blocks));
+        let mut meta = progress.meta.clone();
+        let changed = std::mem::take(&mut progress.blocks);
         let (mut batch, blocks) = self.merge(&direct, changed, &mut meta.saved_bytes)?;
         journal.append(&changes, &mut batch);
         self.write_sums(&progress.section_changes, &mut batch)?;
@@ -409,7 +415,8 @@ impl Tree {
         digest: Digest,
         mut next: impl FnMut() -> Result<Vec<Record>, StorageError>,
     ) -> Result<(), StorageError> {
-        let (mut previous, mut sums) = (META.to_vec(), SectionSums::default());
+        let mut previous = META.to_vec();
+        let mut sums = SectionSums::default();
         loop {
             let records = next()?;
             let Some((last, _)) = records.last() else { break };
@@ -434,7 +441,8 @@ impl Tree {
             }
         }
         // Write the metadata after the records, because `open` rejects a tree that has records but no metadata.
-        let (last_applied, membership) = (meta.last_log_id, meta.last_membership.clone());
+        let last_applied = meta.last_log_id;
+        let membership = meta.last_membership.clone();
         let saved_bytes = self.saved_bytes.load(Ordering::Relaxed);
         let meta = Meta { last_applied, membership, digest, bytes: self.bytes(), saved_bytes };
         let mut batch = Batch::default();
@@ -453,7 +461,8 @@ impl Tree {
     /// Opens the tree again from sled, without the pending writes, as after a crash.
     #[cfg(test)]
     pub fn reopen(&self) -> Self {
-        let (records, cleaner) = (self.records.read().clone(), self.cleaner.clone());
+        let records = self.records.read().clone();
+        let cleaner = self.cleaner.clone();
         Self::open(
             self.shard,
             records,

@@ -61,7 +61,8 @@ impl SectionSums {
     pub fn long_runs(&self) -> (Vec<Range<Vec<u8>>>, Self) {
         let sections = self.0.iter().filter_map(|(start, sum)| Some((start, end_of(start)?, *sum)));
         let sections: Vec<_> = sections.collect();
-        let (mut ranges, mut sums) = (Vec::new(), Self::default());
+        let mut ranges = Vec::new();
+        let mut sums = Self::default();
         for run in sections.chunk_by(|(_, end, _), (start, ..)| end == *start) {
             if let [(start, ..), .., (_, end, _)] = run
                 && run.len() >= MIN_SKIPPED
@@ -155,7 +156,8 @@ impl Tree {
     }
 
     fn verify_section(&self, end: &[u8], section: &Section) -> Result<(), StorageError> {
-        let (mut sum, mut start) = (Digest::default(), Bound::Included(section.prefix[..].into()));
+        let mut sum = Digest::default();
+        let mut start = Bound::Included(section.prefix[..].into());
         while let Some(block) = self.search(start.as_ref().map(IVec::as_ref))? {
             block.for_each(|key, value| {
                 if key.starts_with(&section.prefix) {

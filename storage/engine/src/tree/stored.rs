@@ -121,7 +121,8 @@ impl Tree {
         mut blocks: ChangedBlocks,
         saved_bytes: &mut u64,
     ) -> Result<(Batch, u64), StorageError> {
-        let (mut batch, mut written) = (Batch::default(), 0);
+        let mut batch = Batch::default();
+        let mut written = 0;
         let mut writes = writes.iter().peekable();
         while let Some((first, _)) = writes.peek() {
             let old = blocks.find(self, first)?;

@@ -70,7 +70,8 @@ impl Tree {
 
     /// Adds up the records outside of some sorted ranges of keys.
     fn add_up_except(&self, skipped: &[Range<Vec<u8>>]) -> Result<Sums, StorageError> {
-        let (mut sums, mut start) = (Sums::default(), META);
+        let mut sums = Sums::default();
+        let mut start = META;
         for range in skipped {
             sums.add(self.add_up(start..&range.start)?);
             start = &range.end;
@@ -102,7 +103,8 @@ impl Tree {
     ) -> Result<Sums, StorageError> {
         let range = gap.lock().clone();
         let mut blocks = self.records.read().range(range);
-        let (mut sums, deferred) = (Sums::default(), self.deferred.read());
+        let mut sums = Sums::default();
+        let deferred = self.deferred.read();
         for number in 0_usize.. {
             let next = if is_backwards { sled::Iter::next_back } else { sled::Iter::next };
             let Some((key, stored)) = self.guard(|| next(&mut blocks).transpose())? else { break };

@@ -59,7 +59,8 @@ pub(super) fn visit_stored(
 ) -> Result<ControlFlow<()>, StorageError> {
     let mut visited = None;
     for block in blocks {
-        let (block, start) = (block?, visited.as_deref().map_or(start, Bound::Excluded));
+        let block = block?;
+        let start = visited.as_deref().map_or(start, Bound::Excluded);
         let flow = block.visit(|key, value| {
             if key.starts_with(prefix) && includes(start, key) {
                 visit(key, value)?;

@@ -62,7 +62,9 @@ impl Activity {
     /// Adds one thread; proc(5) describes the files.
     fn add(&mut self, task: &Path) {
         let read = |name| fs::read_to_string(task.join(name)).unwrap_or_default();
-        let (stat, io, wait) = (read("stat"), read("io"), read("wchan"));
+        let stat = read("stat");
+        let io = read("io");
+        let wait = read("wchan");
         let counters = io.split_whitespace().filter_map(|word| word.parse::<u64>().ok());
         self.bytes += counters.take(2).sum::<u64>();
         let mut fields = stat.rsplit(')').next().unwrap_or_default().split_whitespace();
@@ -79,7 +81,8 @@ pub fn run<T: Send + 'static>(
     limits: Limits,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<Option<T>> {
-    let ((sender, done), task) = (mpsc::channel(), Arc::new(OnceLock::new()));
+    let (sender, done) = mpsc::channel();
+    let task = Arc::new(OnceLock::new());
     let own_task = task.clone();
     task::named("sled-open").spawn_thread(move || {
         if let Ok(path) = fs::canonicalize("/proc/thread-self") {
@@ -88,7 +91,9 @@ pub fn run<T: Send + 'static>(
         // The receiver is gone if the thread was abandoned.
         drop(sender.send(work()));
     })?;
-    let (mut last, mut bytes, mut counted) = (None::<Activity>, 0, Duration::ZERO);
+    let mut last = None::<Activity>;
+    let mut bytes = 0;
+    let mut counted = Duration::ZERO;
     while counted < limits.time {
         match done.recv_timeout(TICK) {
             Err(RecvTimeoutError::Timeout) => {}

@@ -76,7 +76,8 @@ impl Change {
         connection: &LdapConnection,
         run: &mut Run,
     ) -> Result<Vec<EntryProblem>, ApplyError> {
-        let (id, counts) = (connection.id, &mut run.counts);
+        let id = connection.id;
+        let counts = &mut run.counts;
         match self {
             Self::User { entry, groups, new_user, keeps_mfa_rule } => {
                 match context.get::<EntryAccount>((id, &entry.id))? {

@@ -177,7 +177,8 @@ impl Command for StartRun {
         if schedule.running().is_some() {
             return Err(Rejection::RunInProgress.into());
         }
-        let (mut confirms, mut is_removal) = (None, false);
+        let mut confirms = None;
+        let mut is_removal = false;
         if let Some(id) = self.confirm {
             let is_confirmed =
                 |run: &Run| run.id == id && run.status == RunStatus::Held && !run.is_dry;

@@ -41,9 +41,11 @@ impl Scan {
         view: &View<'_>,
         connection: LdapConnectionId,
     ) -> Result<BTreeSet<GroupId>, StorageError> {
-        let (mut found, mut aliases) = (BTreeSet::new(), BTreeMap::new());
+        let mut found = BTreeSet::new();
+        let mut aliases = BTreeMap::new();
         for (_, group) in &self.groups {
-            let (own, stored) = (group.group_id(connection), group.stored_id(view, connection)?);
+            let own = group.group_id(connection);
+            let stored = group.stored_id(view, connection)?;
             // Of two entries with a reserved name, the first one receives the group.
             if !found.insert(stored) {
                 found.insert(own);
@@ -92,10 +94,12 @@ impl Plan {
             mut findings,
             ..
         } = scan;
-        let (connection, has_groups) = (run.connection, group_error.is_none());
+        let connection = run.connection;
+        let has_groups = group_error.is_none();
         let is_unknown = |group: &GroupId| !has_groups || incomplete_groups.contains(group);
         let with_mfa = view.groups_with_mfa()?;
-        let (mut known, mut new) = (BTreeMap::new(), Vec::new());
+        let mut known = BTreeMap::new();
+        let mut new = Vec::new();
         for mut user in users {
             let account = view.get::<EntryAccount>((connection, &user.entry.id))?;
             if !has_groups {
@@ -114,11 +118,14 @@ impl Plan {
             }
         }
 
-        let (mut missing, mut suspensions) = (BTreeSet::<Subject>::new(), Vec::new());
+        let mut missing = BTreeSet::<Subject>::new();
+        let mut suspensions = Vec::new();
         let mut losses = BTreeMap::<GroupId, u32>::new();
-        let (mut accounts, mut memberships) = (0, 0);
+        let mut accounts = 0;
+        let mut memberships = 0;
         for account in view.list::<EntryAccount>(connection)? {
-            let (id, is_newer) = (account.user, account.login_during == Some(run.number));
+            let id = account.user;
+            let is_newer = account.login_during == Some(run.number);
             let Some(user) = view.get::<User>(id)? else { continue };
             let weight = u32::from(user.status != Status::Suspended);
             let present = groups::of_user(view, connection, id)?;

@@ -57,7 +57,8 @@ impl Record for Schedule {
     }
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        let (id, tenant) = (self.connection, context.tenant);
+        let id = self.connection;
+        let tenant = context.tenant;
         let mut keys = context.first_keys(&record::range::<Run>(tenant, id), STEP)?;
         keys.extend(context.first_keys(&record::range::<Absence>(tenant, id), STEP)?);
         keys.extend(context.first_keys(&record::range::<GroupAlias>(tenant, id), STEP)?);
@@ -122,7 +123,9 @@ impl Schedule {
         is_dry: bool,
         confirms: Option<u64>,
     ) -> Result<Run, StorageError> {
-        let (connection, number, tenant) = (self.connection, self.newest + 1, context.tenant);
+        let connection = self.connection;
+        let number = self.newest + 1;
+        let tenant = context.tenant;
         let run = Run {
             id: RunId::new(
                 context.now.unix_ms(),

@@ -38,7 +38,9 @@ fn entry(id: u8, name: &str, address: u8) -> Entry {
 
 /// Applies an entry. A new account has the number of the entry.
 fn accept(world: &mut World, to: &LdapConnection, entry: Entry) -> Result<User, Rejection> {
-    let (connection, revision, new_user) = (to.id, to.revision, user(entry.id[0]));
+    let connection = to.id;
+    let revision = to.revision;
+    let new_user = user(entry.id[0]);
     let accept =
         AcceptEntry { connection, revision, read: world.now, entry, groups: Vec::new(), new_user };
     let accepted = world.propose_as(Principal::System, accept)?;
@@ -46,14 +48,17 @@ fn accept(world: &mut World, to: &LdapConnection, entry: Entry) -> Result<User, 
 }
 
 fn log_in(world: &mut World, user: &User, session: u8) -> Result<(), Rejection> {
-    let (user, verified, new) = (user.profile.id, user.generation(), new_session(session));
+    let verified = user.generation();
+    let user = user.profile.id;
+    let new = new_session(session);
     world.propose(password_login::LogIn { user, verified, rehashed: None, new }).map(drop)
 }
 
 #[test]
 fn an_entry_takes_only_a_local_account_by_a_trusted_email_address() {
     let world = &mut new_world();
-    let (plain, trusted) = (connect(world, 1, false), connect(world, 2, true));
+    let plain = connect(world, 1, false);
+    let trusted = connect(world, 2, true);
     world.register(1).expect("a stranger");
     world.register(2).expect("a local account");
     let refused = Err(Rejection::InvalidCredentials);

@@ -77,7 +77,8 @@ fn a_run_is_held_above_ten_users_and_ten_percent() {
 fn neither_a_run_nor_a_login_undoes_the_newer_result_of_the_other() {
     let world = &mut new_world();
     let to = connect(world, 1, false);
-    let (connection, read) = (to.id, world.now);
+    let connection = to.id;
+    let read = world.now;
     scheduled_run(world, 3);
     world.propose(StartRun { connection, is_dry: false, confirm: None }).expect("a run");
     let planned = plan(world, 1);

@@ -277,7 +277,8 @@ fn only_the_expiry_of_an_impersonation_notifies_its_clients() {
     for (impersonator, announcements) in [(None, 0), (Some("operator".to_owned()), 1)] {
         let mut scene = Scene::new();
         scene.authorize(2, approval(1, "openid"));
-        let (key, expires) = ((user(1), session(1)), scene.now.after(HOUR));
+        let key = (user(1), session(1));
+        let expires = scene.now.after(HOUR);
         let browser = Session { impersonator, expires, ..scene.get::<Session>(key).unwrap() };
         scene.change(|context| Ok(context.put::<Session>(key, &browser)?));
         scene.pass(DAY);

@@ -4,7 +4,8 @@ use super::*;
 
 #[test]
 fn a_cookie_is_no_token_and_ends_outside_its_network_and_its_origin() {
-    let (inside, outside) = ("10.0.0.1".parse().ok(), "192.0.2.1".parse().ok());
+    let inside = "10.0.0.1".parse().ok();
+    let outside = "192.0.2.1".parse().ok();
     let site = ForwardAuth { origin: "https://wiki.example".into(), ..ForwardAuth::default() };
     let mut scene = Scene::new();
     let mut browser = scene.get::<Session>((user(1), session(1))).unwrap();

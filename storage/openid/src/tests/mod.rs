@@ -82,7 +82,8 @@ fn approval(number: u8, scope: &str) -> Approval {
 }
 
 fn issue_code(number: u8, approval: Approval) -> IssueCode {
-    let (redirect_uri, challenge) = (CALLBACK.into(), Some(Challenge::of("verifier")));
+    let redirect_uri = CALLBACK.into();
+    let challenge = Some(Challenge::of("verifier"));
     let binding = CodeBinding { redirect_uri, challenge, nonce: None, dpop_key: None };
     IssueCode { code: secret(9, number), approval, binding, pushed: None }
 }
@@ -259,7 +260,9 @@ fn an_id_is_spent_by_one_request_and_its_retries() {
 fn only_the_current_signing_key_receives_provider_keys() {
     let mut scene = Scene::new();
     let add = |number, kid: &str| {
-        let (kid, algorithm, private) = (kid.into(), Algorithm::RS256, encrypted(b"key"));
+        let kid = kid.into();
+        let algorithm = Algorithm::RS256;
+        let private = encrypted(b"key");
         let key = SigningKey {
             number,
             kid,
@@ -355,7 +358,8 @@ fn a_resource_server_limits_the_scopes_and_the_life_of_its_tokens() {
     scene.propose(create(API, "https://api.example")).unwrap();
     let twin = create(ResourceServerId::new(1, 1), "https://api.example/");
     assert_eq!(scene.propose(twin), Err(Rejection::IdentifierTaken));
-    let (identifier, scopes) = ("https://api.example".into(), access("read write").scopes);
+    let identifier = "https://api.example".into();
+    let scopes = access("read write").scopes;
     let client = scene.change_client(|client| {
         client.resources = vec![ClientResource { server: API, identifier, scopes }];
     });

@@ -81,7 +81,8 @@ fn each_organization_has_only_the_scopes_of_its_own_consent() {
     let mut scene = Scene::new();
     let client = scene.get::<Client>(APP).unwrap();
     for (number, scope) in [(1, "openid"), (2, "openid email"), (3, "openid")] {
-        let (id, named) = (GrantId::new(1, 1), Some(org(number)));
+        let id = GrantId::new(1, 1);
+        let named = Some(org(number));
         scene.change(|context| {
             Ok(Grant::extend(context, user(1), &client, &access(scope), named, id, 2)?)
         });

@@ -19,7 +19,8 @@ fn the_tokens_of_a_client_survive_a_new_workload_and_end_with_a_lost_one() {
         scene.get::<Client>(APP).unwrap().has_kept_workloads(&scene.view(), since).unwrap()
     };
     for id in [id(1), id(2)] {
-        let (issuer, keys) = ("https://ci.example".into(), KeySource::Set("{}".into()));
+        let issuer = "https://ci.example".into();
+        let keys = KeySource::Set("{}".into());
         let new =
             TrustedIssuer { id, issuer, keys, max_ttl: 3600, is_enabled: true, created: START };
         scene.propose(CreateTrustedIssuer(new)).unwrap();

@@ -157,7 +157,8 @@ fn apply_some(
 ) -> Result<Vec<MemberChange>, ApplyError> {
     let default = default_role(context, scope)?;
     let mut changes = changes.into_iter();
-    let (mut added, mut removed) = (Vec::new(), Vec::new());
+    let mut added = Vec::new();
+    let mut removed = Vec::new();
     while (pace == Pace::Atomic || context.has_room())
         && let Some(change) = changes.next()
     {

@@ -48,7 +48,8 @@ fn reduce_to_removals(
     if changes.len() > 1 {
         context.limit_reads();
     }
-    let (scope, mut bytes) = (Scope::from(context.organization_id()), 0);
+    let scope = Scope::from(context.organization_id());
+    let mut bytes = 0;
     for change in changes.iter() {
         if !is_removal(context, scope, change)? {
             return Ok(false);

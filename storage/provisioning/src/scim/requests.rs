@@ -69,7 +69,8 @@ impl Command for RecordRequest {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let Self { organization, request, status, reason, token } = self;
-        let (scope, now) = (Scope::Organization(organization), context.now);
+        let scope = Scope::Organization(organization);
+        let now = context.now;
         DirectoryState::change(context, scope, |state| {
             state.last_request = Some(now);
             state.last_token = Some(token);

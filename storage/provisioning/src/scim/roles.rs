@@ -96,7 +96,8 @@ impl GroupRoles {
         indexed: &IndexedValues,
         before: Option<&Group>,
     ) -> (Option<RoleId>, Option<RoleId>) {
-        let (name, id) = (normalize(name), indexed.group_external_id().map(normalize));
+        let name = normalize(name);
+        let id = indexed.group_external_id().map(normalize);
         let is_key = |key: &String| *key == name || Some(key) == id.as_ref();
         let mapped = self.mapped.iter().find(|(key, _)| is_key(key));
         let named = self.find_by_name(&name, before);

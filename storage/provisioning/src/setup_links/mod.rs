@@ -202,7 +202,8 @@ impl Command for CreateSetupLink {
         let expires = OneTimeToken::issue(context, self.token, &payload, self.ttl_ms)?;
         let author = organizations::authors::current(context)?;
         let administrator = organizations::authors::administrator(context)?;
-        let (key, token) = (KeyAuthority::of_principal(context, &LINK_SCOPE)?, self.token);
+        let key = KeyAuthority::of_principal(context, &LINK_SCOPE)?;
+        let token = self.token;
         let link = SetupLink { organization, author, administrator, key, token, expires };
         let ending = Ending::Credential { kind: credential::KIND, organization, token };
         context.record_author::<SetupLink>((organization, token), ending)?;

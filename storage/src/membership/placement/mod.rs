@@ -200,7 +200,8 @@ pub(super) mod tests {
 
     /// Creates a view in which all responding nodes can lead.
     pub fn all_there(responds: &dyn Fn(u64) -> bool) -> ClusterView<'_> {
-        let (has_responded, can_lead) = (responds, responds);
+        let has_responded = responds;
+        let can_lead = responds;
         ClusterView {
             responds,
             has_responded,
@@ -318,7 +319,9 @@ pub(super) mod tests {
     #[test]
     fn a_removed_leader_transfers_its_leadership_and_changes_nothing() {
         let place = place(&nodes(3), ShardId(2), 3);
-        let (all, only_2, nobody) = (|_| true, |id| id == 2, |_| false);
+        let all = |_| true;
+        let only_2 = |id| id == 2;
+        let nobody = |_| false;
         let view = ClusterView { can_lead: &only_2, ..all_there(&all) };
         assert_eq!(next(3, &group(&[1, 2], &[3]), &place, &view), Step::TransferLeadership(2));
         let view = ClusterView { can_lead: &nobody, ..all_there(&all) };

@@ -20,13 +20,15 @@ pub fn next(
     place: &Placement,
     view: &ClusterView<'_>,
 ) -> Option<BTreeSet<u64>> {
-    let (present, target) = (&members.voters, &place.voters);
+    let present = &members.voters;
+    let target = &place.voters;
     if present == target {
         return None;
     }
     let works = |id: u64| id == me || is_ready(id, members, view);
     let keeps_tolerance = |voters: &BTreeSet<u64>, is_up: &dyn Fn(u64) -> bool| {
-        let (before, after) = (tolerance(place, present, is_up), tolerance(place, voters, is_up));
+        let before = tolerance(place, present, is_up);
+        let after = tolerance(place, voters, is_up);
         let planned = tolerance(place, target, &|_| true);
         after.0 >= before.0.min(planned.0) && after.1 >= before.1.min(planned.1)
     };

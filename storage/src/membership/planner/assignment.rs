@@ -117,8 +117,8 @@ impl Assignment<'_> {
             for (from, to) in nodes().flat_map(|from| nodes().map(move |to| (from, to))) {
                 let Some(first) = chains.get(&(from, via)) else { continue };
                 let Some(second) = chains.get(&(via, to)) else { continue };
-                let (cost, length) =
-                    (first.cost + second.cost, first.moves.len() + second.moves.len());
+                let cost = first.cost + second.cost;
+                let length = first.moves.len() + second.moves.len();
                 let is_worse = |known: &Chain| (known.cost, known.moves.len()) > (cost, length);
                 if from != to && chains.get(&(from, to)).is_none_or(is_worse) {
                     let moves = [first.moves.as_slice(), &second.moves].concat();

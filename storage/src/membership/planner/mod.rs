@@ -82,8 +82,8 @@ struct Group {
 
 impl Group {
     fn new(before: &ShardPlan, topology: &Topology, exclusions: &Exclusions) -> Self {
-        let (members, wanted) =
-            (topology.members.keys().copied(), topology.settings.replicas.map_or(1, usize::from));
+        let members = topology.members.keys().copied();
+        let wanted = topology.settings.replicas.map_or(1, usize::from);
         let holds = |node: &u64| before.voters.contains(node) || before.learners.contains(node);
         let available = members.clone().filter(|node| {
             !exclusions.absent.contains(node)

@@ -41,7 +41,8 @@ impl Model {
     }
 
     fn add(&mut self, zone: char) -> u64 {
-        let (id, zone) = (self.nodes.len() as u64 + 1, (zone != '-').then(|| zone.into()));
+        let id = self.nodes.len() as u64 + 1;
+        let zone = (zone != '-').then(|| zone.into());
         self.nodes.push(Node { zone, ..node(id, NodeState::Member) });
         id
     }
@@ -101,9 +102,10 @@ impl Model {
 
     fn check_spread(&self, shard: &ShardPlan) {
         let topology = &self.map.topology;
-        let (sizes, used) = (self.by_zone(topology.members.keys()), self.by_zone(&shard.voters));
-        let (members, replicas) =
-            (topology.members.len(), usize::from(self.settings.replicas.unwrap()));
+        let sizes = self.by_zone(topology.members.keys());
+        let used = self.by_zone(&shard.voters);
+        let members = topology.members.len();
+        let replicas = usize::from(self.settings.replicas.unwrap());
         assert_eq!(shard.voters.len(), replicas.min((members - 1) | 1));
         for (zone, size) in &sizes {
             let own = used.get(zone).copied().unwrap_or_default();
@@ -147,8 +149,8 @@ impl Model {
     /// Moves a group to its placement. Whenever it waits, one learner catches up; `down` returns last.
     fn check_steps(&self, from: &ShardPlan, place: &Placement, down: Option<u64>) {
         let ids = |set: &BTreeSet<u64>| set.iter().copied().collect::<Vec<_>>();
-        let (mut me, mut members) =
-            (from.leader.unwrap(), group(&ids(&from.voters), &ids(&from.learners)));
+        let mut me = from.leader.unwrap();
+        let mut members = group(&ids(&from.voters), &ids(&from.learners));
         let mut down = down.filter(|id| *id != me && place.staying.contains(id));
         let planned = self.fatal_failures(&place.voters, None);
         for _ in 0..60 {
@@ -189,7 +191,8 @@ fn every_map_is_spread_and_balanced_and_no_step_lowers_a_tolerance() {
         let mut model = Model::new(&first, [3, 3, 5][random.below(3)]);
         for _ in 0..10 {
             let members: Vec<u64> = model.map.topology.members.keys().copied().collect();
-            let (at, zone) = (members[random.below(members.len())] as usize - 1, zone(&mut random));
+            let at = members[random.below(members.len())] as usize - 1;
+            let zone = zone(&mut random);
             match random.below(8) {
                 0 | 1 if members.len() < 12 => _ = model.add(zone),
                 2 | 3 if members.len() > 3 => model.nodes[at].state = NodeState::Draining,
@@ -253,8 +256,8 @@ fn replicas_on(map: &ShardMap, node: u64) -> usize {
 
 #[test]
 fn an_absent_node_keeps_only_replicas_that_no_other_node_can_take() {
-    let (three, six) =
-        (plan_for(&ShardMap::default(), 3, &[], &[]), plan_for(&ShardMap::default(), 6, &[], &[]));
+    let three = plan_for(&ShardMap::default(), 3, &[], &[]);
+    let six = plan_for(&ShardMap::default(), 6, &[], &[]);
     assert_eq!(plan_for(&three, 3, &[3], &[]).shards, three.shards);
     assert_eq!(plan_for(&three, 4, &[3], &[4]).shards, three.shards);
     let repaired = plan_for(&six, 6, &[2], &[]);
@@ -265,8 +268,8 @@ fn an_absent_node_keeps_only_replicas_that_no_other_node_can_take() {
 
 #[test]
 fn a_node_without_room_keeps_its_replicas_and_receives_none() {
-    let (two, three) =
-        (plan_for(&ShardMap::default(), 2, &[], &[]), plan_for(&ShardMap::default(), 3, &[], &[]));
+    let two = plan_for(&ShardMap::default(), 2, &[], &[]);
+    let three = plan_for(&ShardMap::default(), 3, &[], &[]);
     assert_eq!(plan_for(&two, 3, &[], &[3]).shards, two.shards);
     assert_eq!(plan_for(&three, 4, &[], &[4]).shards, three.shards);
     assert_eq!(plan_for(&three, 3, &[], &[1, 2, 3]).shards, three.shards);

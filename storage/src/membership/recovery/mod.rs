@@ -212,7 +212,8 @@ impl Inner {
 
     /// Describes the remains of a recovery in the shards that this node leads.
     pub(super) fn recovery_problems(&self) -> Option<Vec<String>> {
-        let (mut problems, mut lost) = (Vec::new(), Vec::new());
+        let mut problems = Vec::new();
+        let mut lost = Vec::new();
         for shard in self.shards.iter().filter(|shard| shard.is_leader()) {
             let records = shard.follow().ok()?;
             if PendingEpochChange::load(&records).ok()?.is_some() {

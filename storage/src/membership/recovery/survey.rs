@@ -73,7 +73,8 @@ impl DecidedDispute {
         nodes: &[Node],
         is_lost: impl Fn(u64) -> bool,
     ) -> Option<Self> {
-        let (sides, name) = (findings.sides(), |id: &u64| repair::name_of(nodes, *id));
+        let sides = findings.sides();
+        let name = |id: &u64| repair::name_of(nodes, *id);
         let losers: Vec<_> = sides.iter().filter(|id| is_lost(**id)).map(name).collect();
         (!losers.is_empty()).then(|| Self {
             shard,
@@ -251,7 +252,8 @@ impl Inner {
     }
 
     pub(super) async fn survey_node(&self) -> NodeSurvey {
-        let (mut replicas, mut problem) = (BTreeMap::new(), None);
+        let mut replicas = BTreeMap::new();
+        let mut problem = None;
         let view = self.observe();
         let mut is_serving = view.without_quorum.is_empty();
         for shard in self.shards.iter() {
@@ -335,8 +337,8 @@ impl Inner {
             });
             let tenants = registered.iter().filter(|tenant| tenant.shard == shard);
             let named = tenants.clone().take(MAX_TENANTS / usize::from(cluster.shards));
-            let (tenants, tenant_count) =
-                (named.map(|tenant| tenant.slug.clone()).collect(), tenants.count());
+            let tenant_count = tenants.count();
+            let tenants = named.map(|tenant| tenant.slug.clone()).collect();
             ShardLoss { shard, best, tenants, tenant_count }
         };
         let unreachable: Vec<_> = cluster.unreachable().cloned().collect();

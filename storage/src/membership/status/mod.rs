@@ -238,12 +238,14 @@ impl Membership {
             Some(_) => Health::Degraded,
         };
         let facts = |id| reports.get(&id).map(|report| report.facts.clone()).unwrap_or_default();
-        let (cluster, settings) = (inner.identity.lock().cluster, inner.cluster_settings()?);
+        let cluster = inner.identity.lock().cluster;
+        let settings = inner.cluster_settings()?;
         // This node's replica may lack a change that the leader of shard 0 has answered.
         let first_leader = shards.first().and_then(|shard| shard.leader.as_ref());
         let topology = first_leader.and_then(|(id, _)| reports.get(id)?.topology.clone());
         let topology = topology.unwrap_or_else(|| Topology::new(&recorded, settings.placement));
-        let (map, led) = (&settings.shard_map, led_shards(&reports));
+        let map = &settings.shard_map;
+        let led = led_shards(&reports);
         let without_room = members_without_room(map, &topology, &led);
         let is_balanced = topology == map.topology
             && map.exclusions.without_room.is_subset(&without_room)

@@ -145,7 +145,8 @@ pub(super) fn disputes(shards: &Shards, present: &[Reachability], nodes: &[Node]
     let versions = if has_mixed_versions(present) { MIXED_VERSIONS } else { "" };
     let mut all = Vec::new();
     for shard in shards.iter() {
-        let (id, findings) = (shard.id(), shard.findings());
+        let id = shard.id();
+        let findings = shard.findings();
         for (pair, _) in findings.differences() {
             let [one, other] = pair.map(|node| name_of(nodes, node));
             all.push(format!(

@@ -187,7 +187,8 @@ impl Command for RenewCertificate {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (host, due) = (self.host.as_str(), context.now);
+        let host = self.host.as_str();
+        let due = context.now;
         if let Some(stored) = context.get::<HostCertificate>(host)?.filter(|one| one.due > due) {
             let revision = stored.revision + 1;
             let renewed = HostCertificate { revision, due, order: None, failures: 0, ..stored };

@@ -219,7 +219,8 @@ pub struct Inventories(pub BTreeMap<TenantNumber, Inventory>);
 impl Inventories {
     /// Starts with the records of shard 0. They are read first, so each listed tenant has been created in its shard.
     pub fn new(registry: &dyn Records) -> Result<Self, StorageError> {
-        let (registry, mut all) = (View::new(registry, TenantNumber::CLUSTER), Self::default());
+        let registry = View::new(registry, TenantNumber::CLUSTER);
+        let mut all = Self::default();
         for entry in registry.list::<TenantRegistryEntry>(())? {
             all.0.insert(entry.number, Inventory { entry: Some(entry), ..Inventory::default() });
         }
@@ -300,7 +301,8 @@ impl Inventory {
         let next = generations.fold(located, u32::max) + 1;
         let kept = self.best().or_else(|| {
             let TenantRegistryEntry { number, shard, .. } = *self.entry.as_ref()?;
-            let (residence, content) = (Residence::initial(number), Content::Incomplete);
+            let residence = Residence::initial(number);
+            let content = Content::Incomplete;
             Some(self.copy_in(shard).unwrap_or(TenantCopy { shard, residence, content }))
         })?;
         let TenantCopy { shard, residence: from, content } = kept;

@@ -41,8 +41,8 @@ impl Command for ReportDisk {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let node = context.get::<Node>(self.node)?.ok_or(Rejection::NotFound)?;
-        let (was_low, is_low) =
-            (context.contains::<LowDisk>(node.id)?, self.state != SpaceState::Normal);
+        let was_low = context.contains::<LowDisk>(node.id)?;
+        let is_low = self.state != SpaceState::Normal;
         if is_low {
             context.put::<LowDisk>(node.id, &LowDisk { node: node.id, state: self.state })?;
         } else {

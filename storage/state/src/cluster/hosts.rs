@@ -34,7 +34,8 @@ impl Record for TenantHost {
 impl TenantHost {
     /// Creates the entry for a revision of a tenant.
     pub fn new(tenant: &Tenant, url: &str, revision: u64) -> Self {
-        let (id, slug) = (tenant.id.clone(), tenant.slug.clone());
+        let id = tenant.id.clone();
+        let slug = tenant.slug.clone();
         Self { url: url.into(), id, slug, number: tenant.number, revision, is_former: false }
     }
 

@@ -168,7 +168,8 @@ impl Command for PrepareCopy {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
         let Self { tenant, generation } = self;
-        let (present, state) = (context.residence(tenant)?, ResidenceState::Incoming { steps: 0 });
+        let present = context.residence(tenant)?;
+        let state = ResidenceState::Incoming { steps: 0 };
         let is_repeated = (present.generation, present.state) == (generation, state);
         if context.has_tenant(tenant)?
             || present.is_held()

@@ -161,7 +161,8 @@ impl Command for SetPlacement {
         if self.replicas.is_some_and(|replicas| !REPLICAS.contains(&replicas)) {
             return Err(Rejection::InvalidInput.into());
         }
-        let (known, nodes) = (placement_settings(context.records())?, nodes(context.records())?);
+        let known = placement_settings(context.records())?;
+        let nodes = nodes(context.records())?;
         let is_known = |zone: &String| {
             known.leader_zones.contains(zone)
                 || nodes

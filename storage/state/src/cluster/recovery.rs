@@ -234,7 +234,8 @@ impl Command for Vacate {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (from, number) = (self.from, self.from.tenant);
+        let from = self.from;
+        let number = self.from.tenant;
         if context.residence(number)? != from {
             return Err(Rejection::Stale.into());
         }

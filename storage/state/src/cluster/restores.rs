@@ -311,7 +311,8 @@ impl Command for FinishRestore {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (copy, tenant) = (self.copy, self.copy.tenant);
+        let copy = self.copy;
+        let tenant = self.copy.tenant;
         let residence = context.residence(tenant)?;
         let finished = match copy.present {
             Present::Elsewhere(_) => ResidenceState::Incoming { steps: self.step },
@@ -355,7 +356,8 @@ impl Command for HandOver {
     /// move or restore raises it again.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let Self { copy, to, steps, kept } = self;
-        let (tenant, handed_over) = (copy.tenant, ResidenceState::HandedOver { to, steps });
+        let tenant = copy.tenant;
+        let handed_over = ResidenceState::HandedOver { to, steps };
         let residence @ Residence { generation, state, .. } = context.residence(tenant)?;
         if generation == copy.generation && !residence.serves() {
             return Ok(());

@@ -364,7 +364,8 @@ impl Reserve {
     }
 
     fn choose_shard(&self, context: &ApplyContext<'_, '_>) -> Result<ShardId, ApplyError> {
-        let (unsettled, mut counts) = (context.list::<IncompleteTenant>(())?, Vec::new());
+        let unsettled = context.list::<IncompleteTenant>(())?;
+        let mut counts = Vec::new();
         for &shard in &self.candidates {
             let arriving =
                 unsettled.iter().filter(|one| !one.leaving && one.shard == shard).count();
@@ -395,7 +396,9 @@ impl Command for Publish {
         if unsettled.id != self.id || unsettled.leaving {
             return Err(Rejection::NotFound.into());
         }
-        let (id, name, slug) = (self.id.clone(), self.name, unsettled.slug);
+        let id = self.id.clone();
+        let name = self.name;
+        let slug = unsettled.slug;
         TenantRegistryEntry {
             id,
             number: self.number,

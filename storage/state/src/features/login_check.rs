@@ -46,8 +46,8 @@ type FirstFactor = (Method, Option<(OrganizationId, ConnectionId)>);
 impl View<'_> {
     /// Lists the causes that keep the user from signing in. An open step is no blocker, and no hook is called.
     pub fn login_blockers(&self, id: UserId, now: Timestamp) -> Result<Vec<Blocker>, ApplyError> {
-        let (user, policy) =
-            (self.get::<User>(id)?.ok_or(Rejection::NotFound)?, self.login_policy()?);
+        let user = self.get::<User>(id)?.ok_or(Rejection::NotFound)?;
+        let policy = self.login_policy()?;
         let manager = self.organization_by_address(user.profile.email())?;
         let mut rejections = Vec::new();
         let lock = self.lockout(&user.lockout_key())?.and_then(|lockout| lockout.closed(now));

@@ -153,7 +153,8 @@ impl Command for SendCode {
 
 /// Counts a code that is sent to a number, or for a user.
 fn count(context: &mut ApplyContext<'_, '_>, name: &str, rate: Rate) -> Result<(), ApplyError> {
-    let (max, window) = (rate.count() as usize, rate.per());
+    let max = rate.count() as usize;
+    let window = rate.per();
     if max == 0 {
         return Ok(());
     }

@@ -139,7 +139,9 @@ impl ApplyContext<'_, '_> {
 
     /// Stores a job after a step, or removes it if it is done.
     pub fn save_job<J: Job>(&mut self, job: &J, is_done: bool) -> Result<(), StorageError> {
-        let (tenant, id, since) = (self.tenant, JobId::of::<J>(job.key()), self.now);
+        let tenant = self.tenant;
+        let id = JobId::of::<J>(job.key());
+        let since = self.now;
         if let Some(earlier) = self.get::<StoredJob>(&id.0)? {
             self.delete_key(queue_key(earlier.since, tenant, &id));
             self.delete::<StoredJob>(&id.0);

@@ -109,7 +109,8 @@ impl<B: Copy> ActionLimit<B> {
     }
 
     fn level(&self, counter: Counter, now: Timestamp) -> Level<B> {
-        let (limit, remaining) = (self.rate.count(), counter.remaining(self.rate, now));
+        let limit = self.rate.count();
+        let remaining = counter.remaining(self.rate, now);
         Level { bucket: self.bucket, limit, remaining, full_at: counter.full_at() }
     }
 }

@@ -295,7 +295,8 @@ mod tests {
     fn the_pages_of_a_list_contain_each_item_once() {
         for max_read in [3, 100] {
             let mut request = PageRequest { limit: 2, ..PageRequest::default() };
-            let (mut found, mut totals) = (Vec::new(), Vec::new());
+            let mut found = Vec::new();
+            let mut totals = Vec::new();
             loop {
                 let (page, _) = page(&request, 10, max_read);
                 found.extend(page.items);

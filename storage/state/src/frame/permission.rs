@@ -134,7 +134,8 @@ impl Permission {
     /// True if every holder of this permission also holds `other`. Only a wildcard covers a
     /// wildcard; all permissions that it includes today do not.
     pub fn covers(&self, other: &Self) -> bool {
-        let (held, wanted) = (self.as_str(), other.as_str());
+        let held = self.as_str();
+        let wanted = other.as_str();
         held == "*"
             || held == wanted
             || (held == "users:write" && *other == SUPPORT_USERS)
@@ -299,8 +300,8 @@ mod tests {
     #[test]
     fn permissions_cover_others_if_each_is_covered() {
         let set = |texts: &[&'static str]| texts.iter().map(|text| Permission::new(text)).collect();
-        let (held, some): (Permissions, Permissions) =
-            (set(&["audit:read", "users:*"]), set(&["users:read", "users:write"]));
+        let held: Permissions = set(&["audit:read", "users:*"]);
+        let some: Permissions = set(&["users:read", "users:write"]);
         assert!(held.cover_all(&some) && held.cover_all(&Permissions::default()));
         assert!(!some.cover_all(&held) && !held.cover_all(&Permissions::all()));
         assert!(Permissions::all().cover_all(&held));

@@ -285,7 +285,8 @@ mod tests {
     fn every_kind_has_its_own_range_in_the_order_of_the_numbers() {
         let tenant = TenantNumber(1);
         for kind in 1..=u16::MAX {
-            let (previous, range) = (kind_range(tenant, kind - 1), kind_range(tenant, kind));
+            let previous = kind_range(tenant, kind - 1);
+            let range = kind_range(tenant, kind);
             assert!(previous < range && !range.starts_with(&previous), "{kind}");
             assert_eq!(range.len(), if kind < 255 { 5 } else { 7 });
             let key = [range, vec![255, 7]].concat();

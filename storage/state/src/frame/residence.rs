@@ -159,7 +159,8 @@ impl ApplyContext<'_, '_> {
     /// Reports the keys that the command has changed in tenants that are being copied. `own` is the residence of the
     /// command's tenant before the command.
     pub(crate) fn report_changed_keys(&mut self, own: Residence) -> Result<(), StorageError> {
-        let (mut changed, mut last) = (Vec::new(), own);
+        let mut changed = Vec::new();
+        let mut last = own;
         for (key, _) in self.transaction.writes() {
             let Some((tenant, _)) = record::type_of(key) else { continue };
             if tenant != last.tenant {

@@ -116,7 +116,8 @@ impl<'a> View<'a> {
 impl View<'_> {
     /// The numbers of all tenants that the shard serves.
     pub fn tenants_here(&self) -> Result<Vec<TenantNumber>, StorageError> {
-        let (mut found, mut after) = (Vec::new(), TenantNumber::CLUSTER);
+        let mut found = Vec::new();
+        let mut after = TenantNumber::CLUSTER;
         while let Some(tenant) = self.tenant_after(after)? {
             found.extend(Residence::load(self.records, tenant)?.serves().then_some(tenant));
             after = tenant;

@@ -195,7 +195,8 @@ mod tests {
         let principal = world.secret_key(&[]);
         world.change(|context| {
             let [administrator, other] = [[0; 16], [1; 16]].map(AdministratorId::from_bytes);
-            let (created, next_check) = (context.now, context.now);
+            let created = context.now;
+            let next_check = context.now;
             let entry = Authorship {
                 administrator,
                 key: vec![1],

@@ -199,7 +199,8 @@ impl ApplyContext<'_, '_> {
             declared(|callbacks| callbacks.update_user)
                 .try_for_each(|callback| callback(self, user))?;
         }
-        let (own, mut former) = (self.tenant, std::mem::take(&mut self.former_members));
+        let own = self.tenant;
+        let mut former = std::mem::take(&mut self.former_members);
         former.dedup();
         let reviewed = former.into_iter().try_for_each(|(tenant, user)| {
             self.tenant = tenant;

@@ -67,7 +67,8 @@ pub(crate) fn admit_login(
     source: AccountSource,
     origin: &Origin,
 ) -> Result<(), ApplyError> {
-    let (profile, mut is_changed) = (&user.profile, false);
+    let profile = &user.profile;
+    let mut is_changed = false;
     for decider in deciders(context, Occasion::Login)? {
         let question = Question {
             occasion: Occasion::Login,

@@ -122,7 +122,8 @@ impl Notice {
         let position = (u128::from(context.last_sequence()?) << 16) | context.cost() as u128;
         let id =
             MessageId::new(context.now.unix_ms(), (position << 32) | u128::from(context.tenant.0));
-        let (to, channel) = (self.to.clone(), context.mail_channel);
+        let to = self.to.clone();
+        let channel = context.mail_channel;
         outbox::add(
             context,
             Subject::Address(&to),

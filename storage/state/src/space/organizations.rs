@@ -117,8 +117,8 @@ pub(super) fn add(
     bytes: i64,
 ) -> Result<bool, StorageError> {
     let Some(before) = context.get::<OrganizationStorage>(id)? else { return Ok(false) };
-    let (used, quota) =
-        (before.used.saturating_add_signed(bytes), context.view().quota_or_default(before.quota)?);
+    let used = before.used.saturating_add_signed(bytes);
+    let quota = context.view().quota_or_default(before.quota)?;
     let has_warning = used >= quota - quota / 5;
     if has_warning && !before.has_warning {
         let warning = PendingEvent::new(WARNING, None)

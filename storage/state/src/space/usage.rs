@@ -24,7 +24,8 @@ pub(crate) struct Usage {
 impl Usage {
     /// Measures the writes of a completed command, and adds them to the use of their organizations.
     pub fn count(context: &mut ApplyContext<'_, '_>) -> Result<Self, StorageError> {
-        let (mut usage, mut growth) = (Self::default(), BTreeMap::new());
+        let mut usage = Self::default();
+        let mut growth = BTreeMap::new();
         for (key, value) in context.transaction.writes() {
             let Some((tenant, kind)) = record::type_of(key) else { continue };
             // A new quota may cause the warning.

@@ -287,8 +287,8 @@ impl World {
     }
 
     pub fn refresh(&mut self, presented: u8, successor: u8) -> Result<RefreshedSession, Rejection> {
-        let (known, refresh) =
-            (self.successors.clone(), self.refresh_command(presented, successor));
+        let known = self.successors.clone();
+        let refresh = self.refresh_command(presented, successor);
         let refreshed = self.propose(refresh);
         if !refreshed.as_ref().is_ok_and(|refreshed| refreshed.salt == [successor; 32]) {
             self.successors = known;

@@ -57,7 +57,8 @@ impl World {
     /// The reader of a user's address signs in by a magic link, without a proof of the account.
     pub fn log_in_by_mail(&mut self, number: u8) {
         let User { profile, .. } = self.user(number);
-        let (token, generation) = (secret(number, 99), self.user(number).generation());
+        let token = secret(number, 99);
+        let generation = self.user(number).generation();
         let id = MagicLinkId::new(1, 1);
         let link = MagicLink {
             id,

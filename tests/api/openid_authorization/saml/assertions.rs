@@ -63,7 +63,8 @@ async fn the_session_of_an_application_is_short_and_has_an_index_of_its_own() {
     wiki.change(json!({ "saml": { "sessionTtl": 3600 } })).await;
     assert_eq!(lifetime(&wiki.log_in().await), 60);
     wiki.change(json!({ "saml": { "sessionTtl": 365 * 86_400 } })).await;
-    let (last, sessions) = (wiki.log_in().await, wiki.alice.session.list().await);
+    let last = wiki.log_in().await;
+    let sessions = wiki.alice.session.list().await;
     assert!(sessions.iter().any(|it| it["expiresAt"] == attribute(&last, "SessionNotOnOrAfter")));
 
     let index = attribute(&first, "SessionIndex");
@@ -93,7 +94,8 @@ async fn a_strict_client_refuses_another_name_id_format_and_names_both() {
 #[tokio::test]
 async fn the_setting_decides_the_name_id() {
     let mut wiki = Wiki::start(json!({ "nameId": "transient" })).await;
-    let (first, second) = (wiki.log_in().await, wiki.log_in().await);
+    let first = wiki.log_in().await;
+    let second = wiki.log_in().await;
     assert_ne!(texts(&first, "saml:NameID"), texts(&second, "saml:NameID"));
     wiki.change_user(
         json!({ "username": "ali", "externalId": "E7", "appMetadata": { "a.b": "G-1" } }),

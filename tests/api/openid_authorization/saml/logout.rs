@@ -37,8 +37,8 @@ async fn a_signed_request_ends_its_session_only_in_the_browser_that_brings_it() 
     let url = wiki.url("idpSsoUrl");
     for is_posted in [false, true] {
         let mut tab = Tab::signed_in(&wiki.node, &wiki.alice).await;
-        let (xml, mut stranger) =
-            (logout_request(&mut tab, &url).await, Tab::new(&wiki.node).await);
+        let xml = logout_request(&mut tab, &url).await;
+        let mut stranger = Tab::new(&wiki.node).await;
         stranger.send_saml(&key.signed_query(&xml)).await;
         assert_eq!(parameter(&expect_success(&stranger), "RelayState"), "state");
         assert!(is_signed_in(tab.clone()).await);
@@ -61,8 +61,8 @@ async fn without_a_signature_and_the_session_index_a_page_asks() {
     let mut wiki = Wiki::start(json!({ "sloUrl": SLO, "certificates": [key.certificate] })).await;
     let url = wiki.url("idpSsoUrl");
     let mut tab = Tab::signed_in(&wiki.node, &wiki.alice).await;
-    let (own, other) =
-        (logout_request(&mut tab, &url).await, logout_request(&mut wiki.tab, &url).await);
+    let own = logout_request(&mut tab, &url).await;
+    let other = logout_request(&mut wiki.tab, &url).await;
     for sent in [
         query(&own, ""),
         key.signed_query(&own).replace("=state", "=other"),

@@ -52,7 +52,8 @@ impl Product {
 
     /// The attributes with which most products name their endpoints.
     fn endpoints(&self) -> String {
-        let (acs, own) = (self.acs_url, self.wiki.url("idpSsoUrl"));
+        let acs = self.acs_url;
+        let own = self.wiki.url("idpSsoUrl");
         format!(
             "AssertionConsumerServiceURL=\"{acs}\" Destination=\"{own}\" ProtocolBinding=\"{POST}\""
         )
@@ -132,8 +133,8 @@ async fn microsoft_365_posts_an_index_and_asks_for_a_second_factor() {
     let acs_url = "https://login.microsoftonline.com/login.srf";
     let mut office =
         Product::start("Microsoft 365", "urn:federation:MicrosoftOnline", acs_url).await;
-    let (index, policy) =
-        (r#"AssertionConsumerServiceIndex="0""#, policy(&format!("{FORMAT}:persistent")));
+    let index = r#"AssertionConsumerServiceIndex="0""#;
+    let policy = policy(&format!("{FORMAT}:persistent"));
     let usual = office.request("_7171b0b2", index, &policy);
     office.post(&usual).await;
     let xml = office.response("_7171b0b2");
@@ -179,8 +180,8 @@ async fn github_receives_the_name_and_the_email_address() {
 async fn gitlab_learns_that_a_user_has_left_the_last_group() {
     let acs_url = "https://gitlab.example.com/users/auth/saml/callback";
     let mut gitlab = Product::start("GitLab", "https://gitlab.example.com", acs_url).await;
-    let (membership, policy) =
-        (gitlab.wiki.join("developers").await, policy(&format!("{FORMAT}:persistent")));
+    let membership = gitlab.wiki.join("developers").await;
+    let policy = policy(&format!("{FORMAT}:persistent"));
     let xml = gitlab.redirect("_6f2b", "", &policy).await;
     expect_user(&xml, &gitlab.wiki.alice.id, &[("email", EMAIL), ("groups", "developers")]);
     gitlab.wiki.node.manage(Method::DELETE, &membership, Value::Null).await.expect_ok(200);
@@ -193,6 +194,7 @@ async fn atlassian_receives_an_id_that_outlasts_the_email_address() {
     let mut atlassian =
         Product::start("Atlassian", "https://auth.atlassian.com/saml/8c1f", acs_url).await;
     let xml = atlassian.redirect("_b3d07c", "", "").await;
-    let (id, name) = (format!("{CLAIMS}/name"), format!("{CLAIMS}/givenname"));
+    let id = format!("{CLAIMS}/name");
+    let name = format!("{CLAIMS}/givenname");
     expect_user(&xml, EMAIL, &[(&id, &atlassian.wiki.alice.id), (&name, "Alice")]);
 }

@@ -14,7 +14,8 @@ async fn a_posted_request_finds_the_session_and_any_relay_state_returns() {
 
     tab.send_saml(&query(&login(""), "\"><script>a&b")).await;
     assert_eq!(tab.posted("RelayState"), "&#34;&#62;&#60;script&#62;a&#38;b");
-    let (mut visitor, id) = (Tab::new(&node).await, unreserved(1024));
+    let mut visitor = Tab::new(&node).await;
+    let id = unreserved(1024);
     visitor.send_saml(&query(&login("").replace("_request", &id), &unreserved(2048))).await;
     visitor.0.expect_text("to continue to Wiki");
     visitor.sign_in(&alice).await;
@@ -69,7 +70,8 @@ async fn an_invalid_request_shows_its_cause_and_value_and_stores_nothing() {
 
 #[tokio::test]
 async fn any_certificate_may_sign_and_a_signature_counts_only_where_it_is_required() {
-    let (first, second) = (Key::generate(), Key::generate());
+    let first = Key::generate();
+    let second = Key::generate();
     let mut wiki = Wiki::start(json!({ "certificates": [first.certificate] })).await;
     let xml = addressed(&login(""), &wiki.url("idpSsoUrl"));
     wiki.tab.send_saml(&second.signed_query(&xml)).await;

@@ -29,7 +29,8 @@ async fn a_realm_also_answers_at_the_paths_of_keycloak() {
 async fn another_tenant_signs_users_in_throughout_a_change_of_the_certificate() {
     const CERTIFICATES: &str = "/tenant/saml/certificates";
     let wiki = Wiki::start(json!({})).await;
-    let (node, api) = (&wiki.node, &wiki.node.api);
+    let node = &wiki.node;
+    let api = &wiki.node.api;
     let body = json!({ "slug": "other", "settings": { "redirectUrls": [APPLICATION] } });
     let tenant = node.operator(Method::POST, "/admin/tenants", Some(body)).await;
     let send = async |method: Method, path: &str, body: Value| {

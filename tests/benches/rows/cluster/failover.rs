@@ -208,7 +208,8 @@ async fn etcd() -> Option<Vec<f64>> {
     let stop = Arc::<AtomicBool>::default();
     let mut writers = JoinSet::new();
     for number in 0..WRITERS {
-        let (addresses, client) = (etcd.target().addresses, janua_tests::node::client());
+        let addresses = etcd.target().addresses;
+        let client = janua_tests::node::client();
         let write = async move |at: usize, name: String| put(&addresses[at], &client, &name).await;
         writers.spawn(writer(number, 3, stop.clone(), write));
     }

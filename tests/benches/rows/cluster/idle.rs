@@ -14,17 +14,22 @@ const WATCHED: Duration = Duration::from_secs(20);
 
 /// Measures the rows.
 pub async fn measure(effort: Effort, table: &mut Table) {
-    let (cluster, etcd) = (three().await, Etcd::of(3).await);
+    let cluster = three().await;
+    let etcd = Etcd::of(3).await;
     let ours = super::processes(&cluster);
     let theirs = etcd.map(|etcd| (etcd.target().processes, etcd));
     let theirs_of = theirs.as_ref().map_or(&[][..], |(processes, _)| processes.as_slice());
     tokio::time::sleep(QUIET).await;
-    let (mut shares, mut references, mut ratios) = (vec![], vec![], vec![]);
+    let mut shares = vec![];
+    let mut references = vec![];
+    let mut ratios = vec![];
     for _ in 0..effort.rounds {
         let spent = || [total(&ours), total(theirs_of)];
-        let (before, begun) = (spent(), Instant::now());
+        let before = spent();
+        let begun = Instant::now();
         tokio::time::sleep(WATCHED).await;
-        let (after, elapsed) = (spent(), begun.elapsed().as_secs_f64());
+        let after = spent();
+        let elapsed = begun.elapsed().as_secs_f64();
         let share = |who: usize| (after[who] - before[who]) / elapsed / 3.0 * 100.0;
         shares.push(share(0));
         references.push(share(1));

@@ -85,7 +85,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     };
     let cluster = Cluster::with_setup(3, SHARDS, Box::new(base)).await;
     let mut traffic = Traffic::prepare(&cluster, effort.users).await;
-    let (api, receiver) = (&cluster.node(1).api, Receiver::start(Behaviour::Healthy).await);
+    let api = &cluster.node(1).api;
+    let receiver = Receiver::start(Behaviour::Healthy).await;
     let webhook = json!({ "url": receiver.url, "events": EVENTS });
     answer(by_operator(api, Method::POST, "/webhooks").json(&webhook)).await.expect_ok(201);
     cluster.wait_until_balanced().await;
@@ -108,7 +109,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     if failed > 0 {
         report_failures(&cluster, &periods);
     }
-    let (stale, logouts) = (visitor.stale, visitor.ended.len());
+    let stale = visitor.stale;
+    let logouts = visitor.ended.len();
     let mut add = |work: &str, ours, target| table.add(work, ours, "–".into(), "–".into(), target);
     let work = format!("three nodes: a tenant with {} users and sessions moves", effort.users);
     add(&work, format!("{:.1} s", duration.as_secs_f64()), "–");
@@ -121,7 +123,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 
 /// Moves the default tenant. Returns the time until it serves in its target.
 async fn move_tenant(cluster: &Cluster) -> Duration {
-    let (node, begun) = (cluster.node(1), Instant::now());
+    let node = cluster.node(1);
+    let begun = Instant::now();
     let body = json!({ "shard": TARGET });
     node.operator(Method::POST, "/admin/tenants/default/move", Some(body)).await.expect_ok(202);
     let mut polls = interval(POLL_INTERVAL);
@@ -152,7 +155,9 @@ async fn compare_events(cluster: &Cluster, receiver: &Receiver) -> String {
     .await;
     receiver.read(|received| {
         let lost = expected.iter().filter(|event| received.events.binary_search(event).is_err());
-        let (lost, count, misplaced) = (lost.count(), expected.len(), received.misplaced);
+        let lost = lost.count();
+        let count = expected.len();
+        let misplaced = received.misplaced;
         let repeated = received.requests - misplaced - received.events.len() as u64;
         format!("{lost} of {count} lost; {misplaced} misplaced; {repeated} repeated")
     })
@@ -209,7 +214,8 @@ impl Traffic {
 
     /// Runs all clients until some work has ended.
     async fn run<T>(&mut self, cluster: &Cluster, work: impl Future<Output = T>) -> (Period, T) {
-        let (target, is_running) = (everywhere(cluster), Arc::new(AtomicBool::new(true)));
+        let target = everywhere(cluster);
+        let is_running = Arc::new(AtomicBool::new(true));
         let tenants = self.tenants.iter_mut().map(|clients| clients.run(&target, &is_running));
         let work = async {
             let result = work.await;
@@ -234,7 +240,9 @@ impl Clients {
         let register = |number| Register::new(number, (users + number) / connections);
         let clients = (0..connections).map(|at| ForTenants::new(register(at), vec![tenant.into()]));
         let (_, registered) = run_on(target, clients.collect(), UNTIL_DONE, Pace::Flat).await;
-        let (mut checks, mut refreshes, mut emails) = (Vec::new(), Vec::new(), Vec::new());
+        let mut checks = Vec::new();
+        let mut refreshes = Vec::new();
+        let mut emails = Vec::new();
         for ForTenants { mut client, tenants, .. } in registered {
             shuffle(&mut client.tokens);
             let (refresh, access) = client.tokens.into_iter().unzip();

@@ -32,8 +32,11 @@ pub async fn me(effort: Effort, table: &mut Table) {
     let sessions = sessions(cluster.node(leader), CONNECTIONS).await;
     let clients =
         || sessions.iter().map(|session| Me::with(vec![session.access_token.clone()])).collect();
-    let (mut ratios, mut ours, mut theirs) = (vec![], String::new(), String::new());
-    let (mut for_other, mut for_own) = (vec![], vec![]);
+    let mut ratios = vec![];
+    let mut ours = String::new();
+    let mut theirs = String::new();
+    let mut for_other = vec![];
+    let mut for_own = vec![];
     for _ in 0..effort.rounds {
         let measure =
             async |target: Target| run_on(&target, clients(), effort.time, Pace::Flat).await;
@@ -73,7 +76,9 @@ pub async fn login(effort: Effort, table: &mut Table) {
         let clients = |turn: usize| {
             (0..cores() * 4).map(|number| Login::new(users.clone(), number + turn)).collect()
         };
-        let (mut ratios, mut ours, mut theirs) = (vec![], String::new(), String::new());
+        let mut ratios = vec![];
+        let mut ours = String::new();
+        let mut theirs = String::new();
         for round in 0..effort.rounds {
             let reference = tokio::task::block_in_place(|| bare_argon2(effort.time));
             let measured: Measured =

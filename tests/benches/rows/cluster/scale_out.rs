@@ -141,7 +141,8 @@ async fn compare(
 fn report(work: &str, rounds: &[Vec<Round>; 3], table: &mut Table) -> [f64; 3] {
     let summary = |rounds: &[Round]| {
         let of = |figure: fn(&Round) -> f64| median(rounds.iter().map(figure).collect());
-        let (capacity, cost) = (of(|round| round.capacity), of(|round| round.cost));
+        let capacity = of(|round| round.capacity);
+        let cost = of(|round| round.cost);
         let latency = of(|round| round.latency);
         format!("capacity {capacity:.0}/s, {cost:.0} µs CPU each, p50 {latency:.2} ms")
     };
@@ -178,7 +179,8 @@ impl Installation {
             run_on(&everywhere(&cluster), clients.collect(), UNTIL_DONE, Pace::Flat).await;
         // All clients repeat the same access token of each tenant, so that the nodes answer from their caches.
         let mut tokens = Vec::from_iter(registered[0].client.tokens.iter().map(|it| it.1.clone()));
-        let (mut checks, mut refreshes) = (Vec::new(), Vec::new());
+        let mut checks = Vec::new();
+        let mut refreshes = Vec::new();
         for ForTenants { client, tenants, .. } in registered {
             shuffle(&mut tokens);
             checks.push(Me::with(tokens.clone()));

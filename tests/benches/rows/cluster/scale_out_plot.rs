@@ -48,7 +48,8 @@ pub fn render(curves: &[Curve]) -> String {
         }
     }
     for (index, (curves, color)) in settings.into_iter().zip(COLORS).enumerate() {
-        let (left, setting) = (x(2 + index, 0), &curves[0].setting);
+        let left = x(2 + index, 0);
+        let setting = &curves[0].setting;
         svg.push(format!(r#"<text x="{left}" y="-40" fill="{color}">■ {setting}</text>"#));
         for (panel, curve) in curves.iter().enumerate() {
             let point = |size| format!("{},{:.1}", x(panel, size), y(curve.ratios[size]));

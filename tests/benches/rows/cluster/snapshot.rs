@@ -65,7 +65,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         let mut worst = Vec::new();
         while !done.load(Ordering::Relaxed) {
             let round = asked(&cluster, leader, &tokens, ROUND).await;
-            let (p99, max) = (round.quantile(0.99), round.quantile(1.0));
+            let p99 = round.quantile(0.99);
+            let max = round.quantile(1.0);
             eprintln!("  second {}: p99 {p99:.2} ms, at most {max:.2} ms", worst.len() + 1);
             worst.push(round);
         }

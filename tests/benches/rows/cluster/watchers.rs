@@ -54,7 +54,8 @@ impl Client for LogOut {
 async fn register(node: &Node, round: usize, count: usize) -> Vec<Vec<Tokens>> {
     let share = count.div_ceil(CONNECTIONS);
     let clients = (0..CONNECTIONS).map(|number| Register::new(round * CONNECTIONS + number, share));
-    let (address, process) = (node.api.address(), node.process_id());
+    let address = node.api.address();
+    let process = node.process_id();
     let (_, clients) = run(&address, process, clients.collect(), UNTIL_DONE, Pace::Flat).await;
     clients.into_iter().map(|client| client.tokens).collect()
 }
@@ -105,7 +106,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let setup = || cheap_logins().with("http.max_connections", 100_000);
     let cluster = Cluster::with_setup(3, SHARDS, Box::new(setup)).await;
     let number = cluster.leader_of_the_default_tenant().await;
-    let (leader, other) = (cluster.node(number), cluster.other_than(&[number]));
+    let leader = cluster.node(number);
+    let other = cluster.other_than(&[number]);
     if leader.api.get("/openapi.json").await.body["paths"][PATH].is_null() {
         return table.add_absent(&work);
     }
@@ -113,7 +115,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let _open = watch(other, &sessions).await;
     let mut refresh: Vec<_> =
         sessions.iter().map(|sessions| Refresh::with(vec![sessions[0].0.clone()])).collect();
-    let (mut ours, mut theirs) = (vec![], vec![]);
+    let mut ours = vec![];
+    let mut theirs = vec![];
     for round in 1..=effort.rounds {
         let reference;
         (reference, refresh) = run_at(leader, refresh, effort.time).await;

@@ -86,7 +86,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 async fn run(events: usize, has_faults: bool) -> Outcome {
     let base = || with_local_webhooks(cheap_logins());
     let cluster = Cluster::with_setup(3, SHARDS, Box::new(base)).await;
-    let (mut receivers, mut faulty) = (Vec::new(), Vec::new());
+    let mut receivers = Vec::new();
+    let mut faulty = Vec::new();
     for number in 0..ENDPOINTS {
         let behaviour = if has_faults { behaviour(number) } else { Behaviour::Healthy };
         let receiver = Receiver::start(behaviour).await;
@@ -159,7 +160,8 @@ async fn kill_leaders(cluster: &Cluster, is_done: &AtomicBool) -> usize {
 
 /// Reads the default tenant's events of these types, which commas separate.
 pub async fn read_events(api: &Api, types: &str) -> Vec<(u64, EventId)> {
-    let (mut found, mut after) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut after = 0;
     loop {
         let path = format!("/events?types={types}&limit=1000&after={after}");
         let page = answer(by_operator(api, Method::GET, &path)).await.expect_ok(200);
@@ -181,7 +183,9 @@ async fn outcome(receivers: &[Receiver], expected: &[(u64, EventId)], kills: usi
         receivers.iter().all(has_last).then_some(())
     })
     .await;
-    let (mut delays, mut complete, mut requests) = (histogram(), 0, 0);
+    let mut delays = histogram();
+    let mut complete = 0;
+    let mut requests = 0;
     for receiver in receivers {
         receiver.read(|received| {
             delays += &received.delays;

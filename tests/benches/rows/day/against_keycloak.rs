@@ -52,7 +52,8 @@ impl Pair {
 pub async fn measure(effort: Effort, table: &mut Table) {
     let users = effort.users.min(ACTIVE);
     let pair = Pair::prepare(users, CHEAP_HASH).await;
-    let (servers, mut clients) = (&pair.servers, pair.mix(CONNECTIONS));
+    let servers = &pair.servers;
+    let mut clients = pair.mix(CONNECTIONS);
     // Janua receives the same load, so that its caches are filled when the memory is measured.
     servers[0].run(&mut clients[0], effort.warm_up / 4).await;
     let work = format!("a day with {users} users, ES256");

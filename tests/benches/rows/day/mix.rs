@@ -171,7 +171,8 @@ impl Mix {
 
 impl Client for Mix {
     fn next(&mut self) -> Option<Request<Full<Bytes>>> {
-        let (kind, product) = (self.draw(), self.crowd.product);
+        let kind = self.draw();
+        let product = self.crowd.product;
         loop {
             let user = self.draw_user();
             let mut account = self.crowd.account(user);

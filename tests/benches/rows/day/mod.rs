@@ -53,7 +53,8 @@ impl Tenant {
     async fn prepare(users: usize, argon2: keycloak::Argon2) -> Self {
         let node = start_node(argon2).await;
         let email = |number: usize| format!("user-{number}@example.com");
-        let (hash, begun) = (hash_password(argon2), Instant::now());
+        let hash = hash_password(argon2);
+        let begun = Instant::now();
         let describe = |number| {
             let user = json!({
                 "email": email(number), "emailVerified": true, "passwordHash": hash,
@@ -125,7 +126,8 @@ impl Day {
         node.signal("CONT");
         // This request also waits for the overdue timers of the node.
         self.compacting_turns += u64::from(!has_compacted(node).await);
-        let (address, process) = (node.api.address(), node.process_id());
+        let address = node.api.address();
+        let process = node.process_id();
         let (measured, _) = run(&address, process, clients.collect(), UNTIL_DONE, Pace::Flat).await;
         node.signal("STOP");
         self.latency += measured.latency;
@@ -135,7 +137,8 @@ impl Day {
 
     /// Lets the compaction end. Returns the CPU time of a request in microseconds, and a summary.
     async fn end(self) -> (f64, String) {
-        let (node, requests) = (&self.tenant.node, self.latency.len() as f64);
+        let node = &self.tenant.node;
+        let requests = self.latency.len() as f64;
         let (resident, _) = memory_of(node.process_id());
         let under_load = cpu_of(node.process_id());
         node.signal("CONT");

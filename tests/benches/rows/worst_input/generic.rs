@@ -112,7 +112,8 @@ fn bodies(
     owner: &Owner,
     size: usize,
 ) -> (Value, Vec<(String, Value)>) {
-    let (mut usual, mut fields) = (Map::new(), Vec::new());
+    let mut usual = Map::new();
+    let mut fields = Vec::new();
     let schema = resolve(document, schema);
     // Other fields could make the request fail before it reaches the hostile one.
     let is_usual =

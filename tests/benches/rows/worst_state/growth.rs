@@ -136,7 +136,8 @@ async fn accounts(table: &mut Table) {
     let node = start().await;
     let client = OAuthClient::create(&node, json!({})).await;
     let browser = node.signed_in(&node.register("user").await).await;
-    let (endpoint, id) = (path("authorize"), &client.id);
+    let endpoint = path("authorize");
+    let id = &client.id;
     let url = format!(
         "{endpoint}?client_id={id}&redirect_uri={CALLBACK}&response_type=code&scope=openid"
     );

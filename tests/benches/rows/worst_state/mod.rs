@@ -33,7 +33,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     growth::measure(table).await;
     let mut meter = Meter::start(cheap_logins()).await;
     let node = &meter.node;
-    let (usual, mut owner) = (Owner::new(node, "usual").await, Owner::new(node, "owner").await);
+    let usual = Owner::new(node, "usual").await;
+    let mut owner = Owner::new(node, "owner").await;
     let client = OAuthClient::create(node, json!({})).await;
     owner.ids.insert("clientId", client.id.clone());
     parties::build(node, &mut owner).await;
@@ -62,7 +63,8 @@ async fn cpu_each(node: &Node, mut request: impl AsyncFnMut()) -> f64 {
 
 /// Returns the cost of each of the frequent requests, in the owner's first organization.
 async fn frequent(node: &Node, owner: &Owner, client: &OAuthClient) -> [f64; FREQUENT.len()] {
-    let (user, organization) = (&owner.user, &owner.ids["orgId"]);
+    let user = &owner.user;
+    let organization = &owner.ids["orgId"];
     let mut session = user.log_in().await;
     session.post(&format!("/organizations/{organization}/switch"), json!({})).await.expect_ok(200);
     let parameters = [("scope", "openid groups"), ("organization", organization)];
@@ -85,7 +87,8 @@ async fn call_every_endpoint(meter: &mut Meter, mut owner: Owner) {
     let document = meter.node.api.get("/openapi.json").await.body;
     let mut endpoints = endpoints::all();
     endpoints.sort_by_key(|endpoint| {
-        let (method, path) = (endpoint.method.as_str(), endpoint.path);
+        let method = endpoint.method.as_str();
+        let path = endpoint.path;
         let changes_tenant =
             endpoint.access.is_of_cluster() || path.split('/').nth(1) == Some("tenant");
         let removes =

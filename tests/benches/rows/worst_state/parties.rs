@@ -42,7 +42,8 @@ pub fn client(number: usize) -> Value {
 
 /// Repeats a request until a limit rejects it. Returns the ids of the created resources.
 async fn fill(what: &str, request: impl AsyncFn(usize) -> Response) -> Vec<String> {
-    let (mut ids, mut end) = (Vec::new(), "no rejection".to_owned());
+    let mut ids = Vec::new();
+    let mut end = "no rejection".to_owned();
     while ids.len() < MAX_REQUESTS {
         let Response { status, body, text, .. } = request(ids.len()).await;
         if status >= 400 {
@@ -96,7 +97,8 @@ async fn fill_organizations(owner: &Owner) {
 
 /// Reaches each count of an organization, and then its quota.
 async fn fill_first_organization(node: &Node, owner: &mut Owner) {
-    let (session, id) = (&owner.user.session, owner.ids["orgId"].clone());
+    let session = &owner.user.session;
+    let id = owner.ids["orgId"].clone();
     node.verifies_domain(&id, DOMAIN).await;
     let create = async |path: &str, body: fn(usize) -> Value| {
         let filled = path.replace("{orgId}", &id);

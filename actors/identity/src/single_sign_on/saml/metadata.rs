@@ -144,7 +144,8 @@ impl Saml<'_> {
         self,
         known: &Connection,
     ) -> Result<Option<Connection>, RequestError> {
-        let (node, id) = (self.tenant.node(), known.id);
+        let node = self.tenant.node();
+        let id = known.id;
         let is_newer = |present: &Connection| present.metadata() != known.metadata();
         let _permit = self.tenant.enter(LimitKey::Resource(id.to_string()), 1).await?;
         let Some(present) = Connections::of(self.tenant).find(id).await? else { return Ok(None) };

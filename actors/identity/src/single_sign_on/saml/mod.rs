@@ -78,7 +78,9 @@ impl<'a> Saml<'a> {
         connection: &Connection,
         saml: &SamlSettings,
     ) -> ServiceProviderUrls {
-        let (urls, tenant, id) = (self.tenant.urls(), self.tenant.id(), connection.id);
+        let urls = self.tenant.urls();
+        let tenant = self.tenant.id();
+        let id = connection.id;
         let base =
             format!("{}/auth/saml/{tenant}/{id}", urls.base_at(connection.base_url.as_deref()));
         ServiceProviderUrls {
@@ -114,11 +116,12 @@ impl<'a> Saml<'a> {
         id: ConnectionId,
     ) -> Result<SamlSettings, RequestError> {
         let node = self.tenant.node();
-        let (payer, now) =
-            (self.tenant.payer(Some(organization)).in_background(), node.clock.now());
+        let payer = self.tenant.payer(Some(organization)).in_background();
+        let now = node.clock.now();
         let pool = &node.extension::<SamlRuntime>()?.pool;
         let pair = pool.run(payer, move || KeyPair::generate(now)).await?.map_err(unavailable)?;
-        let (cached, nonce) = (self.tenant.cached().await?, node.clock.random());
+        let cached = self.tenant.cached().await?;
+        let nonce = node.clock.random();
         let private_key =
             cached.key.encrypt(nonce, &SamlSettings::key_context(id), &pair.private_key)?;
         Ok(SamlSettings::new(private_key, pair.certificate))

@@ -71,9 +71,11 @@ impl Saml<'_> {
         forces_login: bool,
     ) -> Result<String, RequestError> {
         let Peers { urls, private_key, idp } = self.peers(connection).await?;
-        let (state, now) = (state.clone(), self.tenant.node().clock.now());
+        let state = state.clone();
+        let now = self.tenant.node().clock.now();
         let encode = move || {
-            let (id, relay_state) = (&request_id(&state), state.expose());
+            let id = &request_id(&state);
+            let relay_state = state.expose();
             let request = AuthnRequest { id, relay_state, forces_login, now };
             if idp.needs_post {
                 urls.with_names(|sp| sp.login_field(&private_key, &idp, &request))

@@ -82,8 +82,9 @@ impl Saml<'_> {
         if self.open_flow(&connection, state).await?.is_some() {
             let permit = self.tenant.enter(LimitKey::Flow(state.hash()), 1).await?;
             if self.open_flow(&connection, state).await?.is_some() {
-                let (tenant, context, posted) =
-                    (self.tenant.clone(), context.clone(), posted.clone());
+                let tenant = self.tenant.clone();
+                let context = context.clone();
+                let posted = posted.clone();
                 let task = payer::spawn("SAML response", async move {
                     let _permit = permit;
                     Saml::of(&tenant).process_response(&context, connection, &posted).await
@@ -259,10 +260,12 @@ impl Saml<'_> {
         request_id: Option<String>,
         allows_unsolicited: bool,
     ) -> Result<Verdict, RequestError> {
-        let (node, peers) = (self.tenant.node(), self.peers(&connection).await?);
+        let node = self.tenant.node();
+        let peers = self.peers(&connection).await?;
         let names =
             connection.saml().map(|saml| saml.attribute_mapping.clone()).unwrap_or_default();
-        let (response, clock) = (posted.response.clone(), node.clock.clone());
+        let response = posted.response.clone();
+        let clock = node.clock.clone();
         let domains = Connections::of(self.tenant).verified_domains(&connection).await?;
         let validate = move || {
             peers.urls.with_names(|sp| {

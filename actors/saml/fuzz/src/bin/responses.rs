@@ -36,7 +36,8 @@ static ENCRYPTED_KEY: LazyLock<String> = LazyLock::new(|| {
 /// Encrypts an input, as anybody can. A mutation of a ciphertext would never reach the parser.
 fn encrypt(assertion: &[u8]) -> String {
     let key = LessSafeKey::new(UnboundKey::new(&AES_128_GCM, &SESSION_KEY).expect("a key"));
-    let (nonce, mut data) = ([0; 12], assertion.to_vec());
+    let nonce = [0; 12];
+    let mut data = assertion.to_vec();
     key.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::empty(), &mut data)
         .expect("AES");
     include_str!("../../envelope.xml")

@@ -328,7 +328,8 @@ fn person(
     let login_name = || text("preferred_username").or_else(|| text("upn")).filter(|_| trusts_email);
     let email = text("email").or_else(|| text("emails")).or_else(login_name);
     let email = email.and_then(|email| EmailAddress::asserted(&email));
-    let (mut given, mut family) = (text("given_name"), text("family_name"));
+    let mut given = text("given_name");
+    let mut family = text("family_name");
     if let (None, None, Some(full)) = (&given, &family, text("name")) {
         (given, family) = split(&full);
     }

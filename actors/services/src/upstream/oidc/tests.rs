@@ -145,7 +145,8 @@ fn userinfo_confirms_only_its_own_address() {
 #[test]
 fn a_connection_trusts_the_addresses_of_one_directory_only() {
     let connected = |issuer: &str| {
-        let (id, organization) = (ConnectionId::new(1, 1), OrganizationId::new(1, 1));
+        let id = ConnectionId::new(1, 1);
+        let organization = OrganizationId::new(1, 1);
         let options = ConnectionOptions {
             url_source: janua_base::url_source::UrlSource::Stranger,
             organization,

@@ -82,7 +82,8 @@ pub fn valid_entries<T>(
     losses: &mut Vec<Detail>,
     mut parse: impl FnMut(Value, &mut Vec<Detail>) -> Result<T, Error>,
 ) -> Vec<T> {
-    let (mut valid, mut lost) = (Vec::new(), Vec::new());
+    let mut valid = Vec::new();
+    let mut lost = Vec::new();
     for (index, entry) in list.into_iter().enumerate() {
         if valid.len() == max {
             losses.push(Detail::new(

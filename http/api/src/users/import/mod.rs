@@ -110,7 +110,8 @@ async fn import<T: LineFormat>(
     call: Call,
     ImportRequest(query, mut lines): ImportRequest<T>,
 ) -> Result<Data<Imported>, Error> {
-    let (context, tenant) = (call.context(), call.tenant()?);
+    let context = call.context();
+    let tenant = call.tenant()?;
     let start = if query.dry_run {
         ImportStart::New(Users::of(tenant).begin_dry_run().await?)
     } else {
@@ -136,7 +137,8 @@ async fn import_lines<T: LineFormat>(
     mut lines: Lines<T>,
     query: &ImportQuery,
 ) -> Result<Imported, Error> {
-    let (mut summary, mut batch) = (Imported::new(query.report), Vec::with_capacity(BATCH));
+    let mut summary = Imported::new(query.report);
+    let mut batch = Vec::with_capacity(BATCH);
     let mut body = Sha256::new();
     while let Some(line) = lines.next().await? {
         // Invalid lines wait for no command, and would occupy the thread.
@@ -151,7 +153,8 @@ async fn import_lines<T: LineFormat>(
                 .count_failure(line.number(), &Error::invalid(vec![Detail::new("line", message)]));
             continue;
         }
-        let (fields, mut losses) = (|| json::decode_fields(line.content()?), Vec::new());
+        let fields = || json::decode_fields(line.content()?);
+        let mut losses = Vec::new();
         let (content, losses) = match fields().and_then(|fields| T::read(fields, &mut losses)) {
             Ok(content) => (Some(content), Some(losses)),
             Err(error) => {

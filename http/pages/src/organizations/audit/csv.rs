@@ -26,7 +26,8 @@ pub(super) fn header(t: &Texts) -> String {
 /// Returns the line of an event.
 pub(super) fn row(entry: &Entry) -> String {
     let sentence: String = entry.sentence.iter().map(|part| part.text.as_str()).collect();
-    let (verified, details) = (entry.is_verified.to_string(), entry.details());
+    let verified = entry.is_verified.to_string();
+    let details = entry.details();
     let shown = [entry.time.as_str(), &sentence, &entry.actor, entry.field("ipAddress")];
     let fields = FIELDS.map(|name| entry.field(name));
     line(shown.into_iter().chain(fields).chain([verified.as_str(), &details]))
@@ -46,7 +47,8 @@ fn line<'a>(values: impl Iterator<Item = &'a str>) -> String {
 /// Decision: a semicolon counts as the start of a cell, and control characters become spaces. In many countries
 /// Excel splits lines at semicolons, and then ignores the quotes.
 fn cell(value: &str) -> String {
-    let (mut cell, mut is_at_start) = (String::from('"'), true);
+    let mut cell = String::from('"');
+    let mut is_at_start = true;
     for (position, character) in value.chars().enumerate() {
         if position == MAX_CELL_LENGTH {
             cell.push('…');

@@ -161,7 +161,8 @@ fn is_action_of_user(event: &Event) -> bool {
 
 /// Splits a text at its placeholders. Braces in a value, such as a user's name, are no placeholder.
 fn split(template: &str, value: impl Fn(&str) -> String) -> Vec<Part> {
-    let (mut parts, mut rest) = (Vec::new(), template);
+    let mut parts = Vec::new();
+    let mut rest = template;
     while let Some((before, inside)) = rest.split_once('{')
         && let Some((placeholder, after)) = inside.split_once('}')
     {

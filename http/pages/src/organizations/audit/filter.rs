@@ -65,7 +65,8 @@ impl Filter<'_> {
             let parsed = (!day.is_empty()).then(|| format!("{day}T{time}Z").parse::<Timestamp>());
             parsed.transpose().map_err(|_| t.audit.invalid_date.as_str())
         };
-        let (from, to) = (time(self.from, "00:00:00")?, time(self.to, "23:59:59")?);
+        let from = time(self.from, "00:00:00")?;
+        let to = time(self.to, "23:59:59")?;
         if from.zip(to).is_some_and(|(from, to)| from > to) {
             return Err(&t.audit.invalid_period);
         }

@@ -106,18 +106,20 @@ impl OrganizationForm for AuditForm {
     }
 
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
-        let (call, t) = (&selected.call, &*selected.page.frame.t);
+        let call = &selected.call;
+        let t = &*selected.page.frame.t;
         let conditions = self.filter().parse(t);
         let conditions =
             conditions.map_err(|text| Error::invalid(vec![Detail::new("filter", text)]))?;
         let caller = call.session()?;
-        let (tenant, is_restricted) =
-            (caller.tenant.number().0, caller.active.restriction.is_some());
+        let tenant = caller.tenant.number().0;
+        let is_restricted = caller.active.restriction.is_some();
         let user = Key::User { tenant, user: caller.user(), is_restricted };
         call.app.limits.take_action(&EXPORTS, user)?;
 
         let filters = self.filter().resolve(selected, conditions).await?;
-        let (mut file, mut before) = (csv::header(t), None);
+        let mut file = csv::header(t);
+        let mut before = None;
         for _ in 0..MAX_PARTS {
             let (entries, next) = read(selected, &filters, before, EVENTS_PER_PART).await?;
             file.extend(entries.iter().map(csv::row));
@@ -138,7 +140,8 @@ impl OrganizationForm for AuditForm {
     }
 
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
-        let (frame, filter) = (&selected.page.frame, self.filter());
+        let frame = &selected.page.frame;
+        let filter = self.filter();
         let before = parameter(&selected.call.query, "before").map(|text| text.parse::<u64>());
         let before = before
             .transpose()
@@ -174,7 +177,8 @@ async fn read(
     before: Option<u64>,
     limit: usize,
 ) -> Result<(Vec<Entry>, Option<u64>), Error> {
-    let (call, organization) = (&selected.call, Some(selected.organization.id));
+    let call = &selected.call;
+    let organization = Some(selected.organization.id);
     // No command verifies the permission of a read, and an export consists of several.
     call.session()?.organization(organization, Some(call.client), Some(READ)).await?;
     let audit = Audit::of(&selected.page.owner);

@@ -128,6 +128,7 @@ pub fn run(command: &AccessKeyCommand, target: &Target) -> Result<(), Failure> {
 }
 
 fn with_secret(key: Reply<IssuedKey>) -> (Value, String) {
-    let (id, secret) = (text(&key.id), text(&key.key));
+    let id = text(&key.id);
+    let secret = text(&key.key);
     (key.json, format!("Store the secret of {id}; it is shown only once:\n\n  {secret}\n\n"))
 }

@@ -64,7 +64,9 @@ pub fn run(command: &AdminCommand) -> Result<(), Failure> {
     let grant = command.grant()?;
     command.options.run(async |node| {
         let link = command.request(node, grant).await?;
-        let (email, end, url) = (&command.email, text(&link.expires_at), text(&link.url));
+        let email = &command.email;
+        let end = text(&link.expires_at);
+        let url = text(&link.url);
         let advice = format!("Open this link to choose how {email} signs in.");
         Ok((link.json, format!("{advice} It works once, until {end}:\n\n  {url}\n\n")))
     })
@@ -82,7 +84,8 @@ impl Link {
                 ));
             }
             (role, tenant) => {
-                let (role, tenant) = (role.unwrap_or("admin"), tenant.unwrap_or("default"));
+                let role = role.unwrap_or("admin");
+                let tenant = tenant.unwrap_or("default");
                 Some(json!({ "role": role, "tenantId": tenant }))
             }
         })

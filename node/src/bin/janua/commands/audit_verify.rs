@@ -63,7 +63,8 @@ pub fn run(command: &AuditCommand) -> Result<(), Failure> {
         None => verifier.finish().cloned().map_err(|problem| problem.to_string()),
     };
     if command.json {
-        let (head, problem) = (result.as_ref().ok(), result.as_ref().err());
+        let head = result.as_ref().ok();
+        let problem = result.as_ref().err();
         let report = json!({
             "valid": problem.is_none(),
             "checked": verifier.checked(),
@@ -102,7 +103,8 @@ impl Verify {
     fn first_problem(&self, verifier: &mut ExportVerifier) -> std::io::Result<Option<String>> {
         let mut file = BufReader::with_capacity(1 << 20, File::open(&self.file)?);
         let mut progress = Progress::new(file.get_ref().metadata()?.len());
-        let (mut line, mut number) = (Vec::new(), 1_u64);
+        let mut line = Vec::new();
+        let mut number = 1_u64;
         while (&mut file).take(MAX_LINE_BYTES).read_until(b'\n', &mut line)? > 0 {
             if let Err(problem) = take(verifier, &line) {
                 return Ok(Some(format!("line {number}: {problem}")));

@@ -270,7 +270,9 @@ pub struct ClientChanges {
 
 impl ClientChanges {
     async fn to_patch(&self, node: &OperatorClient, path: &str) -> Result<Value, Failure> {
-        let (mut groups, mut users, mut organizations) = (Vec::new(), Vec::new(), Vec::new());
+        let mut groups = Vec::new();
+        let mut users = Vec::new();
+        let mut organizations = Vec::new();
         for group in &self.allow_group {
             groups.push(lookup::group_id(node, group).await?);
         }
@@ -355,7 +357,8 @@ pub fn run(command: &ClientCommand, target: &Target) -> Result<(), Failure> {
 
 /// Checks the access of a user. A NameID may be an expression, which only the preview evaluates.
 async fn check(node: &OperatorClient, id: &str, user: &str) -> Result<Value, Failure> {
-    let (path, body) = (format!("/clients/{id}"), json!({ "userId": user }));
+    let path = format!("/clients/{id}");
+    let body = json!({ "userId": user });
     let access: Reply<AccessCheck> =
         node.call(Method::POST, &format!("{path}/access/check"), Some(body)).await?;
     if access.granted && node.call::<Client>(Method::GET, &path, None).await?.saml.is_some() {
@@ -376,7 +379,9 @@ async fn create(
 ) -> Result<(Value, String), Failure> {
     let created: Reply<Credentials> =
         node.call(Method::POST, "/clients", Some(new.to_body())).await?;
-    let (mut object, client, mut urls) = (created.json, created.parsed, ClientUrls::default());
+    let mut object = created.json;
+    let client = created.parsed;
+    let mut urls = ClientUrls::default();
     if let Some(sdk) = &client.sdk {
         urls.callback = Some(format!("{}{}", text(&sdk.origin), text(&sdk.callback_path)));
         object["callback"] = json!(urls.callback);
@@ -398,7 +403,8 @@ async fn create(
 
 /// Lists the command that allows each refused redirect URI.
 fn describe_refused(client: &Client, target: &Target) -> String {
-    let (id, flags) = (text(&client.client_id), target.flags());
+    let id = text(&client.client_id);
+    let flags = target.flags();
     let uris = client.refused_redirect_uris.iter().map(text);
     let lines = uris.filter(|uri| !uri.contains('\''));
     let lines =

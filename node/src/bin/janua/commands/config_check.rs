@@ -56,7 +56,8 @@ pub fn load_as_node(inputs: &[Input]) -> Result<Config, Failure> {
 fn check_backup_directory(config: &Config) -> Option<String> {
     let directory = config.backup.directory.as_deref()?;
     let error = access(directory, Access::WRITE_OK).err()?;
-    let (shown, user) = (directory.display(), rustix::process::geteuid().as_raw());
+    let shown = directory.display();
+    let user = rustix::process::geteuid().as_raw();
     Some(format!("user {user} cannot write to backup.directory ({shown}): {error}"))
 }
 

@@ -160,7 +160,8 @@ pub fn run(command: &GroupCommand, target: &Target) -> Result<(), Failure> {
             node.call(Method::GET, &path(node, group).await?, None).await.map(table::of_resource)
         }
         GroupCommand::Update { group, changes, member_of } => {
-            let (mut patch, path) = (merge_patch(changes)?, path(node, group).await?);
+            let mut patch = merge_patch(changes)?;
+            let path = path(node, group).await?;
             set_member_of(node, &mut patch, member_of).await?;
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
         }
@@ -240,7 +241,8 @@ async fn set_member(
     group: &str,
     user: &str,
 ) -> Result<(String, String), Failure> {
-    let (group, user) = (lookup::group_id(node, group).await?, lookup::user_id(node, user).await?);
+    let group = lookup::group_id(node, group).await?;
+    let user = lookup::user_id(node, user).await?;
     node.call::<Value>(method, &format!("/groups/{group}/members/{user}"), None).await?;
     Ok((group, user))
 }

@@ -186,7 +186,8 @@ pub fn run(command: &LdapCommand, target: &Target) -> Result<(), Failure> {
             node.call(Method::GET, &selected.path(node).await?, None).await.map(table::of_resource)
         }
         LdapCommand::Update { selected, changes } => {
-            let (patch, path) = (merge_patch(changes)?, selected.path(node).await?);
+            let patch = merge_patch(changes)?;
+            let path = selected.path(node).await?;
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
         }
         LdapCommand::Test { selected, username, password_file } => {
@@ -259,7 +260,8 @@ impl Selected {
         confirm: Option<&str>,
         as_json: bool,
     ) -> Result<(Value, String), Failure> {
-        let (path, body) = (self.path(node).await?, json!({ "confirm": confirm }));
+        let path = self.path(node).await?;
+        let body = json!({ "confirm": confirm });
         let mut run: Reply<Run> =
             node.call(Method::POST, &format!("{path}/sync?dryRun={is_dry}"), Some(body)).await?;
         let id = text(&run.id);

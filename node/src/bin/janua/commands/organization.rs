@@ -98,7 +98,8 @@ pub fn run(command: &OrganizationCommand, target: &Target) -> Result<(), Failure
         }
         OrganizationCommand::Update { organization, changes } => {
             require_known(changes, KEYS)?;
-            let (patch, path) = (merge_patch(changes)?, path(node, organization).await?);
+            let patch = merge_patch(changes)?;
+            let path = path(node, organization).await?;
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
         }
         OrganizationCommand::Delete { organization } => {

@@ -85,7 +85,8 @@ pub fn run(command: &RoleCommand, target: &Target) -> Result<(), Failure> {
         }
         RoleCommand::Update { role, changes } => {
             require_known(changes, "name description permissions")?;
-            let (patch, path) = (merge_patch(changes)?, format!("{PATH}/{role}"));
+            let patch = merge_patch(changes)?;
+            let path = format!("{PATH}/{role}");
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
         }
         RoleCommand::Delete { role } => {

@@ -264,7 +264,8 @@ pub fn run(command: &TenantCommand, options: &Options) -> Result<(), Failure> {
             Ok((updated.json, text))
         }
         TenantCommand::ReleaseHost { named, host } => {
-            let (path, body) = (format!("{PATH}/{}", named.tenant), json!({ "releaseHost": host }));
+            let path = format!("{PATH}/{}", named.tenant);
+            let body = json!({ "releaseHost": host });
             Ok((node.call(Method::PATCH, &path, Some(body)).await?, format!("Released {host}.\n")))
         }
         TenantCommand::Suspend(Named { tenant }) => {
@@ -321,7 +322,8 @@ async fn start_move(
     shard: u16,
     waits: bool,
 ) -> Result<(Value, String), Failure> {
-    let (path, mut shown) = (format!("{PATH}/{tenant}"), Instant::now());
+    let path = format!("{PATH}/{tenant}");
+    let mut shown = Instant::now();
     let mut present: Reply<Tenant> =
         node.call(Method::POST, &format!("{path}/move"), Some(json!({ "shard": shard }))).await?;
     while waits && present.moving_to == Some(shard) {

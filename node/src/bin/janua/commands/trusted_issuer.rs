@@ -99,7 +99,8 @@ pub fn run(command: &TrustedIssuerCommand, target: &Target) -> Result<(), Failur
             Ok(table::of_list("trustedIssuers", &issuers, COLUMNS, "The tenant trusts no issuer."))
         }
         TrustedIssuerCommand::Update { id, options } => {
-            let (path, body) = (format!("{PATH}/{id}"), options.to_body(None));
+            let path = format!("{PATH}/{id}");
+            let body = options.to_body(None);
             node.call(Method::PATCH, &path, Some(body)).await.map(table::of_resource)
         }
         TrustedIssuerCommand::Delete { id } => {

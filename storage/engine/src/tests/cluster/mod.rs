@@ -154,7 +154,8 @@ async fn a_new_replica_catches_up_by_a_snapshot_and_the_log_behind_it() {
 async fn a_reader_keeps_its_records_while_a_snapshot_replaces_them() {
     let first = linked(1, &[]).await;
     let second = linked(2, &[&first]).await;
-    let (leader, replica) = (shard(&first.shards), shard(&second.shards));
+    let leader = shard(&first.shards);
+    let replica = shard(&second.shards);
     leader.add_learner(2).await.expect("a learner");
     write(&first.shards, 0..5).await;
     until("all is applied", || followed(&second).len() == 5).await;

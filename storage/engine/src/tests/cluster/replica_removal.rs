@@ -6,7 +6,8 @@ use super::*;
 async fn a_removed_replica_is_deleted_and_may_return() {
     let [first, second, third] = three().await;
     write(&first.shards, 0..20).await;
-    let (leader, removed) = (shard(&first.shards), shard(&third.shards));
+    let leader = shard(&first.shards);
+    let removed = shard(&third.shards);
     has_caught_up(leader, &[2, 3]).await;
     assert!(!leader.has_removed(3).await.expect("a leader"));
     leader.set_voters([1, 2].into()).await.expect("voters");
@@ -37,7 +38,8 @@ async fn a_removed_replica_is_deleted_and_may_return() {
 async fn a_snapshot_for_a_removed_replica_is_not_installed() {
     let [first, _second, third] = three().await;
     write_until_purged(&first.shards, 0).await;
-    let (leader, removed) = (shard(&first.shards), shard(&third.shards));
+    let leader = shard(&first.shards);
+    let removed = shard(&third.shards);
     has_caught_up(leader, &[3]).await;
     // Work of an instance that was shut down and is still running.
     let mut old = Machine::new(removed.core.clone(), None).expect("a tree");
@@ -99,7 +101,8 @@ async fn a_restarted_node_does_not_vote() {
 async fn a_removed_replica_votes_for_no_candidate_with_fewer_entries() {
     let [first, _second, third] = three().await;
     write(&first.shards, 0..20).await;
-    let (leader, removed) = (shard(&first.shards), shard(&third.shards));
+    let leader = shard(&first.shards);
+    let removed = shard(&third.shards);
     has_caught_up(leader, &[2, 3]).await;
     leader.set_voters([1, 2].into()).await.expect("voters");
     leader.remove_learners([3].into()).await.expect("no learner");

@@ -48,7 +48,8 @@ impl Spread {
 impl World {
     /// Changes one byte of a log file, and waits until the node has replaced that file.
     pub fn damage_log(&mut self, victim: u64, voters: &BTreeSet<u64>) {
-        let (disk, dir) = (self.machine(victim).disk.clone(), self.machine(victim).log_dir());
+        let disk = self.machine(victim).disk.clone();
+        let dir = self.machine(victim).log_dir();
         let used = |path| {
             let file = disk.open(path).expect("a file");
             let mut bytes = vec![0; file.size().expect("a size") as usize];
@@ -86,7 +87,8 @@ impl World {
         let spread = RefCell::new(Spread::default());
         // Only a fault that has reached all voters before its detection may stay.
         let is_over = |world: &Self| {
-            let (nodes, mut spread) = (world.nodes(voters), spread.borrow_mut());
+            let nodes = world.nodes(voters);
+            let mut spread = spread.borrow_mut();
             spread.look(&nodes, world.now);
             !spread.reached.is_empty() && nodes.iter().all(is_sound)
                 || spread.reached == *voters && nodes.iter().all(has_stray_record)

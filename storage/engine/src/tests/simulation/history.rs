@@ -141,7 +141,8 @@ mod tests {
 
     #[test]
     fn a_stale_read_is_detected() {
-        let (key, value) = (3, 7);
+        let key = 3;
+        let value = 7;
         let mut events = vec![
             Event::Writes { key, value },
             Event::Written { key, value },

@@ -31,7 +31,8 @@ impl World {
     /// Changes all links: to local ones, all alike, each by itself, or those of one machine. This
     /// has no repair, so the cluster must also recover and serve with these links.
     pub fn vary_latency(&mut self, victim: u64) {
-        let (kind, common) = (self.dice.roll(4), self.random_quality());
+        let kind = self.dice.roll(4);
+        let common = self.random_quality();
         for (one, other) in pairs(self, |one, other| one < other) {
             let quality = match kind {
                 0 => common,
@@ -77,7 +78,8 @@ impl World {
     fn serve(&mut self, count: u32, bytes: usize) -> u128 {
         let node = self.first();
         let requests = join_all((0..count).map(|number| {
-            let (shard, clock) = (node.shard().clone(), node.clock.clone());
+            let shard = node.shard().clone();
+            let clock = node.clock.clone();
             node.handle.spawn(async move {
                 sleep(Duration::from_millis(70) * number).await;
                 let start = Instant::now();

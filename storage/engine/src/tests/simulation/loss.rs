@@ -93,10 +93,12 @@ impl World {
                 dice,
             ))
         });
-        let (pause, at) = (self.dice.roll(2 * PAUSE), self.dice.roll(remaining.len() as u64));
+        let pause = self.dice.roll(2 * PAUSE);
+        let at = self.dice.roll(remaining.len() as u64);
         self.pass(pause);
         let victim = self.machine_of(*remaining.iter().nth(at as usize).expect("a node"));
-        let (power, now) = (self.dice.roll(2) == 0, self.now);
+        let power = self.dice.roll(2) == 0;
+        let now = self.now;
         self.kill(victim, power);
         self.machine(victim).boot(now);
         self.finish("the group is recovered", async move {

@@ -63,7 +63,8 @@ impl RunningNode {
 
     /// Returns the term in which the node has a lease, by its virtual time.
     pub fn lease_term(&self) -> Option<u64> {
-        let (_time, running) = (self.handle.enter(), self.shard().running()?);
+        let _time = self.handle.enter();
+        let running = self.shard().running()?;
         let metrics = running.metrics.borrow_watched();
         self.shard().has_lease(&metrics).then_some(metrics.current_term)
     }
@@ -251,7 +252,8 @@ impl Machine {
         let runtime = runtime.expect("a runtime");
         let opened = Opened::default();
         let clock = self.start_clock();
-        let (opening, cluster) = (opened.clone(), self.cluster(&clock, now));
+        let opening = opened.clone();
+        let cluster = self.cluster(&clock, now);
         let options =
             Options { node: self.node, founds: self.founds, ..options(self.dir.path(), 1) };
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
@@ -293,7 +295,8 @@ impl Machine {
 
     /// Creates the clock of a program that starts now.
     fn start_clock(&self) -> Arc<NodeClock> {
-        let (time, ahead) = (self.environment.time.clone(), self.ahead_ms.clone());
+        let time = self.environment.time.clone();
+        let ahead = self.ahead_ms.clone();
         let system = move || {
             let now = self::time(time.load(Ordering::Relaxed));
             Timestamp::from_unix_ms(
@@ -331,7 +334,8 @@ impl Machine {
             None => return,
             Some(Ok(shards)) => {
                 let handle = running.runtime.handle().clone();
-                let (shards, clock) = (shards.clone(), running.clock.clone());
+                let shards = shards.clone();
+                let clock = running.clock.clone();
                 let node = RunningNode { handle, shards, clock };
                 self.environment.running_nodes.lock().insert(key, node);
             }

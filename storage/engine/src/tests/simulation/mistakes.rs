@@ -69,8 +69,8 @@ impl World {
     }
 
     fn settle(&mut self, faults: &Faults) {
-        let (running_nodes, voters) =
-            (self.environment.running_nodes.clone(), faults.voters.clone());
+        let running_nodes = self.environment.running_nodes.clone();
+        let voters = faults.voters.clone();
         self.await_orders();
         self.finish("the members are right", async move {
             operator::settle(&running_nodes, &voters).await;
@@ -114,7 +114,8 @@ impl World {
     fn use_old_image(&mut self, victim: u64, stopped: &[u64]) {
         let writes = |world: &Self| world.machines[victim as usize - 1].writes();
         self.step_until("a node runs", |world| writes(world).is_some());
-        let (image, known) = (self.machine(victim).image(), writes(self));
+        let image = self.machine(victim).image();
+        let known = writes(self);
         self.step_until("a node writes", |world| writes(world) > known);
         self.pass(STORED);
         for id in stopped {
@@ -151,7 +152,8 @@ impl World {
         self.kill(victim, false);
         let now = self.now;
         let machine = self.machine(victim);
-        let (old, address) = (machine.node, machine.address);
+        let old = machine.node;
+        let address = machine.address;
         machine.restore(&DiskImage::default());
         machine.node = old + SUCCESSOR;
         (machine.founds, machine.is_mistaken) = (false, false);
@@ -179,7 +181,8 @@ impl World {
     /// A node that loses the original meanwhile accepts the copy, and relies on its writes. The original then lacks them,
     /// like an old disk image, and the operator replaces it.
     fn run_copy(&mut self, victim: u64, faults: &mut Faults) {
-        let (id, seed) = (self.machines.len() as u64 + 1, self.dice.roll(u64::MAX));
+        let id = self.machines.len() as u64 + 1;
+        let seed = self.dice.roll(u64::MAX);
         let mut copy = Machine::new(id, &self.environment, seed);
         let original = self.machine(victim);
         copy.node = original.node;

@@ -60,7 +60,8 @@ fn the_next_instance_waits_for_what_the_last_one_has_appended() {
     let shard = node.shard().clone();
     let last = shard.core.log.last();
     alone.machine.host.slow_ms.store(4_000, Ordering::Relaxed);
-    let (writer, remover) = (shard.clone(), shard.clone());
+    let writer = shard.clone();
+    let remover = shard.clone();
     node.handle.spawn(async move { writer.write(filler(Timestamp::from_unix_ms(1), 0)).await });
     alone.run_until(|shard| shard.core.log.last() > last);
     node.handle.spawn(async move { remover.remove_replica(async { false }.boxed()).await });

@@ -84,8 +84,8 @@ impl World {
         let count = if dice.roll(2) == 0 { 3 } else { 5 };
         let environment = Environment::new(seed);
         environment.addresses.lock().extend((1..=count).map(|id| (id, id)));
-        let (network, running_nodes) =
-            (environment.network.clone(), environment.running_nodes.clone());
+        let network = environment.network.clone();
+        let running_nodes = environment.running_nodes.clone();
         let machines =
             (1..=count).map(|id| Machine::new(id, &environment, (seed << 32) + (id << 16)));
         let mut machines: Vec<Machine> = machines.collect();
@@ -150,7 +150,8 @@ impl World {
         faults.end(&mut self);
         self.stop_clients(clients);
         self.verify(&faults.voters);
-        let (digest, answers) = (self.shared.history.digest(), self.shared.history.answers());
+        let digest = self.shared.history.digest();
+        let answers = self.shared.history.answers();
         if self.dice.roll(3) == 0 {
             self.lose_nodes(&mut faults);
         }
@@ -185,7 +186,8 @@ impl World {
 
     /// Makes these nodes the voters, writes and reads each register, and verifies replicas and history.
     pub fn verify(&mut self, voters: &BTreeSet<u64>) {
-        let (running_nodes, mut client) = (self.environment.running_nodes.clone(), self.client());
+        let running_nodes = self.environment.running_nodes.clone();
+        let mut client = self.client();
         let wanted = voters.clone();
         self.finish("all is well again", async move {
             operator::settle(&running_nodes, &wanted).await;
@@ -200,7 +202,8 @@ impl World {
     /// Creates the cluster, and returns its voters.
     pub fn found(&mut self) -> BTreeSet<u64> {
         let founders: BTreeSet<u64> = [1, 2, 3].into();
-        let (running_nodes, mut client) = (self.environment.running_nodes.clone(), self.client());
+        let running_nodes = self.environment.running_nodes.clone();
+        let mut client = self.client();
         let voters = founders.clone();
         self.finish("the cluster is founded", async move {
             operator::settle(&running_nodes, &voters).await;
@@ -272,7 +275,8 @@ impl World {
         self.environment.time.store(self.now, Ordering::Relaxed);
         trace::NOW.store(self.now, Ordering::Relaxed);
         self.network.deliver(self.now);
-        let (count, first) = (self.machines.len(), self.now as usize);
+        let count = self.machines.len();
+        let first = self.now as usize;
         for turn in 0..count {
             self.machines[(first + turn) % count].run(self.now);
         }

@@ -71,7 +71,8 @@ impl Store {
         };
         let cleaner = Cleaner::new(CLEANED_ABOVE);
         cleaner.start(&db);
-        let (db, cache) = (Mutex::new(Some(db)), RecordCache::new(cache_bytes));
+        let db = Mutex::new(Some(db));
+        let cache = RecordCache::new(cache_bytes);
         // Records of the journals stay in memory, also if the cache drops them.
         let journal_bytes = (cache_bytes / 4 / u64::from(shards.max(1))).min(MAX_JOURNAL) as usize;
         Ok(Self {
@@ -319,7 +320,8 @@ fn drop_guarded<T>(db: T) {
 
 /// Replaces a directory by an empty one, and deletes the old one as far as possible.
 fn abandon(dir: &Path) -> io::Result<()> {
-    let (last_fence, mut number) = (closed_fences(dir), 0);
+    let last_fence = closed_fences(dir);
+    let mut number = 0;
     let aside = loop {
         let aside = dir.with_extension(format!("damaged-{number}"));
         if !aside.exists() {

@@ -91,7 +91,8 @@ impl ScimSteps for World {
     fn with_directory() -> Self {
         let mut world = new_world();
         world.found(1);
-        let (domain, txt_value) = ("example.com".into(), String::new());
+        let domain = "example.com".into();
+        let txt_value = String::new();
         let verify = AddDomain { domain, txt_value, is_verified: true };
         world.propose_in(Principal::Operator, 1, verify).expect("a domain");
         let issue = IssueToken { token: TOKEN, grace_ms: 0 };
@@ -193,7 +194,8 @@ fn groups_assign_the_roles_with_their_names() {
     let mut world = World::with_directory();
     let id = CustomRoleId::new(1, 1);
     let permissions = [Permission::new("content:write")].into_iter().collect();
-    let (name, description) = ("Editors".into(), String::new());
+    let name = "Editors".into();
+    let description = String::new();
     let role = Role { id, name, description, permissions, created: START, first_rename: None };
     world.propose_in(acting(1), 1, CreateRole { role }).expect("a role");
     let editor = RoleId::Custom(id);

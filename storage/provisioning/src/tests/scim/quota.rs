@@ -135,8 +135,8 @@ fn a_removal_contains_nothing_else_and_cannot_be_repeated_with_other_values() {
         Err(Rejection::WidensAccess)
     );
 
-    let (before, deactivation) =
-        (world.used(), |bytes| UserData { is_active: Some(false), ..sized(2, bytes) });
+    let before = world.used();
+    let deactivation = |bytes| UserData { is_active: Some(false), ..sized(2, bytes) };
     assert_eq!(world.replace_resource(2, deactivation(5000)), Ok(()));
     assert!(world.used() > before + 4000, "a deactivation with room keeps its values");
     assert_eq!(world.replace_resource(2, deactivation(5001)), Err(Rejection::WidensAccess));

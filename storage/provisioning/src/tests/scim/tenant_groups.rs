@@ -32,10 +32,12 @@ fn count(world: &World, counter: Counter) -> u32 {
 
 #[test]
 fn the_limits_of_groups_hold_for_rest_and_scim() {
-    let (mut world, server) = (new_world(), Principal::Operator);
+    let mut world = new_world();
+    let server = Principal::Operator;
     world.register(1).expect("a user");
     let set = |number, is_member| {
-        let (group, user) = (group(number), user(1));
+        let group = group(number);
+        let user = user(1);
         if is_member {
             request(server, &AddGroupMember { group, user })
         } else {
@@ -63,7 +65,8 @@ fn the_limits_of_groups_hold_for_rest_and_scim() {
 
 #[test]
 fn the_review_of_a_lost_group_takes_steps_and_ends() {
-    let (mut world, server) = (new_world(), Principal::Operator);
+    let mut world = new_world();
+    let server = Principal::Operator;
     world.must(request(server, &new_group(0)));
     world.must(request(server, &SaveGroup { member_of: Some(vec![group(0)]), ..new_group(1) }));
     for number in 1..=120 {
@@ -131,7 +134,8 @@ fn with_demanded_passkey() -> World {
 }
 
 fn expect_demand_without_group(world: &World) {
-    let (view, holder) = (world.view(), world.get::<User>(user(1)).expect("a user"));
+    let view = world.view();
+    let holder = world.get::<User>(user(1)).expect("a user");
     assert_eq!(count(world, Counter::MembersOf(group(1))), 0);
     assert!(view.login_policy().unwrap().requires_mfa(&view, &holder).unwrap());
 }

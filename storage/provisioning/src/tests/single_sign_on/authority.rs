@@ -85,7 +85,8 @@ fn a_setup_link_that_changes_the_issuer_drops_the_privileged_roles() {
 
 #[test]
 fn a_setup_link_ends_with_its_key_and_its_scim_token_continues() {
-    let (mut world, link) = (extended(World::with_connections), SetupLink::holder(SETUP));
+    let mut world = extended(World::with_connections);
+    let link = SetupLink::holder(SETUP);
     let key = world.secret_key(&["settings:write"]);
     world.act_in(key, 1, create_link()).expect("a link");
     world.act_in(link, 1, IssueToken { token: token(9), grace_ms: 0 }).expect("a token");
@@ -118,7 +119,8 @@ fn a_setup_link_maps_groups_to_any_role_but_owner() {
 #[test]
 fn an_owner_needs_the_feature_for_everything_but_deletions() {
     let needs = |features: Features| Err(Rejection::FeatureNotEnabled(features));
-    let (sso, any) = (|| needs(Feature::Sso.into()), || needs(Features::WITH_DOMAINS));
+    let sso = || needs(Feature::Sso.into());
+    let any = || needs(Features::WITH_DOMAINS);
     let results = |feature: Feature, by| {
         let mut world = extended(|| World::with_member(OWNER));
         world.set_up(1, domain(false));
@@ -136,7 +138,8 @@ fn an_owner_needs_the_feature_for_everything_but_deletions() {
 #[test]
 fn only_the_setup_link_of_a_member_needs_the_feature_at_each_use() {
     for (author, is_allowed) in [(acting(1), false), (Principal::Operator, true)] {
-        let (mut world, link) = (extended(|| World::with_member(OWNER)), SetupLink::holder(SETUP));
+        let mut world = extended(|| World::with_member(OWNER));
+        let link = SetupLink::holder(SETUP);
         world.act_in(author, 1, create_link()).expect("a link");
         world.default_self_service = Features::default();
         let results = [

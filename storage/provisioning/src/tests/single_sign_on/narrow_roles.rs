@@ -33,7 +33,8 @@ fn create(world: &mut World, key: &str, permission: &'static str) -> RoleId {
 }
 
 fn rename(world: &mut World, key: &str, name: &str) {
-    let (key, name) = (key.parse().expect("a key"), Some(name.into()));
+    let key = key.parse().expect("a key");
+    let name = Some(name.into());
     world.pass(HOUR);
     world
         .propose(UpdateTenantRole { key, name, description: None, permissions: None })

@@ -42,13 +42,14 @@ impl RoleSourcesSteps for World {
     }
 
     fn push_group(&mut self, name: &str, has_alice: bool) {
-        let (id, scope) = (GroupId::new(1, 1), Scope::Organization(organization(1)));
+        let id = GroupId::new(1, 1);
+        let scope = Scope::Organization(organization(1));
         let expected = self.get::<Group>((scope, id)).map(|group| group.version);
         let indexed = IndexedValues(vec![(IndexedAttribute::GroupExternalId, "A1".into())]);
         let data = GroupData { name: name.into(), attributes: "{}".into(), indexed };
         let added = has_alice.then_some(GroupMember { user: user(5), display: None });
-        let (added, removed) =
-            (Vec::from_iter(added), Vec::from_iter((!has_alice).then(|| user(5))));
+        let added = Vec::from_iter(added);
+        let removed = Vec::from_iter((!has_alice).then(|| user(5)));
         let changes = vec![Change::SaveGroup { id, expected, data, added, removed }];
         self.set_up(1, Write { changes });
     }
@@ -99,7 +100,9 @@ fn a_demotion_by_hand_holds_until_the_groups_give_the_role_anew() {
 #[test]
 fn a_custom_role_that_is_added_by_hand_outlasts_its_group_and_ends_with_its_deletion() {
     let mut world = World::with_mapping(&[]);
-    let (id, name, description) = (CustomRoleId::new(1, 1), "Editors".into(), String::new());
+    let id = CustomRoleId::new(1, 1);
+    let name = "Editors".into();
+    let description = String::new();
     let role = Role {
         id,
         name,

@@ -16,7 +16,8 @@ trait SetupLinksSteps {
 
 impl SetupLinksSteps for World {
     fn record_request(&mut self, status: u16) {
-        let (organization, request) = (organization(1), "GET /scim/v2/Users".into());
+        let organization = organization(1);
+        let request = "GET /scim/v2/Users".into();
         let record = RecordRequest { organization, request, status, reason: None, token: token(1) };
         self.propose(record).expect("a reply");
     }

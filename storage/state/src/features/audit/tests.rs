@@ -99,7 +99,8 @@ fn an_offset_with_several_types_is_exact_and_needs_few_reads() {
         let mut candidates = Candidates::of(view, &filter, 1..EVENTS + 1).expect("lists");
         records.1.store(0, Ordering::Relaxed);
         candidates.skip(offset).expect("reads");
-        let (reads, left) = (records.1.load(Ordering::Relaxed), EVENTS.saturating_sub(offset));
+        let reads = records.1.load(Ordering::Relaxed);
+        let left = EVENTS.saturating_sub(offset);
         assert!(reads < 60, "{reads} reads for the offset {offset}");
         assert_eq!(candidates.count(), left);
         assert_eq!(candidates.pop().expect("a read"), (left > 0).then_some(left), "{offset}");

@@ -46,7 +46,8 @@ pub(super) fn after_reset(
     if factors.is_none() && !unconfirmed {
         return Ok(());
     }
-    let (pending, verifications) = (None, Vec::new());
+    let pending = None;
+    let verifications = Vec::new();
     let factors = Factors { pending, verifications, unconfirmed, ..factors.unwrap_or_default() };
     Ok(context.put::<Factors>(id, &factors)?)
 }

@@ -182,7 +182,8 @@ pub(crate) fn import(
     for passkey in passkeys {
         let first =
             before.iter().find(|it| it.credential == passkey.credential).unwrap_or(&passkey);
-        let (id, created) = (first.id, first.created);
+        let id = first.id;
+        let created = first.created;
         let credential = SecretHash::of_bytes(&passkey.credential);
         context.put::<CredentialOwner>(credential, &CredentialOwner { user, id })?;
         Passkey { id, user, created, ..passkey }.save(context)?;
@@ -202,7 +203,8 @@ impl Passkey {
         if ceremony.purpose != *purpose {
             return Err(Rejection::InvalidToken.into());
         }
-        let (user, credential) = (self.user, SecretHash::of_bytes(&self.credential));
+        let user = self.user;
+        let credential = SecretHash::of_bytes(&self.credential);
         if context.contains::<CredentialOwner>(credential)? {
             return Err(Rejection::CredentialExists.into());
         }

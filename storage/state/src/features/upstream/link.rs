@@ -175,7 +175,8 @@ fn unlink_own(
     user: &User,
     provider: &str,
 ) -> Result<(), ApplyError> {
-    let (session, policy) = (context.session()?, context.view().login_policy()?);
+    let session = context.session()?;
+    let policy = context.view().login_policy()?;
     session.require_mfa_rule(&context.view())?;
     let has_skipped_passkey = !user.profile.mfa_enabled
         && session.methods.contains(&Method::RememberedDevice)

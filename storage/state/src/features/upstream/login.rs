@@ -63,7 +63,8 @@ impl Command for CompleteProviderLogin {
             Connection::clear_fault(context, id)?;
         }
         let was_linked = IdentityOwner::exists(&context.view(), &self.account)?;
-        let (savepoint, mut account) = (context.savepoint(), self.account.clone());
+        let savepoint = context.savepoint();
+        let mut account = self.account.clone();
         let (connection, found) = identify(context, &mut account, self.needs_verified_email)?;
         let mut login = CompletedLogin {
             method: Method::Federated,

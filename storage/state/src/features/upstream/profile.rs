@@ -24,7 +24,8 @@ impl Connection {
         user: User,
         account: &Account,
     ) -> Result<User, ApplyError> {
-        let (view, profile) = (context.view(), &user.profile);
+        let view = context.view();
+        let profile = &user.profile;
         if !view.manages(self.organization, profile.email())? {
             return Ok(user);
         }
@@ -54,7 +55,8 @@ impl Connection {
             organizations::revoke_invitation(context, new, self.organization)?;
         }
         user.save(context)?;
-        let (first_name, last_name) = (first_name.map(Some), last_name.map(Some));
+        let first_name = first_name.map(Some);
+        let last_name = last_name.map(Some);
         let update = UpdateAccount {
             user: profile.id,
             changes: Changes { first_name, last_name, ..Changes::default() },

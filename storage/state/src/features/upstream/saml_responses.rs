@@ -91,7 +91,8 @@ impl AssertionId {
         context: &mut ApplyContext<'_, '_>,
         connection: ConnectionId,
     ) -> Result<Option<Failure>, ApplyError> {
-        let (Self { id, expires }, at) = (self, context.now);
+        let Self { id, expires } = self;
+        let at = context.now;
         let key = (connection, SecretHash::of(id));
         // The record of an expired assertion may be removed already.
         let (reason, message) = if *expires <= at {

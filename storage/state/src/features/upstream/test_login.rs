@@ -32,7 +32,8 @@ impl Command for RecordTestLogin {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
         let connection = context.view().connection(self.connection)?.ok_or(Rejection::NotFound)?;
-        let (organization, id) = (connection.organization, connection.id);
+        let organization = connection.organization;
+        let id = connection.id;
         let (email, result) = match self.login {
             Ok(mut account) => {
                 Connection::clear_fault(context, id)?;
@@ -50,7 +51,8 @@ impl Command for RecordTestLogin {
         for test in earlier.iter().take((earlier.len() + 1).saturating_sub(KEPT)) {
             test.delete(context);
         }
-        let (time, attributes) = (context.now, self.attributes);
+        let time = context.now;
+        let attributes = self.attributes;
         let test = TestLogin { organization, connection: id, time, email, attributes, result };
         let key = (organization, (id, test.time));
         if let (Some(email), Some(expires)) = (&test.email, test.expires()) {

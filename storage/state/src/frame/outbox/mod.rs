@@ -275,7 +275,8 @@ pub(crate) fn add(
         require_space_for(context, channel, urgency)?;
         ttl_ms
     };
-    let (key, created) = ((channel, id), context.now);
+    let key = (channel, id);
+    let created = context.now;
     let expires = created.after_ms(ttl_ms);
     subject_index::add::<Message>(context, to, key, expires)?;
     let payer = payer(context);

@@ -41,7 +41,8 @@ impl Job for SessionReview {
             if !context.has_room() {
                 break;
             }
-            let (view, after) = (context.view(), self.after.as_deref());
+            let view = context.view();
+            let after = self.after.as_deref();
             let next = view.next::<ApplicationSession>(self.application, after, 1)?.pop();
             let Some((key, ApplicationSession(user, id))) = next else { return Ok(true) };
             if let Some(session) = context.get::<Session>((user, id))? {

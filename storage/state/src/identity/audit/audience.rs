@@ -85,7 +85,8 @@ fn of_impersonation(
     context: &ApplyContext<'_, '_>,
     user: UserId,
 ) -> Result<Vec<(OrganizationId, Visibility)>, StorageError> {
-    let (view, manager) = (context.view(), manager_of(context, user)?);
+    let view = context.view();
+    let manager = manager_of(context, user)?;
     let mut audience = Vec::new();
     for (organization, member) in view.rules_of(user)? {
         if !organization.settings.forbids_impersonation && !view.is_hidden(&member)? {

@@ -101,7 +101,8 @@ impl ExportVerifier {
         }
         let reached = self.reached.as_ref().ok_or(ExportProblem::Incomplete("beginning"))?;
         let event = parse(line)?;
-        let (expected, found) = (reached.sequence + 1, event.sequence);
+        let expected = reached.sequence + 1;
+        let found = event.sequence;
         if expected != found {
             return Err(ExportProblem::Gap { expected, found });
         }
@@ -131,7 +132,8 @@ impl ExportVerifier {
             None => (self.reached, self.start) = (Some(signed), Some(line)),
             Some(reached) if *reached == signed => self.end = Some(line),
             Some(reached) => {
-                let (signed, found) = (signed.sequence, reached.sequence);
+                let signed = signed.sequence;
+                let found = reached.sequence;
                 return Err(ExportProblem::OtherHead { signed, found });
             }
         }

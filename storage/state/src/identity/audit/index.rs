@@ -206,7 +206,8 @@ impl<'v> EventList<'v> {
 
     /// The sequence at a position. May be `None` if the event was removed in the meantime.
     pub fn sequence(&self, position: u64) -> Result<Option<u64>, StorageError> {
-        let (number, mut last_read) = (position / CHUNK, self.last_read.borrow_mut());
+        let number = position / CHUNK;
+        let mut last_read = self.last_read.borrow_mut();
         let (_, chunk) = match &mut *last_read {
             Some(read) if read.0 == number => read,
             other => other.insert((number, self.chunk(number)?)),
@@ -235,9 +236,11 @@ impl<'v> EventList<'v> {
         from: u64,
         mut visit: impl FnMut(u64) -> ControlFlow<()>,
     ) -> Result<(), StorageError> {
-        let (mut number, last) = (from / CHUNK, self.bounds.end / CHUNK);
+        let mut number = from / CHUNK;
+        let last = self.bounds.end / CHUNK;
         while number <= last {
-            let (chunk, skipped) = (self.chunk(number)?, from.saturating_sub(number * CHUNK));
+            let chunk = self.chunk(number)?;
+            let skipped = from.saturating_sub(number * CHUNK);
             // A restored file can have gaps of any length.
             number = if chunk.is_empty() && number < last {
                 self.stored_after(number)?.unwrap_or(last).clamp(number + 1, last)
@@ -254,7 +257,8 @@ impl<'v> EventList<'v> {
     /// Number of the next stored chunk.
     fn stored_after(&self, number: u64) -> Result<Option<u64>, StorageError> {
         let View { records, tenant } = self.view;
-        let (list, mut next) = (record::range::<ListChunk>(tenant, self.key), None);
+        let list = record::range::<ListChunk>(tenant, self.key);
+        let mut next = None;
         let after = record::key::<ListChunk>(tenant, (self.key, number));
         records.scan(&list, Some(&after), &mut |key, _| {
             next = key[list.len()..].first_chunk().copied().map(u64::from_be_bytes);

@@ -292,7 +292,8 @@ fn digest(salt: &[u8; 16], value: &Personal) -> [u8; 32] {
 pub fn verify(records: &dyn Records, tenant: TenantNumber) -> Result<Verification, StorageError> {
     let view = View::new(records, tenant);
     loop {
-        let (start, head) = (view.audit_checkpoint()?, view.audit_head()?);
+        let start = view.audit_checkpoint()?;
+        let head = view.audit_head()?;
         let mut reached = Head { sequence: start.sequence, hash: start.hash };
         let mut first_invalid = None;
         view.scan((), None, |event: Event| {

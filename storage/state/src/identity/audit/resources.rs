@@ -265,7 +265,9 @@ fn connection(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
 
 /// The fields of both protocols. Those of the other one are null or empty.
 fn protocol(connection: &Connection) -> Snapshot {
-    let (oidc, saml, idp) = (connection.oidc(), connection.saml(), connection.metadata());
+    let oidc = connection.oidc();
+    let saml = connection.saml();
+    let idp = connection.metadata();
     let certificates = idp.iter().flat_map(|idp| &idp.certificates).map(|one| {
         BTreeMap::from([("fingerprint", one.fingerprint()), ("expiresAt", one.expires.to_string())])
     });

@@ -102,7 +102,8 @@ fn a_list_has_all_remaining_events_and_leaves_no_record() {
         let mut memory = Memory::new();
         let events = (0..length).map(|_| PendingEvent::new(LOGGED_IN, user(1)));
         append_to(&mut memory, START, events.collect());
-        let (mut transaction, system) = (Transaction::new(&memory), Principal::System.into());
+        let mut transaction = Transaction::new(&memory);
+        let system = Principal::System.into();
         let mut context = ApplyContext::new(&mut transaction, TENANT, START, &system);
         for oldest in View::new(&memory, TENANT).events_after(0, 100).expect("events") {
             for after in [0, 15, 16, 17, length] {

@@ -149,7 +149,8 @@ fn protect(context: &ApplyContext<'_, '_>, source: Option<&str>) -> Result<(), A
     }
     // A resource may move to another record, as an API key does with its secret.
     let by_path = |one: Definition| (Mark::path(&one.section, &one.id), one);
-    let (mut before, mut after) = (BTreeMap::new(), BTreeMap::new());
+    let mut before = BTreeMap::new();
+    let mut after = BTreeMap::new();
     for (key, value) in writes {
         let previous = context.transaction.previous(key)?;
         before.extend(definitions(key, previous.as_deref())?.into_iter().map(by_path));

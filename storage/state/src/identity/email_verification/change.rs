@@ -73,7 +73,8 @@ impl Command for RequestChange {
             self.notice.send(context, &self.email)?;
         } else {
             let (id, session) = context.user_session()?;
-            let (email, requester) = (self.email.clone(), Requester::Session(session));
+            let email = self.email.clone();
+            let requester = Requester::Session(session);
             let payload = Verification { user: id, email, requester };
             self.mail.send(context, &self.email, &payload)?;
         }

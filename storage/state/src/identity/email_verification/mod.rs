@@ -160,7 +160,8 @@ impl Command for Send {
         let level = self.limit.take(context, &self.email)?;
         outbox::require_space(context)?;
         if !profile.email_verified {
-            let (user, email) = (profile.id, self.email.clone());
+            let user = profile.id;
+            let email = self.email.clone();
             let payload = Verification { user, email, requester: Requester::Unknown };
             self.mail.send(context, &self.email, &payload)?;
         }
@@ -180,7 +181,8 @@ impl Command for Request {
             && user.status != Status::Suspended
             && !user.profile.email_verified
         {
-            let (email, requester) = (self.email.clone(), self.requester);
+            let email = self.email.clone();
+            let requester = self.requester;
             let payload = Verification { user: user.profile.id, email, requester };
             self.mail.send(context, &self.email, &payload)?;
             users::record_mail(context, user.profile.id, "verification");

@@ -96,7 +96,8 @@ impl GroupGraph {
     /// Replaces the entries of a group.
     pub fn set(&mut self, id: GroupId, member_of: &[GroupId]) -> Result<(), Rejection> {
         let invalid = |rule: String| Err(Rejection::InvalidMemberOf(rule));
-        let (given, own) = (self.mark_given(member_of), self.position(id));
+        let given = self.mark_given(member_of);
+        let own = self.position(id);
         if member_of.contains(&id) || self.is_marked(&given, id) {
             return invalid("must not form a cycle".into());
         }
@@ -161,7 +162,8 @@ mod tests {
         fn gives(lists: &[Vec<usize>], from: usize, to: usize) -> bool {
             from == to || lists[from].iter().any(|next| gives(lists, *next, to))
         }
-        let (mut graph, mut lists) = (GroupGraph::default(), vec![Vec::new(); 12]);
+        let mut graph = GroupGraph::default();
+        let mut lists = vec![Vec::new(); 12];
         for round in 0..2000 {
             let random = janua_base::secret::SecretHash::of(&round.to_string()).0;
             let [group, first, second, kind, ..] = random.map(|byte| usize::from(byte) % 12);
@@ -178,7 +180,8 @@ mod tests {
                     lists[group] = list;
                 }
             }
-            let (given, givers) = (graph.mark_given(&[id(first)]), graph.with_givers(&[id(first)]));
+            let given = graph.mark_given(&[id(first)]);
+            let givers = graph.with_givers(&[id(first)]);
             for other in (0..12).filter(|other| *other != first) {
                 assert_eq!(graph.is_marked(&given, id(other)), gives(&lists, first, other));
                 assert_eq!(givers.contains(&id(other)), gives(&lists, other, first));
@@ -188,7 +191,8 @@ mod tests {
 
     #[test]
     fn a_tenant_has_10_000_entries_that_name_2000_groups() {
-        let (mut graph, named) = (GroupGraph::default(), Vec::from_iter((10..2010).map(id)));
+        let mut graph = GroupGraph::default();
+        let named = Vec::from_iter((10..2010).map(id));
         graph.set(id(0), &named).unwrap();
         graph.set(id(1), &[id(0)]).unwrap_err();
         (1..5).for_each(|team| graph.set(id(team), &named).unwrap());

@@ -28,7 +28,8 @@ pub struct HeldGroups {
 impl HeldGroups {
     /// Reads two records, whatever the number of groups.
     pub fn read(view: &View<'_>, user: UserId) -> Result<Self, StorageError> {
-        let (direct, graph) = (TenantGroupIds::read(view, user)?, GroupGraph::read(view)?);
+        let direct = TenantGroupIds::read(view, user)?;
+        let graph = GroupGraph::read(view)?;
         Ok(Self { marks: graph.mark_given(&direct), direct, graph })
     }
 
@@ -139,7 +140,8 @@ impl Job for MemberReview {
             // All jobs of one log entry share the limit.
             let room = STEP.saturating_sub(context.former_members.len());
             let Some(&group) = self.groups.first().filter(|_| room > 0) else { break };
-            let (view, after) = (context.view(), self.after.take());
+            let view = context.view();
+            let after = self.after.take();
             let members =
                 view.next::<GroupMember>((Scope::Tenant, group), after.as_deref(), room)?;
             context.reads += 1;

@@ -79,7 +79,8 @@ impl Remapping {
         context: &mut ApplyContext<'_, '_>,
         after: Option<GroupId>,
     ) -> Result<Position, StorageError> {
-        let (organization, scope) = (self.organization, Scope::Organization(self.organization));
+        let organization = self.organization;
+        let scope = Scope::Organization(self.organization);
         let key = after.map(|id| (scope, id));
         let groups = context.view().list_after::<Group>(scope, key, CHUNK)?;
         let Some(last) = groups.last().map(|group| group.id) else {
@@ -94,7 +95,8 @@ impl Remapping {
         context: &mut ApplyContext<'_, '_>,
         mut after: Option<UserId>,
     ) -> Result<Position, ApplyError> {
-        let (organization, scope) = (self.organization, Scope::Organization(self.organization));
+        let organization = self.organization;
+        let scope = Scope::Organization(self.organization);
         let connections = context.view().connections_of(organization)?;
         let disabled =
             Vec::from_iter(connections.iter().filter(|one| !one.is_enabled).map(|one| one.id));

@@ -51,8 +51,10 @@ pub fn role_sources(
     context: &mut ApplyContext<'_, '_>,
     member: &Member,
 ) -> Result<RoleSources, StorageError> {
-    let (view, organization) = (context.view(), member.organization);
-    let (mut scim, mut reads) = (Vec::new(), 4 + member.further_roles.len());
+    let view = context.view();
+    let organization = member.organization;
+    let mut scim = Vec::new();
+    let mut reads = 4 + member.further_roles.len();
     let mut has_role = false;
     for group in view.scim_groups_of(Scope::Organization(organization), member.user)? {
         let group = group?;

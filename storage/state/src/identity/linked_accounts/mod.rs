@@ -135,7 +135,8 @@ impl Identity {
         if let Some(present) = present {
             present.unlink(context);
         }
-        let (linked, last_used) = (context.now, context.now);
+        let linked = context.now;
+        let last_used = context.now;
         let identity =
             Self { user, account, client_id: None, depends_on_domain: false, linked, last_used };
         context.put::<IdentityOwner>(digest, &IdentityOwner(user))?;
@@ -166,7 +167,8 @@ impl Identity {
         mut account: Account,
         used: Timestamp,
     ) -> Result<Self, ApplyError> {
-        let (view, user) = (context.view(), profile.id);
+        let view = context.view();
+        let user = profile.id;
         account.groups.clear();
         let (depends_on_domain, client_id) = match account.connection() {
             Some(id) => {

@@ -62,12 +62,14 @@ impl Identity {
         tokens: Option<ProviderTokens>,
     ) -> Result<(), StorageError> {
         let Some(mut tokens) = tokens else { return Ok(()) };
-        let (user, provider) = (self.user, self.account.provider.clone());
+        let user = self.user;
+        let provider = self.account.provider.clone();
         if tokens.revision < context.view().token_cutoff(&provider)? {
             return Ok(());
         }
         let Some(mut stored) = context.view().provider_tokens(user, &provider)? else {
-            let (locked_until, next_event) = (Timestamp::MIN, Timestamp::MIN);
+            let locked_until = Timestamp::MIN;
+            let next_event = Timestamp::MIN;
             return StoredTokens { user, provider, tokens, refreshes: 0, locked_until, next_event }
                 .save(context);
         };

@@ -174,7 +174,8 @@ pub(super) fn after_reset(
     for (organization, member) in context.view().organizations_of(user.profile.id)? {
         // The only member inherits the connections of former members, who may be the same stranger.
         let has_others = context.view().member_counts(organization.id)?.total > 1;
-        let (author, mut ended) = (has_others.then_some(member.user), Vec::new());
+        let author = has_others.then_some(member.user);
+        let mut ended = Vec::new();
         let withdrawal =
             Withdrawal { organization: organization.id, author, extent, claimant, after: None };
         let is_finished = withdrawal.run(context, &mut ended)?;

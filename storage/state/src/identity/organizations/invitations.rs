@@ -131,7 +131,8 @@ impl Invitation {
         self.mail = Some(mail.mail.id);
         self.delivery_error = None;
         self.expires = context.now.after_ms(mail.mail.ttl_ms);
-        let (key, subject) = ((self.organization, self.id), Subject::Invitee(&self.email));
+        let key = (self.organization, self.id);
+        let subject = Subject::Invitee(&self.email);
         mail.send_to(context, subject, &payload, Urgency::Ordinary)?;
         subject_index::add::<Self>(context, subject, key, self.expires)?;
         Ok(context.put::<Self>(key, self)?)
@@ -321,7 +322,8 @@ impl Command for AcceptInvitation {
             invitation.accept(context, &organization, &user.profile, Default::default())?;
         // Otherwise the membership of a managed user would end the session at its next refresh.
         access::accept_login(&context.view(), Authentication::from(&session))?;
-        let (profile, status) = (user.profile, user.status);
+        let profile = user.profile;
+        let status = user.status;
         Ok(AcceptedInvitation { organization, member, profile, status, session: None })
     }
 }

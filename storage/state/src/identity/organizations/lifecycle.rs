@@ -157,7 +157,8 @@ impl Command for Update {
             organization.settings.idle_cutoff = before.settings.idle_cutoff_at(context.now);
         }
         // These rules can lock out an owner, who then cannot change them back.
-        let (old, new) = (&before.settings, &organization.settings);
+        let old = &before.settings;
+        let new = &organization.settings;
         let is_too_short = new.session_timeout != old.session_timeout
             && new.session_timeout.is_some_and(|seconds| seconds < MIN_TIMEOUT_OF_ADMINISTRATORS);
         if is_too_short
@@ -291,7 +292,8 @@ impl SettingsChanges {
 
 /// The names of the fields that differ.
 fn changed(before: &Organization, after: &Organization) -> Vec<&'static str> {
-    let (old, new) = (&before.settings, &after.settings);
+    let old = &before.settings;
+    let new = &after.settings;
     let fields = [
         ("name", before.name != after.name),
         ("slug", before.slug != after.slug),

@@ -125,7 +125,9 @@ impl Command for Leave {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (view, session, id) = (context.view(), context.session()?, self.organization);
+        let view = context.view();
+        let session = context.session()?;
+        let id = self.organization;
         let user = session.user;
         if access::restriction(&view, user, session.connection)?.is_some_and(|only| only != id) {
             return Err(Rejection::RestrictedSession.into());

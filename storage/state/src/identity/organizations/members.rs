@@ -221,7 +221,8 @@ impl Member {
             return Ok(());
         }
         self.save(context, Some(before))?;
-        let (granted, revoked) = (self.grants_beyond(before), before.grants_beyond(self));
+        let granted = self.grants_beyond(before);
+        let revoked = before.grants_beyond(self);
         if self.role == before.role && granted.is_empty() && revoked.is_empty() {
             return Ok(());
         }
@@ -288,7 +289,8 @@ impl View<'_> {
     ) -> Result<Vec<(Organization<Text>, Member)>, StorageError> {
         let mut found = Vec::new();
         for id in self.organization_ids(user)? {
-            let (organization, member) = (self.get(id)?, self.get::<Member>((id, user))?);
+            let organization = self.get(id)?;
+            let member = self.get::<Member>((id, user))?;
             let (Some(organization), Some(mut member)) = (organization, member) else { continue };
             if member.admission == Admission::Hidden && !self.is_hidden(&member)? {
                 member.admission = Admission::BeforeProof;

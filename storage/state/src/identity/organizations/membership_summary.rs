@@ -96,7 +96,8 @@ impl Summary {
         is_managed: bool,
         limits: &mut RuleLimits,
     ) -> Result<Option<bool>, StorageError> {
-        let (Self { organization, rules, .. }, login) = (*self, Authentication::from(session));
+        let Self { organization, rules, .. } = *self;
+        let login = Authentication::from(session);
         let is_owner_with_passkey = is_managed
             && self.role == Some(SystemRole::Owner)
             && login.methods.contains(&Method::Passkey);
@@ -243,7 +244,8 @@ impl View<'_> {
         if !self.connections_of(organization)?.iter().any(|one| one.allows_jit_provisioning) {
             return Ok(());
         }
-        let (role, rules) = (Some(SystemRole::Viewer), Rules::default());
+        let role = Some(SystemRole::Viewer);
+        let rules = Rules::default();
         all.insert(
             index,
             Summary { organization, is_hidden: false, idle_limit: None, role, rules },
@@ -268,7 +270,8 @@ impl View<'_> {
         selected: Option<OrganizationId>,
         mut limits: RuleLimits,
     ) -> Result<SystemRoles, ApplyError> {
-        let (user, mut found) = (request.session.user, SystemRoles::default());
+        let user = request.session.user;
+        let mut found = SystemRoles::default();
         let Some(memberships) = self.get::<Memberships>(user)? else { return Ok(found) };
         let inactive = Timeouts::of_memberships(self, user, Some(&memberships))?
             .rejecting(request.session, request.now);

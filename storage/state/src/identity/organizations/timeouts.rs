@@ -74,7 +74,8 @@ impl IdleLimit {
         seconds: Option<u64>,
     ) -> Result<(), StorageError> {
         let duration_ms = seconds.map_or(u64::MAX, |seconds| seconds.saturating_mul(1000));
-        let (former, since) = (context.get::<Self>(())?, context.now);
+        let former = context.get::<Self>(())?;
+        let since = context.now;
         if former.map_or(u64::MAX, |former| former.duration_ms) == duration_ms {
             return Ok(());
         }

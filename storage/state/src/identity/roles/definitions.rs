@@ -91,7 +91,8 @@ impl Command for DeletePermission {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (id, mut definitions) = (self.permission.as_str(), context.view().definitions()?);
+        let id = self.permission.as_str();
+        let mut definitions = context.view().definitions()?;
         if !(catalogue::is_optional(&self.permission)
             && definitions.is_predefined(&self.permission))
         {
@@ -129,7 +130,8 @@ impl PermissionDefinition {
     }
 
     fn save(&self, context: &mut ApplyContext<'_, '_>, event: EventType) -> Result<(), ApplyError> {
-        let (id, mut definitions) = (self.permission.as_str(), context.view().definitions()?);
+        let id = self.permission.as_str();
+        let mut definitions = context.view().definitions()?;
         definitions.set(self)?;
         context.put::<Definitions>((), &definitions)?;
         context.put::<Self>(id, self)?;

@@ -513,7 +513,8 @@ impl View<'_> {
 
     /// The tenant roles, in the order of their keys.
     pub fn tenant_roles(&self) -> Result<Vec<TenantRole>, StorageError> {
-        let (mut roles, definitions) = (self.list::<TenantRole>(())?, self.definitions()?);
+        let mut roles = self.list::<TenantRole>(())?;
+        let definitions = self.definitions()?;
         for role in &mut roles {
             definitions.remove_deleted(&mut role.permissions);
         }

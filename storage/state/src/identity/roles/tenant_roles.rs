@@ -60,7 +60,8 @@ impl Command for CreateTenantRole {
             return Err(Rejection::TooMany.into());
         }
         require_known(context, &mut permissions)?;
-        let (revision, created) = (context.view().definitions()?.revision, context.now);
+        let revision = context.view().definitions()?.revision;
+        let created = context.now;
         let role = TenantRole {
             key,
             revision,

@@ -218,7 +218,8 @@ impl Command for RecordVisit {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (mut visited, now) = (context.session()?, context.now);
+        let mut visited = context.session()?;
+        let now = context.now;
         if !self.is_due(&context.view(), &visited, now)? {
             return Ok(());
         }

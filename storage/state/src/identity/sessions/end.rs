@@ -283,7 +283,8 @@ pub(super) fn make_room(
     new: &Session,
     max: u32,
 ) -> Result<(), StorageError> {
-    let (view, id) = (context.view(), user.profile.id);
+    let view = context.view();
+    let id = user.profile.id;
     let max = max.max(1);
     if user.sessions < max {
         return Ok(());

@@ -48,7 +48,8 @@ impl View<'_> {
 impl ApplyContext<'_, '_> {
     /// Rejects a session that must present a passkey before it changes a factor.
     pub(crate) fn require_protecting_passkey(&self) -> Result<(), ApplyError> {
-        let (session, user) = (self.session()?, self.user()?);
+        let session = self.session()?;
+        let user = self.user()?;
         if self.view().lacks_protecting_passkey(&user, (&session).into())? {
             return Err(Rejection::MfaRequired.into());
         }

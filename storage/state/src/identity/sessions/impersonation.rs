@@ -180,7 +180,8 @@ impl Command for RequestImpersonation {
         if context.list::<Impersonation>(())?.len() >= MAX_OPEN {
             return Err(Rejection::TooMany.into());
         }
-        let (actor, expires) = (context.principal, context.now);
+        let actor = context.principal;
+        let expires = context.now;
         let mut open = Impersonation { user, session, actor, is_ended: false, expires };
         open.save_for(context, Duration::from_millis(CODE_TTL_MS))?;
         OneTimeToken::issue(

@@ -28,7 +28,8 @@ impl ProviderEnd {
         name: &str,
         is_enabled: bool,
     ) -> Result<(), StorageError> {
-        let (provider, at) = (SecretHash::of(name), context.now);
+        let provider = SecretHash::of(name);
+        let at = context.now;
         if !is_enabled {
             context.lift_read_limit();
             return Self { provider, at, is_enabled_again: false, after: None, due: at }

@@ -57,7 +57,8 @@ impl Command for Refresh {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<RefreshedSession, ApplyError> {
         let mut session = live_session(context, &self.presented)?;
-        let (view, now) = (context.view(), context.now);
+        let view = context.view();
+        let now = context.now;
         if let Some(repeated) = self.repeat(&view, &session, context.address, now)? {
             return Ok(repeated);
         }

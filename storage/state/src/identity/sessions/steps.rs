@@ -144,7 +144,8 @@ impl Login {
         let user = context.get::<User>(login.user)?;
         let user = user.filter(|user| user.password_generation() == login.password);
         let user = user.ok_or(Rejection::InvalidToken)?;
-        let (view, policy) = (context.view(), context.view().login_policy()?);
+        let view = context.view();
+        let policy = context.view().login_policy()?;
         login.progress(&view, &policy, &user, context.now)?.require(step)?;
         context.attempt_login(login.first_factor, Some(login.user));
         found.consume(context, token)?;
@@ -198,7 +199,8 @@ impl Login {
         user: &User,
         now: Timestamp,
     ) -> Result<Progress, ApplyError> {
-        let (mut methods, mut steps) = (vec![self.first_factor], Vec::new());
+        let mut methods = vec![self.first_factor];
+        let mut steps = Vec::new();
         methods.extend(self.second_factor);
         if self.has_trusted_provider(view, policy)? {
             methods.push(Method::ProviderMfa);

@@ -110,7 +110,8 @@ impl Command for Transfer {
             login,
             ..SessionTransfer::new(session)
         };
-        let (code, challenge) = (self.code, self.challenge);
+        let code = self.code;
+        let challenge = self.challenge;
         OneTimeToken::issue_with_challenge(context, code, &payload, CODE_TTL_MS, challenge)?;
         Ok(())
     }
@@ -122,7 +123,8 @@ fn admit(
     application: ApplicationId,
     session: &Session,
 ) -> Result<Box<AdmittedLogin>, ApplyError> {
-    let (rules, address) = (application_rules().ok_or(Rejection::AccessDenied)?, context.address);
+    let rules = application_rules().ok_or(Rejection::AccessDenied)?;
+    let address = context.address;
     match rules.admit(&context.view(), application, session, address)? {
         ControlFlow::Continue(login) => Ok(Box::new(login)),
         ControlFlow::Break(AccessStep::Denied(_)) => {
@@ -139,8 +141,10 @@ fn require_admission(
     session: &Session,
 ) -> Result<(), ApplyError> {
     let Some(login) = session.admitted_login() else { return Ok(()) };
-    let (rules, view) = (application_rules().ok_or(Rejection::AccessDenied)?, context.view());
-    let (application, address) = (login.application.id, login.address);
+    let rules = application_rules().ok_or(Rejection::AccessDenied)?;
+    let view = context.view();
+    let application = login.application.id;
+    let address = login.address;
     if rules.admit(&view, application, session, address)?.is_continue()
         && !session.is_denied(&view, None)?
     {
@@ -198,7 +202,8 @@ impl SessionTransfer {
         session.renew(context, None)?;
         user.profile.last_active = now;
         user.save(context)?;
-        let (claims, device) = (session.claims(context, &new.access)?, session.device);
+        let claims = session.claims(context, &new.access)?;
+        let device = session.device;
         // A copied cookie must not yield device tokens.
         Ok(StartedSession {
             profile: user.profile,

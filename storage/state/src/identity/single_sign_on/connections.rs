@@ -244,7 +244,8 @@ impl Command for CreateConnection {
             return Err(Rejection::TooMany.into());
         }
         let author = organizations::authors::current(context)?;
-        let (url_source, created) = (context.principal.url_source(), context.now);
+        let url_source = context.principal.url_source();
+        let created = context.now;
         let mut connection =
             Connection { organization, author, url_source, created, ..self.connection };
         connection.resolve_roles(&context.view(), None)?;

@@ -44,7 +44,8 @@ impl View<'_> {
 
     /// True if the tenant has an enabled connection, or too many disabled ones to rule that out.
     pub fn offers_single_sign_on(&self) -> Result<bool, StorageError> {
-        let (mut read, mut is_offered) = (0, false);
+        let mut read = 0;
+        let mut is_offered = false;
         self.scan::<Connection>((), None, |connection| {
             read += 1;
             is_offered = connection.is_enabled || read == MAX_READ;

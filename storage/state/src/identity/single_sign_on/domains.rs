@@ -90,7 +90,8 @@ impl Command for AddDomain {
         }
         context.require_feature(Features::WITH_DOMAINS)?;
         context.require_verified_email()?;
-        let (organization, created) = (context.organization()?.id, context.now);
+        let organization = context.organization()?.id;
+        let created = context.now;
         let domain = match context.get::<Domain>((organization, &domain))? {
             Some(known) => known,
             None if context.list::<Domain>(organization)?.len() >= MAX_DOMAINS => {

@@ -79,7 +79,8 @@ impl Connection {
         context: &ApplyContext<'_, '_>,
         has_group: impl Fn(&String) -> bool,
     ) -> Result<Vec<LoginGroup>, StorageError> {
-        let (mut groups, mut deleted) = (Vec::new(), Vec::new());
+        let mut groups = Vec::new();
+        let mut deleted = Vec::new();
         for (name, mapped) in self.role_mapping.iter().filter(|(name, _)| has_group(name)) {
             let role = context.view().role_or_viewer(self.organization, *mapped)?;
             let list = if role == *mapped { &mut groups } else { &mut deleted };
@@ -166,7 +167,8 @@ impl Connection {
         account: &Account,
     ) -> Result<(), ApplyError> {
         let organization = organizations::find(context, self.organization)?;
-        let (view, profile) = (context.view(), &user.profile);
+        let view = context.view();
+        let profile = &user.profile;
         let default = view.role_or_viewer(self.organization, self.default_role)?;
         if let Some(member) = view.get::<Member>((organization.id, profile.id))? {
             if account.has_more_groups && self.saml().is_some() {

@@ -96,7 +96,9 @@ impl Command for Configure {
         for (name, is_enabled) in &self.providers {
             ProviderEnd::switch(context, name, *is_enabled)?;
         }
-        let (name, settings, revision) = (self.name, self.settings, self.revision + 1);
+        let name = self.name;
+        let settings = self.settings;
+        let revision = self.revision + 1;
         let before = tenant.own_settings();
         let tenant = Tenant { name, settings, revision, ..tenant };
         end_former_tokens(context, &before, &tenant)?;

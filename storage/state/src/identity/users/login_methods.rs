@@ -38,7 +38,8 @@ impl User {
         context: &ApplyContext<'_, '_>,
         removed: Option<LoginMethod>,
     ) -> Result<(), ApplyError> {
-        let (policy, mut methods) = (context.view().login_policy()?, self.login_methods(context)?);
+        let policy = context.view().login_policy()?;
+        let mut methods = self.login_methods(context)?;
         let is_enabled = |method: &Option<LoginMethod>| method.is_none_or(|one| policy.allows(one));
         if is_enabled(&removed) {
             methods.retain(is_enabled);

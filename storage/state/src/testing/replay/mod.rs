@@ -112,7 +112,8 @@ fn replay(log: &[Scenario], version: u16, rules: Rules) -> Result<(), String> {
                 Ok((result, _)) => result,
                 Err(error) => error.to_string(),
             };
-            let (command, recorded) = (&entry.proposal.command.name, &entry.result);
+            let command = &entry.proposal.command.name;
+            let recorded = &entry.result;
             return Err(format!(
                 "entry {index} ({command}) of {name}: was {recorded}, now {found}"
             ));

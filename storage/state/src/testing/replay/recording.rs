@@ -50,7 +50,8 @@ pub(in crate::testing) fn observe(records: &State, proposal: &Proposal) {
     if is_restart {
         recorder.state.clear();
     }
-    let (setup, proposal) = (difference(&recorder.state, records), proposal.clone());
+    let setup = difference(&recorder.state, records);
+    let proposal = proposal.clone();
     let mut entry = Entry { is_restart, setup, proposal, result: String::new(), digest: [0; 8] };
     (entry.result, entry.digest) =
         entry.apply(&mut recorder.state, NEWEST, state_machine::apply).expect("no fault");

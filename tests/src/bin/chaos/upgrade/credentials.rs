@@ -42,7 +42,8 @@ impl Credentials {
             let user = node.register(name).await;
             second_factors.push((user.clone(), user.enrol_app().await));
         }
-        let (acme, provider) = (Customer::create(node, "acme").await, Provider::start().await);
+        let acme = Customer::create(node, "acme").await;
+        let provider = Provider::start().await;
         node.verifies_domain(&acme.id, &acme.domain).await;
         let connection = acme.connect_saml(json!({ "metadataXml": provider.metadata() })).await;
         let create = async |path: String, body| node.manage(Method::POST, &path, body).await;

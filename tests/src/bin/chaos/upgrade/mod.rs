@@ -48,7 +48,8 @@ pub async fn run(options: &Options) {
     let old = options.from.as_deref().map_or_else(program::janua, find_program);
     let new = find_program(&options.to);
     for seed in options.seed..options.seed.saturating_add(options.runs) {
-        let (started, issuer) = (Instant::now(), Issuer::start().await);
+        let started = Instant::now();
+        let issuer = Issuer::start().await;
         let store = tempfile::tempdir().expect("a directory");
         let nodes = Nodes::start(old, new, &issuer, store.path()).await;
         let first = nodes.cluster.node(1);

@@ -45,7 +45,8 @@ impl Nodes {
         store: &Path,
     ) -> Self {
         program::substitute(Some(old));
-        let (next, issuer) = (AtomicUsize::new(1), issuer.base().to_owned());
+        let next = AtomicUsize::new(1);
+        let issuer = issuer.base().to_owned();
         let store = store.to_owned();
         let setup = move || {
             Issuer::known_at(&issuer, "social", Backups::schedule(Node::prepare(), &store))
@@ -157,7 +158,8 @@ impl Nodes {
         node.stop().await;
         program::substitute(Some(self.old));
         let mut process = node.setup().start_process();
-        let (code, log) = (process.wait_for_exit().await.code(), process.log.text());
+        let code = process.wait_for_exit().await.code();
+        let log = process.log.text();
         eprintln!("{log}");
         assert!(code == Some(1) && log.contains("start a newer version"), "{code:?}: {log}");
         self.select(number);

@@ -77,7 +77,8 @@ impl Tenants {
 
     /// Checks webhooks and audit logs; returns a summary.
     pub async fn verify(&self, cluster: &Cluster) -> String {
-        let (Self { responses, moves, .. }, mut events) = (self, 0);
+        let Self { responses, moves, .. } = self;
+        let mut events = 0;
         for tenant in &self.tenants {
             events += wait::until("every event has arrived", async || tenant.delivered()).await;
             expect_valid_audit_log(cluster.node(1), tenant.slug).await;
@@ -101,7 +102,8 @@ impl Tenant {
 
     /// Checks the order of first deliveries. Returns their number once every registration has one.
     fn delivered(&self) -> Option<usize> {
-        let (mut sequences, mut missing) = (BTreeSet::new(), self.registered.clone());
+        let mut sequences = BTreeSet::new();
+        let mut missing = self.registered.clone();
         for call in self.receiver.received() {
             let sequence = call.body["sequence"].as_u64().expect("a sequence");
             if sequences.insert(sequence) {

@@ -25,7 +25,8 @@ pub fn group_names(document: &Value) -> BTreeMap<String, String> {
 
 /// Names each group that keeps the former name of a renamed or deleted group in its path.
 pub fn outdated(plan: &Plan, before: &Value, document: &Value) -> Vec<String> {
-    let (before, mut given) = (group_names(before), group_names(document));
+    let before = group_names(before);
+    let mut given = group_names(document);
     let mut after = before.clone();
     for change in plan.changes.iter().filter(|change| !change.skipped) {
         let Some(key) = change.path.strip_prefix("groups.") else { continue };

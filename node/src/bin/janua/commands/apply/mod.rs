@@ -111,8 +111,8 @@ impl Apply {
             plan.parsed.warnings.extend(outdated);
             fields.insert("warnings".into(), plan.parsed.warnings.clone().into());
         }
-        let (before, after) =
-            (shown_values::without_images(before), shown_values::of_document(&document));
+        let before = shown_values::without_images(before);
+        let after = shown_values::of_document(&document);
         let text = difference::describe(&plan, &before, &after, self.dry_run);
         print_result(self.json, &plan.json, &text)?;
         Ok(plan)

@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 /// Returns the document with the values of the variables that are no secret. Other references stay as written.
 pub fn of_document(document: &Document) -> Value {
     let mut shown = without_secrets(&document.written);
-    let (mut variables, mut secrets) = (Vec::new(), Vec::new());
+    let mut variables = Vec::new();
+    let mut secrets = Vec::new();
     for (steps, reference) in references(&document.written) {
         let pointer = pointer_to(&steps);
         let value = document.resolved.pointer(&pointer).and_then(Value::as_str).unwrap_or_default();

@@ -347,7 +347,8 @@ fn create_recovery_key() -> Result<(RecoveryKey, Recipient), Failure> {
 
 /// Prints a new recovery key before the download: without it, the backup could not be decrypted.
 fn print_recovery_key(command: &Backup, key: &RecoveryKey, purpose: &str) -> Result<(), Failure> {
-    let (text, fingerprint) = (key.expose(), key.public().map_err(failed)?.fingerprint());
+    let text = key.expose();
+    let fingerprint = key.public().map_err(failed)?.fingerprint();
     let object =
         json!({ "event": "recoveryKey", "recoveryKey": *text, "fingerprint": fingerprint });
     let text =
@@ -373,7 +374,8 @@ async fn copy(
     mut write: impl FnMut(&[u8]) -> Result<(), Failure>,
 ) -> Result<BackupSummary, Failure> {
     let mut checksum = Checksum::default();
-    let (mut bytes, mut reported_at) = (0, Instant::now());
+    let mut bytes = 0;
+    let mut reported_at = Instant::now();
     let reports_progress = std::io::stderr().is_terminal();
     while let Some(chunk) = chunks.next().await? {
         write(&chunk)?;

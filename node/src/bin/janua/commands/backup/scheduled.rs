@@ -57,7 +57,8 @@ struct BackupRun {
 
 /// Starts the backup, and waits for its result.
 pub(super) async fn run(command: &Backup) -> Result<(), Failure> {
-    let (given, node) = (command.key.read()?, command.remote.node()?);
+    let given = command.key.read()?;
+    let node = command.remote.node()?;
     // A command that cannot succeed must not change the recovery key.
     if node.call::<Destination>(Method::GET, PATH, None).await?.store.is_none() {
         let problem =
@@ -74,9 +75,11 @@ pub(super) async fn run(command: &Backup) -> Result<(), Failure> {
     if let Some(reason) = &backup.error {
         return Err(failed(format!("the backup has failed: {}", printable(reason))));
     }
-    let (file, sha256) = (backup.location.unwrap_or_default(), backup.sha256.unwrap_or_default());
-    let (bytes, fingerprint, signer) =
-        (backup.bytes, backup.key_fingerprint, text(&started.signer));
+    let file = backup.location.unwrap_or_default();
+    let sha256 = backup.sha256.unwrap_or_default();
+    let bytes = backup.bytes;
+    let fingerprint = backup.key_fingerprint;
+    let signer = text(&started.signer);
     let object = json!({
         "event": "backup",
         "file": file,

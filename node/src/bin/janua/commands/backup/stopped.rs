@@ -88,7 +88,8 @@ pub(super) async fn run(
         return Err(Failure::Usage(problem.into()));
     }
     let (config, _) = command.remote.location.find()?;
-    let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);
+    let directory = &config.node.data_dir;
+    let wrapping = wiring::wrapping_keys(&config)?;
     let scratch = tempfile::tempdir().map_err(temporary)?;
     remove_on_interruption(scratch.path().into())?;
     let options =
@@ -133,7 +134,8 @@ fn begin(
         Some(replica) => Part::Stopped(Box::new(replica.clone())),
         None => Part::Missing(ShardId(shard)),
     });
-    let (to, signer) = (options.to.public, Signer::of(key).map_err(failed)?.fingerprint());
+    let to = options.to.public;
+    let signer = Signer::of(key).map_err(failed)?.fingerprint();
     let archive = Archive::from_parts(parts.collect(), options).map_err(failed)?;
     Ok(PendingBackup { chunks: Chunks::Local(archive), to, signer, disputed })
 }
@@ -141,7 +143,9 @@ fn begin(
 /// Adds the damaged and the missing shards to the report, and returns them as text.
 fn report_losses(node: &StoppedNode, cluster: &ClusterRecords, report: &mut Value) -> String {
     let present: Vec<_> = node.replicas.iter().flatten().map(|one| one.summary.clone()).collect();
-    let (mut text, mut missing, mut lost) = (damage_as_text(&present), Vec::new(), Vec::new());
+    let mut text = damage_as_text(&present);
+    let mut missing = Vec::new();
+    let mut lost = Vec::new();
     for (shard, _) in (0_u16..).zip(&node.replicas).filter(|(_, replica)| replica.is_none()) {
         let tenants = cluster.tenants.iter().filter(|tenant| tenant.shard.0 == shard);
         let slugs: Vec<_> = tenants.map(|tenant| tenant.slug.as_str()).collect();

@@ -49,7 +49,8 @@ impl Coordinator {
 
     /// Sends a request, and repeats it while it is interrupted.
     pub async fn send(&self, message: &ControlRequest) -> Result<ControlResponse, RecoveryError> {
-        let (deadline, mut shown) = (Instant::now() + self.patience, String::new());
+        let deadline = Instant::now() + self.patience;
+        let mut shown = String::new();
         loop {
             let now = SystemClock::default().now();
             match recovery::request(&self.address, &self.secrets, now, message).await {

@@ -24,7 +24,8 @@ const OWN_KEYS: [&str; 6] = [
 pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
     let (config, mut given) =
         config::load_given(&settings.inputs()?, false).map_err(Failure::Configuration)?;
-    let (cluster, listen) = (&config.cluster, config.cluster.listen);
+    let cluster = &config.cluster;
+    let listen = config.cluster.listen;
     let mut members = vec![cluster.advertise.clone().unwrap_or_else(|| listen.to_string())];
     members.extend(cluster.join.iter().cloned());
     given.retain(|key, _| !OWN_KEYS.iter().any(|own| key.starts_with(own)));

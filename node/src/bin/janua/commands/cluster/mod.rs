@@ -368,7 +368,8 @@ mod tests {
 
     #[test]
     fn long_names_keep_the_columns_aligned() {
-        let (name, address) = ("identity-node-01", "node-01.identity.example.com:3000");
+        let name = "identity-node-01";
+        let address = "node-01.identity.example.com:3000";
         let nodes = vec![node(1, name, "member", address), node(2, "b", "draining", "h")];
         let status = Status { nodes, ..Status::default() };
         let table = table(&status);

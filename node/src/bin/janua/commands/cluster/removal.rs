@@ -54,7 +54,8 @@ pub fn run(command: &Removal) -> Result<(), Failure> {
         return print_message(&response, *json);
     }
     let started = Instant::now();
-    let (mut shown, mut answered) = (String::new(), Instant::now());
+    let mut shown = String::new();
+    let mut answered = Instant::now();
     loop {
         // A removed node cannot contact the cluster any more.
         if was_removed(remote) {

@@ -62,12 +62,14 @@ enum Route {
 
 impl Route {
     fn of(command: &Repair) -> Result<Self, Failure> {
-        let (address, location) = (command.address.clone(), command.settings.location.clone());
+        let address = command.address.clone();
+        let location = command.settings.location.clone();
         if address.is_given() && !location.is_given() {
             return Remote { address, location }.node().map(Self::Api);
         }
         let config = command.settings.load()?;
-        let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);
+        let directory = &config.node.data_dir;
+        let wrapping = wiring::wrapping_keys(&config)?;
         if !directory.exists() {
             return Err(Failure::Usage(format!(
                 "the directory {} does not exist: set JANUA_OPERATOR_TOKEN, or give the --config of a running node",
@@ -97,7 +99,8 @@ impl Route {
 
 /// Reports the differences or, with `--yes`, repairs the shard.
 pub fn run(command: &Repair) -> Result<(), Failure> {
-    let (route, shard) = (Route::of(command)?, ShardId(command.shard));
+    let route = Route::of(command)?;
+    let shard = ShardId(command.shard);
     let step =
         RepairStep { shard, keep: command.keep.clone().filter(|_| command.yes), cursor: None };
     block_on(async {
@@ -137,9 +140,10 @@ async fn report(
         let Some(cursor) = page.next_cursor else { break };
         page = route.send(&RepairStep { shard, keep: None, cursor: Some(cursor) }).await?;
     }
-    let (sides, compared) = (page.sides, page.compared);
-    let (mut rows, mut objects) =
-        (vec![["tenant", "kind", "records"].map(String::from).to_vec()], Vec::new());
+    let sides = page.sides;
+    let compared = page.compared;
+    let mut rows = vec![["tenant", "kind", "records"].map(String::from).to_vec()];
+    let mut objects = Vec::new();
     for ((tenant, kind), count) in counts {
         objects.push(json!({ "tenant": tenant, "kind": kind, "records": count }));
         rows.push(vec![tenant, kind, count.to_string()]);

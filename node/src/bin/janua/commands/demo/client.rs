@@ -134,7 +134,8 @@ impl Client {
 
     /// Returns the nodes other than `excluded` in turn, the ready ones first.
     fn candidates(&self, excluded: Option<usize>) -> Vec<usize> {
-        let (turn, count) = (self.turn.fetch_add(1, Ordering::Relaxed), self.targets.len());
+        let turn = self.turn.fetch_add(1, Ordering::Relaxed);
+        let count = self.targets.len();
         let nodes = (0..count).map(|step| turn.wrapping_add(step) % count);
         let (ready, unready): (Vec<_>, Vec<_>) =
             nodes.filter(|node| Some(*node) != excluded).partition(|node| self.is_ready(*node));

@@ -112,7 +112,8 @@ impl NodeProcess {
 
     /// Starts a node that has no process.
     pub fn start(&mut self) -> Result<(), Failure> {
-        let (log, directory) = (self.config.with_extension("log"), self.config.with_file_name(""));
+        let log = self.config.with_extension("log");
+        let directory = self.config.with_file_name("");
         let log = File::options().append(true).create(true).mode(0o600).open(log);
         let mut command = Command::new(&self.program);
         command.args(["serve", "--attached", "--config"]).arg(&self.config).current_dir(directory);

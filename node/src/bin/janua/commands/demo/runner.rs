@@ -62,13 +62,15 @@ impl<'a> Runner<'a> {
             Ok(())
         }));
         let states = nodes.all.iter().map(|node| node.state.clone()).collect();
-        let (state, now) = (State { nodes: states, ..State::default() }, Instant::now());
+        let state = State { nodes: states, ..State::default() };
+        let now = Instant::now();
         Ok(Self { command, state, nodes, workload, seen, tasks, last_fault: now, since: now })
     }
 
     /// Runs until the user quits, or until the time is over and all writes are verified.
     pub async fn run(&mut self, display: &mut Display) -> Result<(), Failure> {
-        let (mut frame, mut second) = (interval(FRAME), interval(Duration::from_secs(1)));
+        let mut frame = interval(FRAME);
+        let mut second = interval(Duration::from_secs(1));
         frame.set_missed_tick_behavior(MissedTickBehavior::Skip);
         second.set_missed_tick_behavior(MissedTickBehavior::Skip);
         loop {
@@ -100,7 +102,8 @@ impl<'a> Runner<'a> {
     }
 
     fn handle_key(&mut self, key: KeyCode) -> Result<(), Failure> {
-        let (selected, count) = (self.state.selected, self.state.nodes.len());
+        let selected = self.state.selected;
+        let count = self.state.nodes.len();
         match key {
             KeyCode::Up | KeyCode::Left => self.state.selected = (selected + count - 1) % count,
             KeyCode::Down | KeyCode::Right => self.state.selected = (selected + 1) % count,

@@ -33,7 +33,8 @@ pub fn draw(frame: &mut Frame<'_>, state: &State) {
 }
 
 fn heading(state: &State) -> Line<'static> {
-    let (count, seconds) = (state.nodes.len(), state.seconds);
+    let count = state.nodes.len();
+    let seconds = state.seconds;
     let what = match state.phase {
         Phase::Starting => "starting the cluster".into(),
         Phase::Working => format!("{}:{:02} at work", seconds / 60, seconds % 60),

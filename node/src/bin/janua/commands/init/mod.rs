@@ -140,8 +140,8 @@ fn prepare_data_directory(config: &Config, origin: &DataOrigin) -> Result<(), Fa
         permission::discard(directory)?;
         let DataOrigin::NewCluster(key) = origin else { return Ok(()) };
         if let Some(key) = key {
-            let (recipient, wrapping) =
-                (key.recipient().map_err(failed)?, wiring::wrapping_keys(config)?);
+            let recipient = key.recipient().map_err(failed)?;
+            let wrapping = wiring::wrapping_keys(config)?;
             permission::write_recipient(directory, &recipient, &wrapping, random())?;
         }
         Ok(permission::grant(directory)?)
@@ -339,7 +339,8 @@ fn to_toml(given: &Table) -> String {
 
 /// Writes the key file and the configuration, so that the node can read them after it has left root.
 fn write(file: &Path, text: &str, config: &Config, is_example: bool) -> Result<(), Failure> {
-    let (user, key_file) = (next_user(&config.node.data_dir)?, &config.storage.key_file);
+    let user = next_user(&config.node.data_dir)?;
+    let key_file = &config.storage.key_file;
     if let Some(key) = key_file {
         create(key, &hex(&random::<32>()), user.as_ref())
             .map_err(|error| unwritable(key, &error))?;

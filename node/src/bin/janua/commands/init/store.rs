@@ -60,7 +60,8 @@ impl StoreLocation {
 
 /// Creates the configured store if it is a directory, and opens it as the node's user. Returns true if it has backups.
 pub fn prepare(config: &Config) -> Result<bool, Failure> {
-    let (data_dir, directory) = (&config.node.data_dir, config.backup.directory.as_deref());
+    let data_dir = &config.node.data_dir;
+    let directory = config.backup.directory.as_deref();
     // Invariant: root writes nothing below a directory of another user, who could place a link there.
     if let Some(directory) = directory
         && let Some(user) = next_user(data_dir)?
@@ -120,7 +121,8 @@ fn hand_over(directory: &Path, user: &Metadata) -> io::Result<()> {
 
 fn require_access(directory: &Path, kind: Access) -> Result<(), Failure> {
     access(directory, kind).map_err(|error| {
-        let (shown, user) = (directory.display(), rustix::process::geteuid().as_raw());
+        let shown = directory.display();
+        let user = rustix::process::geteuid().as_raw();
         failed(format!(
             "{shown} cannot be used for backups: {error}. The node runs as user {user}: \
              give it the directory and the backups with chown, or choose a new directory"

@@ -67,7 +67,8 @@ impl KeyChange {
     /// Generates the new key.
     pub fn new(former: Key, has_other_id: bool) -> Self {
         let clock: Box<dyn Clock> = Box::new(SystemClock::default());
-        let (key, exposed) = (Key::new(clock.random()), BTreeMap::new());
+        let key = Key::new(clock.random());
+        let exposed = BTreeMap::new();
         Self {
             former,
             key,
@@ -256,7 +257,8 @@ impl KeyChange {
                 }
             }
             Protocol::Saml(saml) => {
-                let (id, present) = (connection.id, self.present.as_ref());
+                let id = connection.id;
+                let present = self.present.as_ref();
                 let context = SamlSettings::key_context(id);
                 // A deleted connection missed the change of the key, whose cause may be a theft.
                 let is_exposed =
@@ -367,7 +369,8 @@ mod tests {
         let mut change = KeyChange::new(Key::new([1; 32]), false);
         let mut found = BTreeMap::new();
         for record_type in registry().records() {
-            let (kind, count) = (record_type.kind, (record_type.encrypted_values)());
+            let kind = record_type.kind;
+            let count = (record_type.encrypted_values)();
             let key = record::kind_range(TenantNumber::DEFAULT, kind);
             let is_of_cluster =
                 [BackupRecipient::KIND, AcmeAccount::KIND, HostCertificate::KIND].contains(&kind);

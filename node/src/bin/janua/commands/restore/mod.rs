@@ -97,7 +97,8 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
         && let Some((head, signer)) =
             inspect_tenant(&backup.file, &key, &cut).map_err(|error| about(&error))?
     {
-        let (cluster, begun) = (hex(&head.cluster), head.begun.to_string());
+        let cluster = hex(&head.cluster);
+        let begun = head.begun.to_string();
         let text = format!(
             "{}: a complete backup of one tenant of cluster {cluster}, begun at {begun}\n  signer {signer}\n",
             backup.location
@@ -205,7 +206,9 @@ fn contents_report(
     }
     for extent in &contents.shards {
         let first = extent.first.map_or(0, |first| first.index);
-        let (shard, last, time) = (extent.shard, extent.last.index, extent.last_time);
+        let shard = extent.shard;
+        let last = extent.last.index;
+        let time = extent.last_time;
         text.push_str(&format!("  shard {shard}: positions {first} to {last}"));
         if time == Timestamp::default() {
             text.push_str(", nothing written yet\n");

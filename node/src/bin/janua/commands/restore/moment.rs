@@ -92,7 +92,9 @@ impl StoreReader<'_> {
     ) -> Result<VerifiedBackup, Failure> {
         let (earlier, later) =
             backups.split_at(backups.partition_point(|(_, head)| head.begun <= moment));
-        let (mut before, mut after, mut problem) = (None, None, None);
+        let mut before = None;
+        let mut after = None;
+        let mut problem = None;
         // A backup may have a snapshot from after its start. Its predecessor then covers the moment.
         for backup in earlier.iter().rev().take(2) {
             let mut verified = self.open(backup).await.map_err(failed)?;
@@ -130,7 +132,8 @@ impl StoreReader<'_> {
         };
         let nearest: Vec<_> = nearest.into_iter().flatten().map(exact).collect();
         let noun = if nearest.len() == 1 { "moment is" } else { "moments are" };
-        let (store, moment) = (self.store.location(""), exact(moment));
+        let store = self.store.location("");
+        let moment = exact(moment);
         let nearest = nearest.join(" and ");
         format!("no file in {store} covers {moment}; the nearest {noun} {nearest}{remedy}")
     }

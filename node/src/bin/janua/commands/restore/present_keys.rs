@@ -48,7 +48,9 @@ impl PresentKeys {
         if saved.is_none() {
             save_tenant(node, tenant, recovery_key, &file).await?;
         }
-        let (mut has_changed_key, mut saml_keys, mut connections) = (false, None, BTreeMap::new());
+        let mut has_changed_key = false;
+        let mut saml_keys = None;
+        let mut connections = BTreeMap::new();
         let mut visit = |key: &[u8], value: &[u8]| -> Result<(), StorageError> {
             match record::type_of(key).map(|(_, kind)| kind) {
                 Some(EndedSecretKey::KIND) => has_changed_key = true,

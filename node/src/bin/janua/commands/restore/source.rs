@@ -94,7 +94,8 @@ impl LocalBackup {
         restore_point: &RestorePoint,
         running_cluster: Option<&str>,
     ) -> Result<Self, Failure> {
-        let (store, scratch) = (store(config)?, tempfile::tempdir().map_err(temporary)?);
+        let store = store(config)?;
+        let scratch = tempfile::tempdir().map_err(temporary)?;
         // The increments come first, so that the list of backups has the first one of each chain.
         let increments = if wanted == "latest" || *restore_point != RestorePoint::End {
             store.increments().await.map_err(failed)?
@@ -139,7 +140,8 @@ async fn select(
     let about = |name: &BackupName, error: &ArchiveError| {
         format!("{}: {error}", store.location(name.as_str()))
     };
-    let (mut authentic, mut unusable) = (Vec::new(), Vec::new());
+    let mut authentic = Vec::new();
+    let mut unusable = Vec::new();
     let mut backups = store.list().await.map_err(failed)?;
     backups.retain(|(name, _)| wanted == "latest" || wanted == name.as_str());
     for (name, bytes) in backups {
@@ -223,7 +225,8 @@ fn refuse_overlap(
 /// Returns the present command line with the name of a backup in place of `latest`. A name reads its increments,
 /// which reach `end`, only for `--at`.
 fn command_for(name: &str, end: Option<Timestamp>) -> String {
-    let (mut arguments, mut words) = (std::env::args_os().skip(1), vec!["janua".to_owned()]);
+    let mut arguments = std::env::args_os().skip(1);
+    let mut words = vec!["janua".to_owned()];
     while let Some(argument) = arguments.next() {
         if argument == "--scheduled" {
             arguments.next();
@@ -244,8 +247,8 @@ pub fn list(config: &Config, as_json: bool) -> Result<(), Failure> {
     let (increments, backups) = block_on(async {
         Ok((store.increments().await.map_err(failed)?, store.list().await.map_err(failed)?))
     })?;
-    let (ranges, count) =
-        (increments.ranges(backups.iter().map(|(name, _)| name)), increments.names().len());
+    let ranges = increments.ranges(backups.iter().map(|(name, _)| name));
+    let count = increments.names().len();
     let objects =
         backups.iter().map(|(name, bytes)| json!({ "name": name.as_str(), "bytes": bytes }));
     let covered = ranges.iter().map(|CoveredRange { cluster, from, until }| {

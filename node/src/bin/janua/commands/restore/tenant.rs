@@ -242,7 +242,8 @@ impl RestoreTenant {
         let at = self.at.or(backup.contents.as_ref().map(ArchiveSummary::latest));
         let (head, tenant, mut spool) = self.read(backup, &key, &signers, scratch.path())?;
         drop(scratch);
-        let (begun, reached) = (head.begun, exact(at.unwrap_or(head.begun)));
+        let begun = head.begun;
+        let reached = exact(at.unwrap_or(head.begun));
         print_error(&format!(
             "restoring {} from the backup of {begun}, as of {reached}",
             self.tenant
@@ -253,7 +254,8 @@ impl RestoreTenant {
         let converted = change.as_mut().map(|change| spool.convert(change, tenant.number));
         let mut converted = converted.transpose().map_err(failed)?;
         let mut request = self.request(&head, &tenant, change.as_mut())?;
-        let (mut saved, mut is_replacing) = (None, false);
+        let mut saved = None;
+        let mut is_replacing = false;
         let mut ticket = if let Some(ticket) = self.begin_unless_present(node, &request).await? {
             ticket
         } else {
@@ -275,7 +277,8 @@ impl RestoreTenant {
             node.data_with_retries::<RestoreState>(begin).await?.ticket
         };
         let mut spool = converted.unwrap_or(spool);
-        let (requests, mut shown) = (spool.requests, Instant::now());
+        let requests = spool.requests;
+        let mut shown = Instant::now();
         for (sent, records) in spool.lines().map_err(temporary)?.enumerate() {
             if shown.elapsed() >= PROGRESS {
                 shown = Instant::now();
@@ -342,7 +345,8 @@ impl RestoreTenant {
         let about = |error: &dyn std::fmt::Display| failed(format!("{}: {error}", backup.location));
         let mut spool = Spool::new().map_err(temporary)?;
         let name = self.tenant.as_str();
-        let (restore_point, scratch) = (&self.restore_point(), &scratch.join("backup"));
+        let restore_point = &self.restore_point();
+        let scratch = &scratch.join("backup");
         let contents = backup.contents.as_ref();
         let selection = Selection { name, restore_point, scratch, signers, contents };
         let head =
@@ -392,7 +396,9 @@ impl RestoreTenant {
         tenant: &Tenant,
         change: Option<&mut KeyChange>,
     ) -> Result<Value, Failure> {
-        let (mut tenant, mut key, mut previous_audit_key) = (tenant.clone(), head.key, None);
+        let mut tenant = tenant.clone();
+        let mut key = head.key;
+        let mut previous_audit_key = None;
         if let Some(change) = change {
             change.convert_settings(&mut tenant).map_err(failed)?;
             previous_audit_key = change.previous_audit_key().map_err(failed)?;
@@ -460,7 +466,8 @@ impl RestoreTenant {
         node: &OperatorClient,
         key: &RecoveryKey,
     ) -> Result<PathBuf, Failure> {
-        let (target, now) = (self.target(), SystemClock::default().now().unix_ms());
+        let target = self.target();
+        let now = SystemClock::default().now().unix_ms();
         let file =
             self.save.clone().unwrap_or_else(|| format!("{target}-replaced-{now}.backup").into());
         let file = std::path::absolute(file).map_err(failed)?;
@@ -472,7 +479,9 @@ impl RestoreTenant {
     }
 
     fn undo_command(&self, saved: &Path, remote: &Remote) -> String {
-        let (target, saved, flags) = (self.target(), shell_word(saved), remote.flags());
+        let target = self.target();
+        let saved = shell_word(saved);
+        let flags = remote.flags();
         let key = self.key.recovery_key_file.as_deref().map(shell_word);
         let key = key.map(|file| format!(" --recovery-key-file {file}")).unwrap_or_default();
         format!("janua tenant restore {target} {saved} --replace{key}{flags}")
@@ -503,7 +512,8 @@ async fn proceed(
     mut ticket: String,
     records: Option<String>,
 ) -> Result<RestoreState, Failure> {
-    let (path, mut shown) = (format!("{PATH}/continue"), Instant::now());
+    let path = format!("{PATH}/continue");
+    let mut shown = Instant::now();
     loop {
         let body = match &records {
             Some(records) => json!({ "ticket": ticket, "records": records }),
@@ -555,7 +565,8 @@ fn report(
         ));
     }
     if let (Some(publishable), Some(secret)) = (&result.publishable_key, &result.secret_key) {
-        let (publishable, secret) = (text(publishable), text(secret));
+        let publishable = text(publishable);
+        let secret = text(secret);
         lines.push(format!(
             "Store its new keys; they are shown only once:\n\n  publishable key  {publishable}\n  secret key       {secret}\n"
         ));
@@ -584,7 +595,8 @@ fn missing_domain(former: &PublicAddress, tenant: &RestoredTenant) -> Option<Str
         .filter(|(_, _, present)| present.is_none())
         .filter_map(|(field, value, _)| Some(format!("{field}={}", value.as_ref()?)))
         .collect();
-    let (slug, values) = (text(&tenant.slug), missing.join(" "));
+    let slug = text(&tenant.slug);
+    let values = missing.join(" ");
     (!missing.is_empty()).then(|| format!(
         "It lacks the URL of the backup, which its applications and passkeys need. To set it, run `janua tenant set {slug} {values} --force`.\n"
     ))

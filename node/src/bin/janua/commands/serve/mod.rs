@@ -75,7 +75,8 @@ async fn serve(
     output: Output,
     dev_server: Option<DevServer>,
 ) -> Result<(), Failure> {
-    let (stop, sighups) = (shutdown::watch_signals(config)?, shutdown::watch_sighup()?);
+    let stop = shutdown::watch_signals(config)?;
+    let sighups = shutdown::watch_sighup()?;
     systemd::notify("STATUS=opening the data directory, or waiting for a cluster; see the log");
     let node = tokio::select! {
         biased;
@@ -110,7 +111,8 @@ async fn serve(
     if let Some(advice) = janua::config::root_advice(config).filter(|_| dev_server.is_none()) {
         tracing::warn!("{advice}");
     }
-    let (public_url, console_url) = (&config.http.public_url, config.admin_url());
+    let public_url = &config.http.public_url;
+    let console_url = config.admin_url();
     output.print_addresses(
         node.http_address(),
         node.admin_address(),

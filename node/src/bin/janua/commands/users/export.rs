@@ -84,9 +84,10 @@ pub fn run(command: &Export, target: &Target) -> Result<(), Failure> {
 }
 
 async fn print_lines(command: &Export, target: &Target) -> Result<Counts, Failure> {
-    let (node, path) = (target.node()?, format!("/admin/tenants/{}/users/export", target.tenant));
-    let (mut body, mut counts) =
-        (PageRequest { options: command, cursor: None }, Counts::default());
+    let node = target.node()?;
+    let path = format!("/admin/tenants/{}/users/export", target.tenant);
+    let mut body = PageRequest { options: command, cursor: None };
+    let mut counts = Counts::default();
     loop {
         let Page { users, resources, omitted, next_cursor } =
             node.data_with_retries(|| node.request(Method::POST, &path).json(&body)).await?;

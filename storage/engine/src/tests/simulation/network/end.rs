@@ -88,7 +88,8 @@ impl AsyncWrite for End {
             drop(before);
             return Poll::Pending;
         }
-        let (from, to) = (pipe.from, pipe.to);
+        let from = pipe.from;
+        let to = pipe.to;
         let due = state.due(from, to);
         let bandwidth = state.way(from, to).quality.bytes_per_ms;
         let transmission = bandwidth.map_or(0, |bandwidth| bytes.len() as u64 / bandwidth);

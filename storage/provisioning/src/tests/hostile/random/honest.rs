@@ -89,7 +89,8 @@ fn create_organization(model: &mut Model) -> Option<()> {
 }
 
 fn select(model: &mut Model) -> Option<()> {
-    let (number, access) = (model.hostile_organization()?, new_session(0).access);
+    let number = model.hostile_organization()?;
+    let access = new_session(0).access;
     model.act(model.own_session()?, number, SelectOrganization { access })?;
     model.consented.insert(org(number));
     Some(())
@@ -110,7 +111,8 @@ fn invite(model: &mut Model) -> Option<()> {
 }
 
 fn provision(model: &mut Model) -> Option<()> {
-    let (id, data) = (user(model.step), resource(model.address));
+    let id = user(model.step);
+    let data = resource(model.address);
     let changes = vec![Change::CreateUser { id, data, may_register: true }];
     model.act(ScimToken::holder(scim_token(CORP)), CORP, Write { changes }).map(drop)
 }

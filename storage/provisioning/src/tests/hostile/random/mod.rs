@@ -152,7 +152,9 @@ impl Model {
 
     fn log_in_by_mail(&mut self, address: &str) -> Option<Principal> {
         let mail = mail(self.step, 1, Channel::Mail);
-        let (token, new_user, next) = (mail.token, user(self.step), self.next_step());
+        let token = mail.token;
+        let new_user = user(self.step);
+        let next = self.next_step();
         let send = magic_links::Send {
             id: MagicLinkId::new(1, self.step.into()),
             email: address.into(),
@@ -264,7 +266,8 @@ fn resource(address: &str) -> UserData {
 
 /// Runs one sequence, and adds the names of the accepted actions.
 fn run(seed: u64, accepted: &mut BTreeSet<&'static str>) {
-    let (mut model, mut trace) = (Model::new(seed), Vec::new());
+    let mut model = Model::new(seed);
+    let mut trace = Vec::new();
     for step in 10..10 + STEPS {
         let is_hostile = model.pick(&[true, true, false]) == Some(true);
         let (actions, address) =

@@ -58,7 +58,8 @@ impl Model {
 
     fn any_provider_account(&mut self) -> Option<Account> {
         let number = self.pick(&self.hostile.organizations.clone())?;
-        let (subject, address) = (self.pick(&["alice", "other"])?, self.any_address()?);
+        let subject = self.pick(&["alice", "other"])?;
+        let address = self.any_address()?;
         Some(provider_account(number, subject, address))
     }
 
@@ -81,7 +82,8 @@ impl Model {
 
 fn register(model: &mut Model) -> Option<()> {
     let user = NewUser::with_email(user(model.step), model.any_address()?.into());
-    let (address, verification) = (user.email.clone()?, mail(model.step, 1, Channel::Mail));
+    let address = user.email.clone()?;
+    let verification = mail(model.step, 1, Channel::Mail);
     let token = verification.token;
     let registration =
         Registration { user, session: Some(new_session(model.step)), hides_accounts: false };
@@ -119,12 +121,14 @@ fn log_in_as_user(model: &mut Model) -> Option<()> {
 }
 
 fn link(model: &mut Model) -> Option<()> {
-    let (by, account) = (model.any_session()?, model.any_provider_account()?);
+    let by = model.any_session()?;
+    let account = model.any_provider_account()?;
     model.send(by, LinkIdentity { account, tokens: None }).map(drop)
 }
 
 fn request_address(model: &mut Model) -> Option<()> {
-    let (by, address) = (model.any_session()?, model.any_address()?);
+    let by = model.any_session()?;
+    let address = model.any_address()?;
     let mail = mail(model.step, 1, Channel::Mail);
     let token = mail.token;
     model.send(
@@ -136,7 +140,8 @@ fn request_address(model: &mut Model) -> Option<()> {
 }
 
 fn open_mail(model: &mut Model) -> Option<()> {
-    let (by, token) = (model.any_session()?, model.pick(&model.hostile.mails.clone())?);
+    let by = model.any_session()?;
+    let token = model.pick(&model.hostile.mails.clone())?;
     model.open_mail(by, token)
 }
 
@@ -160,7 +165,8 @@ impl Model {
 }
 
 fn accept_invitation(model: &mut Model) -> Option<()> {
-    let (by, token) = (model.any_session()?, model.pick(&model.hostile.mails.clone())?);
+    let by = model.any_session()?;
+    let token = model.pick(&model.hostile.mails.clone())?;
     model.send(by, AcceptInvitation { token }).map(drop)
 }
 
@@ -172,19 +178,22 @@ fn create_organization(model: &mut Model) -> Option<()> {
 }
 
 fn connect(model: &mut Model) -> Option<()> {
-    let (by, number) = (model.any_session()?, model.any_organization()?);
+    let by = model.any_session()?;
+    let number = model.any_organization()?;
     model.connect(by, number)
 }
 
 fn invite(model: &mut Model) -> Option<()> {
-    let (by, number, address) =
-        (model.any_session()?, model.any_organization()?, model.any_address()?);
+    let by = model.any_session()?;
+    let number = model.any_organization()?;
+    let address = model.any_address()?;
     let role = model.pick(&SystemRole::ALL)?;
     model.invite(by, number, address, role)
 }
 
 fn change_rules(model: &mut Model) -> Option<()> {
-    let (by, number) = (model.any_session()?, model.any_organization()?);
+    let by = model.any_session()?;
+    let number = model.any_organization()?;
     let none = SettingsChanges::default;
     let settings = model.pick(&[
         SettingsChanges { sso_required: Some(true), ..none() },
@@ -196,7 +205,8 @@ fn change_rules(model: &mut Model) -> Option<()> {
 }
 
 fn change_member(model: &mut Model) -> Option<()> {
-    let (by, number) = (model.any_session()?, model.any_organization()?);
+    let by = model.any_session()?;
+    let number = model.any_organization()?;
     let user = model.any_user()?.profile.id;
     if model.pick(&[true, false])? {
         return model.act(by, number, Transfer { user }).map(drop);
@@ -205,7 +215,8 @@ fn change_member(model: &mut Model) -> Option<()> {
 }
 
 fn change_domain(model: &mut Model) -> Option<()> {
-    let (by, number) = (model.any_session()?, model.any_organization()?);
+    let by = model.any_session()?;
+    let number = model.any_organization()?;
     let domain = model.pick(&["evil.example", "mail.example", "corp.example"])?.to_owned();
     if model.pick(&[true, false, false, false])? {
         return model.act(by, number, RemoveDomain { domain });
@@ -215,15 +226,17 @@ fn change_domain(model: &mut Model) -> Option<()> {
 }
 
 fn issue_token(model: &mut Model) -> Option<()> {
-    let (by, number, token) =
-        (model.any_session()?, model.any_organization()?, scim_token(model.step));
+    let by = model.any_session()?;
+    let number = model.any_organization()?;
+    let token = scim_token(model.step);
     model.act(by, number, IssueToken { token, grace_ms: 3_600_000 })?;
     model.directories.push((number, token));
     Some(())
 }
 
 fn provision(model: &mut Model) -> Option<()> {
-    let (id, data) = (user(model.step), model.any_resource()?);
+    let id = user(model.step);
+    let data = model.any_resource()?;
     model.provision(|_, _| Change::CreateUser { id, data, may_register: true })
 }
 

@@ -50,7 +50,8 @@ impl State {
     }
 
     pub fn log_in_with_password(&mut self, party: Party) -> Option<()> {
-        let (user, verified) = (self.id()?, self.present_password(party)?);
+        let user = self.id()?;
+        let verified = self.present_password(party)?;
         let new = new_session(self.number);
         let login =
             self.send(ANONYMOUS, password_login::LogIn { user, verified, rehashed: None, new })?;
@@ -76,7 +77,8 @@ impl State {
         let proof = self.proof(party, Evidence::Browser)?;
         self.send_magic_link(party)?;
         self.redeem_magic_link(self.number, proof)?;
-        let (temp_token, new) = (temporary(self.number), new_session(self.number));
+        let temp_token = temporary(self.number);
+        let new = new_session(self.number);
         let login = self.send(ANONYMOUS, mfa::Disown { temp_token, new })?;
         self.model.end(|one| matches!(one.kind, Kind::App | Kind::Passkey));
         self.finish_login(party, login)
@@ -95,14 +97,16 @@ impl State {
     pub fn finish_login(&mut self, party: Party, mut login: LoginOutcome) -> Option<()> {
         if matches!(&login, LoginOutcome::Unfinished { steps, .. } if steps[0] == LoginStep::SecondFactor)
         {
-            let (user, temp_token) = (self.id()?, temporary(self.number));
+            let user = self.id()?;
+            let temp_token = temporary(self.number);
             let proof = if self.present(party, Kind::App).is_some() {
                 let generation = self.world.get::<Factors>(user)?.generation;
                 Proof::Totp { generation, time_step: Some(self.number.into()) }
             } else {
                 Proof::Passkey(self.sign(party, CeremonyPurpose::SecondFactor(temp_token))?.into())
             };
-            let (is_passkey, new) = (matches!(proof, Proof::Passkey(_)), new_session(self.number));
+            let is_passkey = matches!(proof, Proof::Passkey(_));
+            let new = new_session(self.number);
             login = self.send(
                 ANONYMOUS,
                 VerifySecondFactor { temp_token, user, proof, policy: POLICY, new },
@@ -130,8 +134,10 @@ impl State {
     }
 
     fn sign(&mut self, party: Party, purpose: CeremonyPurpose) -> Option<Assertion> {
-        let (user, id) = (self.id()?, passkey_of(self.present(party, Kind::Passkey)?));
-        let (challenge, verifier) = (self.begin_ceremony(purpose)?, String::new());
+        let user = self.id()?;
+        let id = passkey_of(self.present(party, Kind::Passkey)?);
+        let challenge = self.begin_ceremony(purpose)?;
+        let verifier = String::new();
         Some(Assertion { challenge, user, id, counter: 0, backed_up: false, verifier })
     }
 }
@@ -169,9 +175,11 @@ impl State {
 
     pub fn verify_address(&mut self, party: Party, evidence: Evidence) -> Option<()> {
         (!self.model.account.is_verified).then_some(())?;
-        let (email, proof) = (self.own_email(party)?, self.proof(party, evidence)?);
+        let email = self.own_email(party)?;
+        let proof = self.proof(party, evidence)?;
         let mail = mail(self.number, VERIFICATION, Channel::Mail);
-        let (token, requester) = (mail.token, Requester::Unknown);
+        let token = mail.token;
+        let requester = Requester::Unknown;
         self.send(
             ANONYMOUS,
             email_verification::Request { email, mail, limit: NO_LIMIT, requester },
@@ -217,8 +225,8 @@ impl State {
     }
 
     pub fn log_in_by_kept_link(&mut self, party: Party) -> Option<()> {
-        let (number, proof) =
-            (self.present(party, Kind::MagicLink)?, self.proof(party, Evidence::Browser)?);
+        let number = self.present(party, Kind::MagicLink)?;
+        let proof = self.proof(party, Evidence::Browser)?;
         let login = self.redeem_magic_link(number, proof)?;
         self.finish_login(party, login)
     }
@@ -238,7 +246,8 @@ impl State {
     }
 
     pub fn request_password_link(&mut self, party: Party) -> Option<()> {
-        let (email, mail) = (self.own_email(party)?, self.mail(Kind::PasswordLink));
+        let email = self.own_email(party)?;
+        let mail = self.mail(Kind::PasswordLink);
         self.send(
             ANONYMOUS,
             password_reset::Request { email, mail, limit: NO_LIMIT, device_token: None },
@@ -249,7 +258,8 @@ impl State {
 
     pub fn open_password_link(&mut self, party: Party, evidence: Evidence) -> Option<()> {
         let token = token_of(Kind::PasswordLink, self.present(party, Kind::PasswordLink)?);
-        let (password, proof) = (password_of(self.number), self.proof(party, evidence)?);
+        let password = password_of(self.number);
+        let proof = self.proof(party, evidence)?;
         let complete =
             password_reset::Complete { token, password, proof: proof.sent, notice: Some(notice()) };
         self.send(ANONYMOUS, complete)?;
@@ -260,8 +270,10 @@ impl State {
     }
 
     pub fn request_address(&mut self, party: Party) -> Option<()> {
-        let (by, new) = (self.principal(party)?, self.address()?.other());
-        let (email, mail) = (new.email().into(), self.mail(Kind::Confirmation));
+        let by = self.principal(party)?;
+        let new = self.address()?.other();
+        let email = new.email().into();
+        let mail = self.mail(Kind::Confirmation);
         self.send(
             by,
             email_verification::RequestChange { email, mail, notice: notice(), limit: NO_LIMIT },
@@ -273,7 +285,8 @@ impl State {
 
     pub fn confirm_address(&mut self, party: Party, evidence: Evidence) -> Option<()> {
         let token = token_of(Kind::Confirmation, self.present(party, Kind::Confirmation)?);
-        let (proof, old) = (self.proof(party, evidence)?.sent, self.address()?);
+        let proof = self.proof(party, evidence)?.sent;
+        let old = self.address()?;
         self.send(ANONYMOUS, Confirm { token, proof, undo: Some(self.mail(Kind::UndoLink)) })?;
         let asking = self.model.account.asking_session.map(session);
         let has_asked = proof.session.is_some_and(|(_, id)| Some(id) == asking);
@@ -307,8 +320,10 @@ impl State {
 /// Changes in a session. The account has at most one app and one passkey.
 impl State {
     pub fn set_password(&mut self, party: Party) -> Option<()> {
-        let (by, verified) = (self.principal(party)?, self.present_password(party));
-        let (password, cookie) = (password_of(self.number), new_cookie(None));
+        let by = self.principal(party)?;
+        let verified = self.present_password(party);
+        let password = password_of(self.number);
+        let cookie = new_cookie(None);
         self.send(by, SetPassword { verified, password, log_out_others: false, cookie })?;
         self.model.end(|one| one.kind == Kind::Password);
         self.model.give(party, Kind::Password, self.number);
@@ -317,7 +332,8 @@ impl State {
 
     pub fn add_app(&mut self, party: Party) -> Option<()> {
         (!self.model.has(Kind::App)).then_some(())?;
-        let (by, verified) = (self.principal(party)?, self.present_password(party));
+        let by = self.principal(party)?;
+        let verified = self.present_password(party);
         self.send(by, mfa::Enroll { verified, seed: encrypted(b"seed") })?;
         let enable = mfa::Enable {
             generation: self.world.get::<Factors>(self.id()?)?.generation,

@@ -23,14 +23,16 @@ impl State {
     }
 
     pub fn reset_account(&mut self, party: Party) -> Option<()> {
-        let (by, user) = (self.with_scope(party, "users:write")?, self.id()?);
+        let by = self.with_scope(party, "users:write")?;
+        let user = self.id()?;
         self.send(by, Manage { user, action: accounts::Action::Reset })?;
         self.model.reset(|_| false);
         Some(())
     }
 
     pub fn remove_factors(&mut self, party: Party) -> Option<()> {
-        let (by, user) = (self.with_scope(party, "users:support")?, self.id()?);
+        let by = self.with_scope(party, "users:support")?;
+        let user = self.id()?;
         self.send(by, Manage { user, action: accounts::Action::ResetMfa })?;
         let rules = self.model.clone();
         self.model.end(|one| one.kind == Kind::Session || rules.is_protected(one));
@@ -85,7 +87,8 @@ impl State {
     }
 
     pub fn create_mfa_group(&mut self, party: Party) -> Option<()> {
-        let (by, id) = (self.with_scope(party, "groups:write")?, mfa_group());
+        let by = self.with_scope(party, "groups:write")?;
+        let id = mfa_group();
         self.send(
             by,
             SaveGroup { id, expected: None, data: group(), description: None, member_of: None },
@@ -96,7 +99,8 @@ impl State {
 
     pub fn set_group_member(&mut self, party: Party, is_member: bool) -> Option<()> {
         (self.model.account.is_in_mfa_group != is_member).then_some(())?;
-        let (by, user) = (self.with_scope(party, "groups:write")?, self.id()?);
+        let by = self.with_scope(party, "groups:write")?;
+        let user = self.id()?;
         let group = mfa_group();
         if is_member {
             self.send(by, AddGroupMember { group, user })?;

@@ -46,7 +46,8 @@ impl State {
     }
 
     fn scim_update(&mut self, party: Party, data: UserData) -> Option<()> {
-        let (id, expected) = (self.id()?, self.scim_read(party)?.version());
+        let id = self.id()?;
+        let expected = self.scim_read(party)?.version();
         self.scim_write(party, Change::UpdateUser { id, expected, data })
     }
 
@@ -58,7 +59,8 @@ impl State {
     /// A request for a user whom the directory already sees only repeats the address.
     pub fn scim_create(&mut self, party: Party, address: Address) -> Option<()> {
         let data = UserData { email: Some(address.email().into()), ..resource() };
-        let (id, is_new) = (user(self.number), self.scim_read(party).is_none());
+        let id = user(self.number);
+        let is_new = self.scim_read(party).is_none();
         self.address().is_none_or(|present| present == address).then_some(())?;
         self.scim_write(party, Change::CreateUser { id, data, may_register: true })?;
         if is_new && self.model.reaches(party, Some(address)) {
@@ -69,7 +71,8 @@ impl State {
 
     pub fn scim_echo(&mut self, party: Party) -> Option<()> {
         let read = self.scim_read(party)?;
-        let (is_active, profile) = (Some(read.is_active()), read.account.profile);
+        let is_active = Some(read.is_active());
+        let profile = read.account.profile;
         let data = UserData {
             email: profile.email,
             profile: given_name(profile.first_name.as_deref()),
@@ -111,7 +114,8 @@ impl State {
 
     /// A managed account that remains is reset (rule 2). A guest only loses the sessions from the connection.
     pub fn scim_delete(&mut self, party: Party) -> Option<()> {
-        let (id, expected) = (self.id()?, self.scim_read(party)?.version());
+        let id = self.id()?;
+        let expected = self.scim_read(party)?.version();
         self.scim_write(party, Change::DeleteUser { id, expected })?;
         if self.model.reaches(party, self.address()) {
             self.model.reset_by_mail(Some(Kind::Connection));
@@ -122,8 +126,10 @@ impl State {
     }
 
     pub fn scim_group(&mut self, party: Party) -> Option<()> {
-        let (id, data) = (GroupId::new(1, 2), group());
-        let (added, removed) = (vec![GroupMember { user: self.id()?, display: None }], Vec::new());
+        let id = GroupId::new(1, 2);
+        let data = group();
+        let added = vec![GroupMember { user: self.id()?, display: None }];
+        let removed = Vec::new();
         self.scim_write(party, Change::SaveGroup { id, expected: None, data, added, removed })
     }
 }

@@ -107,7 +107,8 @@ fn factor(before: &State, (party, action): Step, after: &State) -> Result<(), Vi
 
 /// Rule 7: if a rule demands the passkey, or would with a mapped group, only the holder of a factor adds another one.
 fn new_factor(before: &State, (party, _): Step, after: &State) -> Result<(), Violation> {
-    let (old, new) = (&before.model, &after.model);
+    let old = &before.model;
+    let new = &after.model;
     let is_new_link = new.provider.linked.is_some() && new.provider.linked != old.provider.linked;
     let is_added =
         (new.has(Kind::App) && !old.has(Kind::App)) || (is_new_link && new.provider.is_trusted);
@@ -196,7 +197,8 @@ fn try_session(state: &State, held: &Credential) -> Result<(), Rejection> {
 /// The addresses, login methods and sessions of the account. Those of the connection belong to the organization.
 fn ways_in(state: &State) -> BTreeSet<String> {
     let Some(User { profile, password, .. }) = &state.account else { return BTreeSet::new() };
-    let (world, id) = (&state.world, profile.id);
+    let world = &state.world;
+    let id = profile.id;
     let mut all = BTreeSet::from_iter(profile.email.clone());
     all.extend(profile.pending_email.as_ref().map(|pending| pending.address.clone()));
     all.extend(password.as_ref().map(|password| password.phc.clone()));

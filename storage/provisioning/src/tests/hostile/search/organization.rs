@@ -43,7 +43,8 @@ fn inside(principal: Principal, permission: &'static str) -> Authorization {
 /// The connection.
 impl State {
     pub fn link_connection(&mut self, party: Party) -> Option<()> {
-        let (by, address) = (self.principal(party)?, self.address()?);
+        let by = self.principal(party)?;
+        let address = self.address()?;
         self.send(by, LinkIdentity { account: provider_account(address), tokens: None })?;
         self.model.account.is_linked = true;
         if self.model.manages(Some(address)) {
@@ -109,8 +110,8 @@ impl State {
 
     /// Sends a command that needs a verified email address. The search thus also covers an unverified founder's setup.
     fn set_up<C: Command>(&mut self, by: Authorization, command: C) -> Option<()> {
-        let (principal, command) =
-            (by.principal, EncodedCommand::new(&command).expect("a command"));
+        let principal = by.principal;
+        let command = EncodedCommand::new(&command).expect("a command");
         let send = |world: &mut World| world.outcome_of(TENANT, by, command);
         self.world.while_verified(principal, send).result.ok()?;
         self.has_changed = true;
@@ -118,7 +119,8 @@ impl State {
     }
 
     pub fn create_organization(&mut self, party: Party, number: u8) -> Option<()> {
-        let (by, organization) = (self.principal(party)?, new_organization(org(number), number));
+        let by = self.principal(party)?;
+        let organization = new_organization(org(number), number);
         self.send(by, Create { organization, has_derived_slug: false, owner: None }).map(drop)
     }
 
@@ -138,7 +140,8 @@ impl State {
 
     pub fn verify_domain(&mut self, party: Party, address: Address) -> Option<()> {
         (!self.model.manages(Some(address))).then_some(())?;
-        let (domain, txt_value) = (address.domain().to_owned(), String::new());
+        let domain = address.domain().to_owned();
+        let txt_value = String::new();
         let add =
             AddDomain { domain: domain.clone(), txt_value: String::new(), is_verified: false };
         let by = inside(self.principal(party)?, "settings:write");
@@ -156,7 +159,8 @@ impl State {
     }
 
     pub fn add_member(&mut self, party: Party, user: UserId, role: SystemRole) -> Option<()> {
-        let (role, permissions) = (RoleId::System(role), Permissions::default());
+        let role = RoleId::System(role);
+        let permissions = Permissions::default();
         self.act(party, "members:write", AddMember { user, role, permissions })
     }
 

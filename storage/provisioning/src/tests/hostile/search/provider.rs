@@ -38,7 +38,8 @@ fn account_of(holder: Party, claim: Claim) -> Account {
 
 impl State {
     pub fn map_provider_group(&mut self, party: Party, mapped: MappedGroup) -> Option<()> {
-        let (by, id) = (self.with_scope(party, "groups:write")?, mapped.id());
+        let by = self.with_scope(party, "groups:write")?;
+        let id = mapped.id();
         if mapped == MappedGroup::OfTenantRule {
             self.create_mfa_group(party)?;
         } else {
@@ -80,8 +81,8 @@ impl State {
     }
 
     pub fn log_in_by_provider(&mut self, party: Party, holder: Party, claim: Claim) -> Option<()> {
-        let (account, next) =
-            (account_of(holder, claim), NextStep::LogIn(new_session(self.number)));
+        let account = account_of(holder, claim);
+        let next = NextStep::LogIn(new_session(self.number));
         let FlowOutcome::LoggedIn { login, .. } =
             self.return_from_provider(party, account, next)?
         else {

@@ -87,7 +87,8 @@ impl State {
 
     /// A copy for the next step, one second later.
     pub fn next(&self) -> Self {
-        let (records, now) = (self.world.records.clone(), self.world.now.after_ms(1000));
+        let records = self.world.records.clone();
+        let now = self.world.now.after_ms(1000);
         Self {
             world: World { records, now, silent: SILENT, ..World::new() },
             model: self.model.clone(),
@@ -151,7 +152,8 @@ impl State {
     /// The stored values of a credential that later steps depend on; `None` if its record is gone or used up.
     pub fn stored(&self, credential: &Credential) -> Option<String> {
         let Credential { kind, number, .. } = *credential;
-        let (world, hash) = (&self.world, token_of(kind, number));
+        let world = &self.world;
+        let hash = token_of(kind, number);
         let token = || world.get::<OneTimeToken>(hash).filter(|token| token.used.is_none());
         match kind {
             Kind::Session => {
@@ -238,7 +240,8 @@ impl State {
     fn describe_account(&self) -> Option<String> {
         let User { profile, status, was_verified, is_self_registered, needs_kept_factor, .. } =
             self.account.as_ref()?;
-        let (world, id) = (&self.world, profile.id);
+        let world = &self.world;
+        let id = profile.id;
         let address = (&profile.email, profile.email_verified, profile.pending_email.is_some());
         let is_unconfirmed = world.get::<Factors>(id).is_some_and(|factors| factors.unconfirmed);
         let members = [org(1), org(2)].map(|organization| {

@@ -121,7 +121,8 @@ fn invitations_end_with_the_custom_role_that_permitted_them() {
 #[test]
 fn a_token_has_the_author_of_its_setup_link_and_that_of_a_server_has_none() {
     let mut world = with_author();
-    let (second, third) = (SecretHash([203; 32]), SecretHash([204; 32]));
+    let second = SecretHash([203; 32]);
+    let third = SecretHash([204; 32]);
     let permission = Some(Permission::new("scim:write"));
     let principal = SetupLink::holder(LINK);
     let holder = Authorization { principal, cookie: None, permission, organization: Some(org(1)) };

@@ -104,7 +104,8 @@ fn a_directory_reaches_no_address_outside_its_verified_domains() {
 #[test]
 fn a_key_adds_any_address_and_changes_no_account_of_a_guest() {
     let mut world = World::with_guest();
-    let (key, guest) = (world.secret_key(&["scim:write"]), world.user(2));
+    let key = world.secret_key(&["scim:write"]);
+    let guest = world.user(2);
     let data = UserData { email: Some("new@elsewhere.example".into()), ..data(9) };
     let closed = Change::CreateUser { id: user(9), data, may_register: false };
     assert_eq!(world.write_as(key, closed), Ok(()));

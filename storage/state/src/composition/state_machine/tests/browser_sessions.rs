@@ -30,7 +30,8 @@ impl World {
     /// Makes the session of a user's registration that of a browser. Its cookie has the number of the user.
     pub(super) fn keep_in_browser(&mut self, number: u8) {
         let key = (user(number), session(number));
-        let (cookie, visited) = (secret(0, number), self.now);
+        let cookie = secret(0, number);
+        let visited = self.now;
         let browser = Browser::new(cookie, visited);
         let holder = Holder::Browser(Box::new(browser));
         let kept = Session { holder, ..self.get::<Session>(key).expect("a session") };
@@ -135,7 +136,8 @@ fn only_the_session_of_a_browser_issues_codes() {
 #[test]
 fn a_code_of_an_application_sets_no_cookie() {
     let mut world = World::with_browser();
-    let (code, mut new) = (secret(1, 9), new_login(9, temporary(9)));
+    let code = secret(1, 9);
+    let mut new = new_login(9, temporary(9));
     world.must(request(
         within(1),
         &Transfer { code, challenge: None, organization: Default::default(), application: None },
@@ -277,7 +279,8 @@ fn cookie_of(world: &World, number: u8) -> Option<SecretHash> {
 fn a_replaced_browser_session_leaves_nothing_to_a_copy_of_its_cookie() {
     for replace in replacements(1, Some(secret(0, 1))) {
         let mut world = World::with_browser();
-        let (code, new) = (secret(1, 9), new_login(6, temporary(6)));
+        let code = secret(1, 9);
+        let new = new_login(6, temporary(6));
         let transfer =
             Transfer { code, challenge: None, organization: Default::default(), application: None };
         world.must(request(within(1), &transfer));

@@ -174,7 +174,8 @@ fn a_certificate_changes_only_from_its_present_revision() {
         world.decide(SaveAcmeAccount { directory: "https://ca.example".into(), account }),
         Ok(())
     );
-    let (host, due) = ("id.example.com", Timestamp::from_unix_ms(1 << 42));
+    let host = "id.example.com";
+    let due = Timestamp::from_unix_ms(1 << 42);
     let save = |revision| {
         SaveCertificate(HostCertificate { host: host.into(), revision, due, ..Default::default() })
     };

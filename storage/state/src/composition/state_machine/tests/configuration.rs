@@ -22,7 +22,8 @@ fn configure(revision: u64, settings: &str) -> Configure {
 fn a_document_applies_completely_and_only_to_the_planned_records() {
     let mut world = World::new();
     world.must(request(Principal::System, &super::remaining_commands::create_tenant()));
-    let (id, key) = ("registration".into(), "registration".into());
+    let id = "registration".into();
+    let key = "registration".into();
     let mark = Mark {
         id,
         key,

@@ -80,7 +80,8 @@ fn wrong_codes_of_a_stranger_do_not_lock_a_known_device() {
     world.must_all([enroll(), enable(100)]);
     let mut answer = |number, device, time_step| {
         assert!(requires_mfa(&log_in(&mut world, number, device)));
-        let (temp_token, new) = (temporary(number), new_session(number));
+        let temp_token = temporary(number);
+        let new = new_session(number);
         let proof = Proof::Totp { generation: 1, time_step };
         world.propose(VerifySecondFactor { temp_token, user: user(1), proof, policy: POLICY, new })
     };

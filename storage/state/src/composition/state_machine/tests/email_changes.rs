@@ -194,7 +194,8 @@ fn one_payer_fills_at_most_half_of_the_outbox() {
     let mut world = World::new();
     world.register_verified();
     world.propose_as(acting(1), request_change(10)).expect("a request");
-    let (payer, half) = (Party::User(user(1)), MAX_WAITING_ORDINARY / 2);
+    let payer = Party::User(user(1));
+    let half = MAX_WAITING_ORDINARY / 2;
     assert_eq!(world.get(payer), Some(PayerLength(1)));
     world.change(|context| Ok(context.put(Channel::Mail, &Length(half))?));
     world.propose_as(acting(1), request_change(12)).expect("others have filled that half");

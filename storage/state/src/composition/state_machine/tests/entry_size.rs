@@ -44,7 +44,8 @@ fn any_command_beyond_the_limit_is_rejected() {
         world.propose_as(Principal::Operator, import).expect("users");
     }
     world.now = world.now.after(HOUR);
-    let (session, seen) = (session(1), world.now);
+    let session = session(1);
+    let seen = world.now;
     let activity = (0..5100).map(|number| Activity { user: employee(number), session, seen });
     let command = RecordActivity { activity: activity.collect() };
     assert_eq!(world.propose_as(Principal::Operator, command), Err(Rejection::TooManyChanges));

@@ -66,7 +66,8 @@ fn no_mail_is_sent_to_an_address_that_was_changed() {
 fn an_index_entry_expires_with_its_record() {
     let mut world = World::new();
     world.with_all_pending(1);
-    let (channel, id) = (Channel::Mail, mail(1, 1, Channel::Mail).mail.id);
+    let channel = Channel::Mail;
+    let id = mail(1, 1, Channel::Mail).mail.id;
     assert_eq!(world.propose(Remove { channel, id }), Ok(()));
     world.pass(7 * DAY);
     world.sweep();

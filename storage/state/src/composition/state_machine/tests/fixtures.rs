@@ -32,7 +32,8 @@ pub(super) const FIRST_FACTOR: u8 = 9;
 
 /// A text message that is sent to the number of a user.
 pub(super) fn text_message(number: u8) -> OutgoingMessage {
-    let (id, content) = (MessageId::new(1, number.into()), encrypted(b"text"));
+    let id = MessageId::new(1, number.into());
+    let content = encrypted(b"text");
     OutgoingMessage { id, channel: Channel::Sms, content, ttl_ms: 600_000, user_rate: Rate::OFF }
 }
 
@@ -71,7 +72,8 @@ fn challenge(number: u8, purpose: CeremonyPurpose, token: u8) -> Request {
 
 /// All that can be pending for the user with this number, who has one session.
 fn all(number: u8) -> Vec<Request> {
-    let (user, session) = (user(number), session(number));
+    let user = user(number);
+    let session = session(number);
     let flow = Flow {
         provider: "acme".into(),
         issuer: "https://acme.example".into(),
@@ -107,7 +109,8 @@ fn all(number: u8) -> Vec<Request> {
 }
 
 pub(super) fn set_password(log_out_others: bool) -> Request {
-    let (verified, password) = (Some(1), "new".into());
+    let verified = Some(1);
+    let password = "new".into();
     request(
         acting(1),
         &SetPassword { verified, password, log_out_others, cookie: new_cookie(None) },
@@ -115,7 +118,9 @@ pub(super) fn set_password(log_out_others: bool) -> Request {
 }
 
 pub(super) fn reset() -> Request {
-    let (token, password, notice) = (secret(1, 1), "new".into(), notice());
+    let token = secret(1, 1);
+    let password = "new".into();
+    let notice = notice();
     request(
         Principal::Anonymous,
         &password_reset::Complete {
@@ -173,7 +178,8 @@ pub(super) fn enroll() -> Request {
 }
 
 pub(super) fn enable(time_step: u64) -> Request {
-    let (time_step, backup_codes) = (Some(time_step), Vec::new());
+    let time_step = Some(time_step);
+    let backup_codes = Vec::new();
     request(
         acting(1),
         &Enable {

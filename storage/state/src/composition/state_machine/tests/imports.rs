@@ -20,7 +20,8 @@ fn acme() -> OrganizationId {
 
 /// A product whose parts all have a name. Only the complete one has a domain and a member.
 fn product(name: &str, is_complete: bool) -> Import {
-    let (name, key) = (Some(name.to_owned()), "billing_manager".parse().expect("a key"));
+    let name = Some(name.to_owned());
+    let key = "billing_manager".parse().expect("a key");
     let permission = UpdatePermission {
         permission: PAY,
         name: name.clone(),

@@ -151,7 +151,9 @@ fn events_of_keys_name_the_actor() {
     }
     assert_eq!(world.by_secret(12, revoke(1)), Ok(()));
     assert_eq!(world.by_operator(revoke(2)), Ok(()));
-    let (one, two, operator) = (id(1).to_string(), id(2).to_string(), "operator".to_owned());
+    let one = id(1).to_string();
+    let two = id(2).to_string();
+    let operator = "operator".to_owned();
     assert_eq!(world.actors("api_key.created"), [operator.clone(), one.clone()]);
     assert_eq!(world.actors("api_key.updated"), [one.clone(), one]);
     assert_eq!(world.actors("api_key.revoked"), [two, operator]);

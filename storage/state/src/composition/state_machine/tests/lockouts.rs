@@ -66,7 +66,8 @@ fn a_failed_attempt_that_a_node_repeats_is_counted_once() {
     let mut world = World::new();
     world.register(ALICE).expect("a session");
     let guess = |world: &mut World, number: u8| {
-        let (digest, request) = ([number; 32], [0; 32]);
+        let digest = [number; 32];
+        let request = [0; 32];
         world.idempotency_keys =
             vec![IdempotencyKey { digest, request, retention: Retention::Node }];
         world.propose(RecordFailedLogin {

@@ -146,7 +146,8 @@ fn a_login_outlasts_the_temporary_password_that_it_replaces() {
     let required_actions = [RequiredAction::EnrollMfa, RequiredAction::SetPassword].into();
     let new = NewUser { password: Some("temporary".into()), ..new_user(1) };
     world.must(request(Principal::Operator, &Create { required_actions, ..new.into() }));
-    let (mail, limit) = (mail(1, 40, Channel::Mail), limit(Bucket::EmailVerification, 1));
+    let mail = mail(1, 40, Channel::Mail);
+    let limit = limit(Bucket::EmailVerification, 1);
     let welcome = SendWelcome { user: user(1), email: email(1), mail, limit };
     world.must(request(Principal::Operator, &welcome));
     for login in [2, 3] {

@@ -35,12 +35,15 @@ fn confirm(number: u16) -> email_verification::Confirm {
 }
 
 fn request_reset(address: String, number: u16) -> password_reset::Request {
-    let (mail, limit) = (mail(number), limit(Bucket::PasswordReset, 3));
+    let mail = mail(number);
+    let limit = limit(Bucket::PasswordReset, 3);
     password_reset::Request { email: address, mail, limit, device_token: None }
 }
 
 fn reset(number: u16) -> password_reset::Complete {
-    let (token, password, notice) = (secret(number), "new".into(), outgoing(900, Channel::Mail));
+    let token = secret(number);
+    let password = "new".into();
+    let notice = outgoing(900, Channel::Mail);
     password_reset::Complete { token, password, proof: Default::default(), notice: Some(notice) }
 }
 

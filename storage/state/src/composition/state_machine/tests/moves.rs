@@ -94,7 +94,8 @@ fn a_move_is_started_once_and_cancelled_by_a_move_to_the_present_shard() {
 
 #[test]
 fn a_copy_serves_only_when_it_is_complete_and_ignores_late_steps() {
-    let (mut source, mut target) = (World::with_tenant(), World::new());
+    let mut source = World::with_tenant();
+    let mut target = World::new();
     source.change_residence(2, ResidenceState::Leaving { to: TARGET, is_frozen: true });
     assert_eq!(source.guess_wrong(1), Err(Rejection::TenantMoving));
     let records = source.tenant_records();

@@ -17,7 +17,8 @@ fn settings(client: &str) -> String {
 
 /// User 1 is verified, and the provider has the client `old`.
 fn scene() -> World {
-    let (mut world, mut create) = (World::new(), create_tenant());
+    let mut world = World::new();
+    let mut create = create_tenant();
     create.tenant.settings = settings("old");
     world.must(request(Principal::System, &create));
     world.register(1).expect("a session");
@@ -55,7 +56,8 @@ fn a_login_links_only_if_the_hook_allows_it() {
 
 #[test]
 fn a_slow_login_does_not_undo_a_later_one() {
-    let (world, code) = (&mut scene(), temporary(9));
+    let world = &mut scene();
+    let code = temporary(9);
     world.propose(provider_login(NextStep::IssueCode { code, challenge: None })).expect("a code");
     assert_eq!(world.count::<Identity>(), 0);
     world.pass(Duration::from_secs(1));
@@ -72,7 +74,8 @@ fn a_new_client_replaces_a_link_under_the_conditions_of_a_first_link() {
         let world = &mut scene();
         assert_eq!(log_in(world, at(stored, "a"), 2), Ok(user(1)));
         assert_eq!(log_in(world, at(Some("old"), "b"), 3), Err(Rejection::IdentityAlreadyLinked));
-        let (settings, paths) = (settings("new"), vec!["settings.oauth".into()]);
+        let settings = settings("new");
+        let paths = vec!["settings.oauth".into()];
         let configure = Configure { revision: 1, settings, paths, ..Configure::default() };
         world.must(request(Principal::Operator, &configure));
         let unverified = Account { email_verified: false, ..at(Some("new"), "b") };

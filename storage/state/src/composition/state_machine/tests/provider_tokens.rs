@@ -10,7 +10,8 @@ use crate::identity::tenants::Configure;
 use crate::testing::fixtures::accounts::account;
 
 fn tokens(access: &[u8], refresh: Option<&[u8]>) -> ProviderTokens {
-    let (access, refresh) = (encrypted(access), refresh.map(encrypted));
+    let access = encrypted(access);
+    let refresh = refresh.map(encrypted);
     ProviderTokens {
         access,
         refresh,
@@ -46,12 +47,14 @@ fn a_link_during_a_refresh_keeps_its_access_token_and_receives_the_rotated_one()
 
 #[test]
 fn ended_tokens_are_erased_and_a_late_link_stores_none() {
-    let (mut world, mut create) = (World::new(), create_tenant());
+    let mut world = World::new();
+    let mut create = create_tenant();
     create.tenant.settings = r#"{"oauth":{"acme":{"storeTokens":true}}}"#.into();
     world.must(request(Principal::System, &create));
     world.register(1).expect("a session");
     assert!(link(&mut world, tokens(b"first", None)).is_some());
-    let (settings, paths) = ("{}".into(), vec!["settings.oauth".into()]);
+    let settings = "{}".into();
+    let paths = vec!["settings.oauth".into()];
     world.must(request(
         Principal::Operator,
         &Configure { revision: 1, settings, paths, ..Configure::default() },

@@ -52,7 +52,8 @@ fn member_of(organizations: u8, bytes: usize) -> World {
 fn a_login_and_a_refresh_read_as_many_records_with_100_organizations_as_with_two() {
     let reads = |organizations| {
         let mut world = member_of(organizations, 100);
-        let (refresh, new) = (world.refresh_command(1, 2), new_login(3, temporary(3)));
+        let refresh = world.refresh_command(1, 2);
+        let new = new_login(3, temporary(3));
         let records = CountedRecords(&world.records, AtomicUsize::new(0));
         let authorization = Authorization::from(acting(1));
         let applied =
@@ -94,8 +95,8 @@ fn a_command_that_returns_too_much_is_rejected() {
 #[test]
 fn a_new_timeout_reaches_all_members_of_a_large_organization() {
     let mut world = World::with_organization(&[]);
-    let (ids, role) =
-        ((0..2500).map(|number| UserId::new(9, number)), RoleId::System(SystemRole::Member));
+    let ids = (0..2500).map(|number| UserId::new(9, number));
+    let role = RoleId::System(SystemRole::Member);
     world.change(|context| {
         for id in ids.clone() {
             context.put::<Member>((org(1), id), &Member::new(org(1), id, role, START))?;

@@ -20,9 +20,11 @@ use crate::identity::{email_verification, tenants};
 fn changes_of_accounts_have_events() {
     let limit = || ActionLimit { bucket: Bucket::EmailVerification, rate: Rate::OFF };
     let mut world = World::unverified();
-    let (state, claim) = (secret(1, 5), [1; 16]);
-    let (anonymous, email, mail) =
-        (Principal::Anonymous, email(1), |number| mail(1, number, Channel::Mail));
+    let state = secret(1, 5);
+    let claim = [1; 16];
+    let anonymous = Principal::Anonymous;
+    let email = email(1);
+    let mail = |number| mail(1, number, Channel::Mail);
     world.must_all([
         request(
             acting(1),
@@ -47,7 +49,8 @@ fn changes_of_accounts_have_events() {
             },
         ),
     ]);
-    let (challenge, user) = (secret(1, 8), Some(user(1)));
+    let challenge = secret(1, 8);
+    let user = Some(user(1));
     let invalid = RecordInvalidSignature { challenge, user, reason: "signature".into() };
     assert_eq!(world.propose(invalid), Err(Rejection::InvalidCredentials));
 
@@ -98,7 +101,8 @@ pub(super) fn create_tenant() -> tenants::Create {
 #[test]
 fn changes_of_tenants_have_events() {
     let create = create_tenant();
-    let (name, paths) = ("Acme Ltd".into(), vec!["name".into()]);
+    let name = "Acme Ltd".into();
+    let paths = vec!["name".into()];
     let configure = Configure {
         revision: 1,
         name,

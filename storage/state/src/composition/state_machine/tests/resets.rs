@@ -60,15 +60,16 @@ impl World {
         temp_token: u8,
     ) -> Result<LoginOutcome, Rejection> {
         let next = NextStep::LogIn(new_login(session, secret(1, temp_token)));
-        let (new_user, notice) = (user(9), notice());
+        let new_user = user(9);
+        let notice = notice();
         let redeem =
             Redeem { token, new_user, may_sign_up: false, proof: Default::default(), notice, next };
         self.propose(redeem).map(logged_in)
     }
 
     fn log_in_with_password(&mut self, session: u8, temp_token: u8) -> LoginOutcome {
-        let (verified, new) =
-            (self.user(1).generation(), new_login(session, secret(1, temp_token)));
+        let verified = self.user(1).generation();
+        let new = new_login(session, secret(1, temp_token));
         let log_in = password_login::LogIn { user: user(1), verified, rehashed: None, new };
         self.propose(log_in).expect("a login")
     }
@@ -93,7 +94,8 @@ impl World {
                         issuer: None,
                     },
                 );
-                let (password, notice) = ("new".into(), notice());
+                let password = "new".into();
+                let notice = notice();
                 self.propose(Complete {
                     token: hash,
                     password,

@@ -56,7 +56,8 @@ impl World {
 fn an_erased_tenant_returns_without_sessions_and_survives_a_late_erasure() {
     let mut world = World::with_tenant();
     world.must(request(Principal::Operator, &RecordBackup { fingerprint: "0".into() }));
-    let (records, copy) = (world.tenant_records(), copy(1, Present::Absent));
+    let records = world.tenant_records();
+    let copy = copy(1, Present::Absent);
     world.must(request(Principal::System, &Erase { max: 1000, generation: 0 }));
     world.receive(copy, &records);
     assert_eq!(world.guess_wrong(1), Err(Rejection::TenantMoving));
@@ -95,7 +96,8 @@ fn a_restore_that_is_given_up_leaves_no_tenant_or_a_lost_one() {
 #[test]
 fn a_tenant_that_is_replaced_in_its_shard_stays_suspended_and_is_no_longer_erased() {
     let mut world = World::with_tenant();
-    let (records, copy) = (world.tenant_records(), copy(1, Present::InTarget));
+    let records = world.tenant_records();
+    let copy = copy(1, Present::InTarget);
     world.must(request(Principal::Operator, &Suspend { purge_after: Some(DAY) }));
     world.receive(copy, &records);
     assert_eq!(world.propose_for(CLUSTER, finish(copy)), Ok(()));
@@ -104,7 +106,8 @@ fn a_tenant_that_is_replaced_in_its_shard_stays_suspended_and_is_no_longer_erase
 
 #[test]
 fn a_tenant_is_handed_over_only_to_the_latest_restore_and_only_with_its_present_status() {
-    let (mut source, mut target) = (World::with_tenant(), World::new());
+    let mut source = World::with_tenant();
+    let mut target = World::new();
     let hand_over = |source: &World, generation| HandOver {
         copy: copy(generation, Present::Elsewhere(HOME)),
         to: OTHER,
@@ -113,7 +116,8 @@ fn a_tenant_is_handed_over_only_to_the_latest_restore_and_only_with_its_present_
     };
     source.change_residence(1, ResidenceState::Active);
     source.change_residence(3, ResidenceState::Active);
-    let (earlier, latest) = (hand_over(&source, 2), hand_over(&source, 4));
+    let earlier = hand_over(&source, 2);
+    let latest = hand_over(&source, 4);
     target.receive(latest.copy, &source.tenant_records());
     assert_eq!(target.propose_for(CLUSTER, finish(latest.copy)), Ok(()));
     assert_eq!(target.guess_wrong(1), Err(Rejection::TenantMoving));
@@ -189,8 +193,9 @@ fn a_record_that_cannot_be_read_is_rejected_before_it_is_proposed() {
 fn a_file_that_lacks_any_of_its_records_stops_no_shard() {
     let records = World::with_tenant().tenant_records();
     for missing in 0..records.len() {
-        let (mut world, mut records, copy) =
-            (World::new(), records.clone(), copy(1, Present::Absent));
+        let mut world = World::new();
+        let mut records = records.clone();
+        let copy = copy(1, Present::Absent);
         records.remove(missing);
         world.receive(copy, &records);
         if world.propose_for(CLUSTER, finish(copy)).is_ok() {

@@ -99,7 +99,8 @@ fn each_state_of_a_disk_and_of_a_quota_accepts_its_commands() {
         (|world, _| request(Principal::Operator, &configure(world, "{}")), [Full; 2]),
         (
             |world, _| {
-                let (id, role) = (user(9).into(), Role::Admin);
+                let id = user(9).into();
+                let role = Role::Admin;
                 request(
                     Principal::Administrator { id, session: session(9), role },
                     &configure(world, "{}"),
@@ -115,7 +116,8 @@ fn each_state_of_a_disk_and_of_a_quota_accepts_its_commands() {
             .flat_map(|limit| SpaceState::ALL.map(|state| (limit, state)))
         {
             let (mut world, key) = tenant();
-            let (request, rejection) = (case(&mut world, key), limit(&mut world, state));
+            let request = case(&mut world, key);
+            let rejection = limit(&mut world, state);
             assert!(!rejection.is_kept());
             let expected = if state <= worst { Ok(()) } else { Err(rejection) };
             assert_eq!(world.send(request), expected, "case {number}, {state:?}");

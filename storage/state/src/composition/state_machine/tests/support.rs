@@ -14,7 +14,8 @@ fn the_index_of_names_follows_the_profile_and_ends_with_it() {
     world.register(2).expect("a session");
     let found = |world: &World, prefix| world.view().users_with_prefix(prefix, 2).expect("a read");
     for last_name in ["Smith", "\u{d6}berg"] {
-        let (first_name, last_name) = (Some(Some("Ann".into())), Some(Some(last_name.into())));
+        let first_name = Some(Some("Ann".into()));
+        let last_name = Some(Some(last_name.into()));
         let changes = Changes { first_name, last_name, ..Changes::default() };
         world.must(request(acting(1), &Update { changes }));
     }

@@ -78,7 +78,8 @@ fn a_host_belongs_to_one_tenant_until_its_release_or_the_erasure() {
     let [acme, other] = ["acme", "other"].map(|name| {
         let number = world.reserve(name).expect("a number");
         world.publish(name, number).expect("a tenant");
-        let (id, url) = (id(&format!("ten_{name}")), "https://login.example".into());
+        let id = id(&format!("ten_{name}"));
+        let url = "https://login.example".into();
         ClaimHost(TenantHost { url, id, slug: name.into(), number, revision: 2, is_former: false })
     });
     assert_eq!(world.propose_for(CLUSTER, acme.clone()), Ok(()));
@@ -100,7 +101,8 @@ fn a_former_host_stays_until_another_tenant_claims_it() {
     let [acme, other] = [("acme", 9), ("other", 2)].map(|(name, revision)| {
         let number = world.reserve(name).expect("a number");
         world.publish(name, number).expect("a tenant");
-        let (id, url) = (id(&format!("ten_{name}")), "https://login.example".into());
+        let id = id(&format!("ten_{name}"));
+        let url = "https://login.example".into();
         TenantHost { url, id, slug: name.into(), number, revision, is_former: false }
     });
     let hosts =
@@ -146,7 +148,8 @@ fn the_registry_keeps_the_latest_name_of_a_tenant_and_counts_it_once() {
         world.publish("acme", number).expect("a tenant");
     }
     let entry = |name: &str, number, revision| {
-        let (id, slug) = (id("ten_acme"), "acme".into());
+        let id = id("ten_acme");
+        let slug = "acme".into();
         TenantRegistryEntry { id, number, slug, name: name.into(), revision, shard: ShardId(0) }
     };
     let latest = entry("Second", number, 2);
@@ -283,7 +286,8 @@ fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
         key: encrypted(b"key"),
         signing_key: 1,
     };
-    let (api_keys, storage_quota) = (Vec::new(), None);
+    let api_keys = Vec::new();
+    let storage_quota = None;
     let create = Create { tenant, signing_key: key(1), api_keys, storage_quota, replace: true };
     assert_eq!(world.propose(create), Ok(()));
     let step = || ChangeEpoch { key: key(2), max: 2 };
@@ -319,7 +323,8 @@ fn a_recovered_registry_marks_lost_tenants_and_indexes_those_of_the_shards() {
     );
     assert_eq!(world.reserve("unknown"), Err(Rejection::Recovering));
     for (slug, number) in [("unpublished", unpublished), ("unknown", TenantNumber(9))] {
-        let (id, name) = (id(&format!("ten_{slug}")), slug.into());
+        let id = id(&format!("ten_{slug}"));
+        let name = slug.into();
         let entry = TenantRegistryEntry {
             id,
             number,

@@ -42,7 +42,8 @@ fn a_repeated_request_changes_nothing_whatever_the_clocks_say() {
     for jump in [Duration::from_secs(50 * 60), 24 * DAY] {
         let mut world = World::new();
         world.advance(jump);
-        let (digest, request) = ([1; 32], [2; 32]);
+        let digest = [1; 32];
+        let request = [2; 32];
         world.idempotency_keys =
             vec![IdempotencyKey { digest, request, retention: Retention::Node }];
         let first = world.register(1).expect("a session");

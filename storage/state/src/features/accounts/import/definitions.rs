@@ -66,7 +66,8 @@ impl ImportedPermission {
         context: &mut ApplyContext<'_, '_>,
         outcome: &mut ImportOutcome,
     ) -> Result<(), ApplyError> {
-        let (id, line) = (self.0.permission.to_string(), self.0);
+        let id = self.0.permission.to_string();
+        let line = self.0;
         let path = Mark::path(PermissionDefinition::SECTION, &id);
         let present = context.get::<PermissionDefinition>(&id)?;
         let wanted =
@@ -142,7 +143,8 @@ impl ImportedRole {
             outcome.kept.insert("organization".into());
             return Ok(());
         }
-        let (key, origin) = (self.key, context.get::<CustomRoleOrigin>((organization, self.key))?);
+        let key = self.key;
+        let origin = context.get::<CustomRoleOrigin>((organization, self.key))?;
         let id = origin.as_ref().map_or(self.new_id, |origin| origin.id);
         let present = context.get::<Role>((organization, id))?.map(
             |Role { name, description, permissions, .. }| RoleValues {
@@ -168,8 +170,9 @@ impl ImportedRole {
                 };
                 context.apply_in(organization, CreateRole { role })?;
             } else if part.differs {
-                let (name, description, permissions) =
-                    (Some(name), Some(description), Some(permissions));
+                let name = Some(name);
+                let description = Some(description);
+                let permissions = Some(permissions);
                 context
                     .apply_in(organization, UpdateRole { id, name, description, permissions })?;
             }
@@ -183,7 +186,8 @@ impl ImportedRole {
         context: &mut ApplyContext<'_, '_>,
         outcome: &mut ImportOutcome,
     ) -> Result<(), ApplyError> {
-        let (key, path) = (self.key, Mark::path(TenantRole::SECTION, self.key.as_str()));
+        let key = self.key;
+        let path = Mark::path(TenantRole::SECTION, self.key.as_str());
         let imported = DefinitionOrigin::read(&context.view(), &path)?;
         let present = context.get::<TenantRole>(key)?.map(
             |TenantRole { name, description, permissions, .. }| RoleValues {
@@ -199,8 +203,9 @@ impl ImportedRole {
             if part.present.is_none() {
                 CreateTenantRole { key, name, description, permissions }.apply(context)?;
             } else if part.differs {
-                let (name, description, permissions) =
-                    (Some(name), Some(description), Some(permissions));
+                let name = Some(name);
+                let description = Some(description);
+                let permissions = Some(permissions);
                 UpdateTenantRole { key, name, description, permissions }.apply(context)?;
             }
         }
@@ -216,8 +221,8 @@ impl ImportedRole {
         present: Option<RoleValues>,
         outcome: &mut ImportOutcome,
     ) -> Result<(Comparison, RoleValues), ApplyError> {
-        let (view, before) =
-            (context.view(), present.as_ref().map(RoleValues::digest).transpose()?);
+        let view = context.view();
+        let before = present.as_ref().map(RoleValues::digest).transpose()?;
         let mut wanted = present.unwrap_or_default();
         let name = self.name.as_deref().or(before.is_none().then_some(self.key.as_str()));
         if let Some(name) = name.filter(|name| *name != wanted.name) {

@@ -139,7 +139,8 @@ fn atomically(
     import: impl FnOnce(&mut ApplyContext<'_, '_>, &mut ImportOutcome) -> Result<(), ApplyError>,
 ) -> Result<ImportOutcome, ApplyError> {
     let unchanged = || ImportOutcome::new(ImportResult::Unchanged, None);
-    let (savepoint, mut outcome) = (context.savepoint(), unchanged());
+    let savepoint = context.savepoint();
+    let mut outcome = unchanged();
     let Some(rejection) = rejection_of(import(context, &mut outcome))? else { return Ok(outcome) };
     context.roll_back(savepoint);
     Ok(ImportOutcome { rejection: Some(rejection), ..unchanged() })

@@ -113,7 +113,8 @@ impl ImportedMembership {
 
         let keys = self.roles.as_ref().map(BTreeSet::from_iter);
         let source = ShortDigest::of(&(keys, self.permissions.as_ref().map(sorted), self.joined))?;
-        let (before, after) = (present.as_ref().map(digest).transpose()?, digest(&wanted)?);
+        let before = present.as_ref().map(digest).transpose()?;
+        let after = digest(&wanted)?;
         let part = Comparison { imported, present: before, source, differs: before != Some(after) };
         if !part.admits(&self.name(), outcome) {
             return Ok(None);
@@ -138,7 +139,9 @@ impl ImportedMembership {
         id: OrganizationId,
         outcome: &mut ImportOutcome,
     ) -> Result<Vec<RoleId>, StorageError> {
-        let (mut system, mut others, mut lost) = (None, Vec::new(), Vec::new());
+        let mut system = None;
+        let mut others = Vec::new();
+        let mut lost = Vec::new();
         for key in self.roles.iter().flatten() {
             match role_by_key(view, id, *key)? {
                 Some(RoleId::System(role)) => system = system.max(Some(role)),

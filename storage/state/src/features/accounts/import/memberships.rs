@@ -59,7 +59,8 @@ impl ImportedMemberships {
         if self.groups.difference(&before.groups).any(|it| line.groups.contains(it)) {
             outcome.kept.insert("groupIds".into());
         }
-        let (mut organizations, mut groups) = (line.organizations.clone(), line.groups.clone());
+        let mut organizations = line.organizations.clone();
+        let mut groups = line.groups.clone();
         organizations.retain(|it| !self.organizations.contains(it));
         groups.retain(|it| !self.groups.contains(it));
         add(context, &user.profile, organizations, groups, outcome)?;

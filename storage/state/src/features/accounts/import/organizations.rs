@@ -154,7 +154,8 @@ impl OrganizationOrigin {
         present: Organization,
         outcome: &mut ImportOutcome,
     ) -> Result<Changes, StorageError> {
-        let (source, before) = (ShortDigest::of(&changes)?, digest_of_fields(&present)?);
+        let source = ShortDigest::of(&changes)?;
+        let before = digest_of_fields(&present)?;
         let offered = changes.slug.take();
         changes.slug = offered.as_deref().map(|slug| free_slug(view, slug, self.id)).transpose()?;
         let wanted = digest_of_fields(&changes.clone().merge_into(present))?;
@@ -216,7 +217,8 @@ impl OrganizationOrigin {
             }
         }
         for add in listed {
-            let (name, present) = (add.domain.clone(), is_verified(context, &add.domain)?);
+            let name = add.domain.clone();
+            let present = is_verified(context, &add.domain)?;
             let part = Comparison {
                 imported: self.domains.get(&name).copied(),
                 present: present.as_ref().map(ShortDigest::of).transpose()?,
@@ -297,7 +299,8 @@ impl View<'_> {
             return Ok(true);
         }
         let Some(FormerOrganizationId(former_id)) = self.get(id)? else { return Ok(false) };
-        let (origin, set) = (self.get::<OrganizationOrigin>(&former_id)?, ShortDigest::of(&true)?);
+        let origin = self.get::<OrganizationOrigin>(&former_id)?;
+        let set = ShortDigest::of(&true)?;
         Ok(origin.is_some_and(|it| {
             [SSO_REQUIRED, SSO_FALLBACK].iter().all(|name| it.settings.get(*name) == Some(&set))
         }))

@@ -188,7 +188,8 @@ impl<'a> LineUpdate<'a> {
         context: &mut ApplyContext<'_, '_>,
         part: &mut ImportedPart,
     ) -> Result<(), ApplyError> {
-        let (present, offered) = (PartValues::of_profile(&self.user)?, self.line.profile_values()?);
+        let present = PartValues::of_profile(&self.user)?;
+        let offered = self.line.profile_values()?;
         let changed = part.changed_fields(&present, &offered);
         if changed.is_empty() || !part.matches(&present)? {
             self.outcome.kept.extend(changed);

@@ -53,7 +53,8 @@ impl Recover {
 /// Reports the possible losses and, with `--yes`, recovers.
 pub fn run(command: &Recover) -> Result<(), Failure> {
     let config = command.local.settings.load()?;
-    let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);
+    let directory = &config.node.data_dir;
+    let wrapping = wiring::wrapping_keys(&config)?;
     become_owner(directory)?;
     reject_obsolete(directory).map_err(failed)?;
     if !directory.exists() {
@@ -63,8 +64,8 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
         );
         return Err(failed(problem));
     }
-    let (is_running, directory) =
-        (directory.join("lock").exists() && is_in_use(directory), directory.display());
+    let is_running = directory.join("lock").exists() && is_in_use(directory);
+    let directory = directory.display();
     if is_running && command.force {
         let problem = format!(
             "--force is for a stopped node, and the node of {directory} is running: use --lost"

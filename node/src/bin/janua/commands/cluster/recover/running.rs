@@ -80,8 +80,8 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
         }
         let ids: Result<Vec<_>, _> = command.lost.iter().map(|name| report.id_of(name)).collect();
         coordinator.complete(&ids.map_err(failed)?).await?;
-        let (lost, shards) =
-            (names(&report), Vec::from_iter(report.shards.iter().map(|loss| loss.shard.0)));
+        let lost = names(&report);
+        let shards = Vec::from_iter(report.shards.iter().map(|loss| loss.shard.0));
         let text = if lost.is_empty() && shards.is_empty() {
             "Every shard serves. Nothing is left to recover.\n"
         } else {

@@ -124,7 +124,9 @@ impl Forecast {
         target: &RecoveryTarget,
         me: u64,
     ) -> Result<Self, StorageError> {
-        let (mut shards, mut times, mut disputes) = (Vec::new(), BTreeMap::new(), Vec::new());
+        let mut shards = Vec::new();
+        let mut times = BTreeMap::new();
+        let mut disputes = Vec::new();
         for replica in source.replicas.iter().flatten() {
             let RecoverableShard { shard, time, findings, .. } = &replica.summary;
             shards.push(replica.recover(target)?.records());
@@ -281,7 +283,9 @@ fn shard_as_json(one: &RecoverableShard, me: u64) -> Value {
 }
 
 fn shard_as_text(one: &RecoverableShard, me: u64) -> String {
-    let (shard, position, term) = (one.shard, one.last.index, one.last.term);
+    let shard = one.shard;
+    let position = one.last.index;
+    let term = one.last.term;
     let mut text = format!("  shard {shard}: up to position {position} of term {term}");
     if let Some(time) = last_time(one) {
         text.push_str(&format!(", until {time}"));
@@ -294,7 +298,8 @@ fn shard_as_text(one: &RecoverableShard, me: u64) -> String {
         text.push_str("; this node has no vote there, and may lack many acknowledged writes");
     }
     if let Some(held) = one.held {
-        let (position, term) = (held.index, held.term);
+        let position = held.index;
+        let term = held.term;
         text.push_str(&format!(
             "; it lacks the data of its removed replica, up to position {position} of term {term}"
         ));

@@ -134,7 +134,8 @@ impl DevServer {
             }
         }
         let base = config.admin_url().unwrap_or_else(|| config.http.public_url.clone());
-        let (path, token) = (janua_console::dev_server::PATH, self.token.expose());
+        let path = janua_console::dev_server::PATH;
+        let token = self.token.expose();
         let link = format!("{}{path}?token={token}", base.as_str());
         let object = json!({
             "event": "ready",

@@ -175,7 +175,8 @@ fn person(index: usize) -> Person {
 /// Imports all users with the same password, and returns their ids in the order of `NAMES`.
 async fn import_users(api: &Api<'_>, hash: &str) -> Result<Vec<String>, String> {
     let now = SystemClock::default().now();
-    let (mut ids, mut lines) = (Vec::new(), String::new());
+    let mut ids = Vec::new();
+    let mut lines = String::new();
     for index in 0..NAMES.split(',').count() {
         let Person { first_name, last_name, email } = person(index);
         let age = REGISTRATION_INTERVAL.as_millis() as u64 * index as u64;

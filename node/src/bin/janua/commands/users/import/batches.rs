@@ -212,7 +212,9 @@ impl<'a> Batches<'a> {
 
     /// Writes the progress to standard error. A terminal shows it on one line.
     fn show_progress(&self) {
-        let (mut stderr, done, total) = (std::io::stderr(), self.done, self.total.max(self.done));
+        let mut stderr = std::io::stderr();
+        let done = self.done;
+        let total = self.total.max(self.done);
         let unit = if self.path == USER_IMPORT { "users" } else { "lines" };
         let end = if stderr.is_terminal() && done < total { '\r' } else { '\n' };
         drop(write!(stderr, "{done} of {total} {unit} ({}%){end}", done * 100 / total));

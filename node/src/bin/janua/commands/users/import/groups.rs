@@ -86,7 +86,8 @@ async fn nest(
     let roles = present.iter().filter(|(name, _)| name.starts_with(ROLE_PREFIX));
     let mut replaced = BTreeSet::from_iter(roles.map(|(_, group)| group.id.clone()));
     replaced.extend(groups.keys().filter_map(|name| id_of(name)));
-    let (mut removals, mut additions) = (Vec::new(), Vec::new());
+    let mut removals = Vec::new();
+    let mut additions = Vec::new();
     for (name, given) in groups {
         let Some((id, group)) = id_of(name).zip(present.get(&name.to_lowercase())) else {
             continue;
@@ -105,7 +106,8 @@ async fn nest(
     }
     // In this order, an entry that has changed its direction forms no cycle.
     for (id, member_of) in removals.into_iter().chain(additions) {
-        let (path, body) = (format!("/groups/{id}"), json!({ "memberOf": member_of }));
+        let path = format!("/groups/{id}");
+        let body = json!({ "memberOf": member_of });
         upload.send::<Value>(Method::PATCH, &path, |request| request.json(&body)).await?;
     }
     Ok(())

@@ -139,7 +139,8 @@ async fn present_organizations(
     tenant: &CurrentTenant,
 ) -> Result<PresentOrganizations, Failure> {
     let path = format!("/admin/tenants/{}/users/export", tenant.id);
-    let (mut present, mut cursor) = (PresentOrganizations::default(), None);
+    let mut present = PresentOrganizations::default();
+    let mut cursor = None;
     loop {
         let body = json!({ "organizations": true, "cursor": cursor });
         let page: Page = upload.send(Method::POST, &path, |request| request.json(&body)).await?;

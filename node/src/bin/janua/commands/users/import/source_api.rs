@@ -88,12 +88,14 @@ impl SourceApi {
             .user_agent("janua")
             .build()
             .map_err(|error| failed(describe("the client", &error)))?;
-        let (origin, runtime) = (url.origin().ascii_serialization(), Handle::current());
+        let origin = url.origin().ascii_serialization();
+        let runtime = Handle::current();
         Ok(Self { origin, http, authorization, version_header, pages: 0.into(), runtime })
     }
 
     async fn read(&self, path: &str) -> Result<Vec<u8>, Error> {
-        let (mut failures, mut waited) = (0, 0_u64);
+        let mut failures = 0;
+        let mut waited = 0_u64;
         let problem = loop {
             let seconds = match self.attempt(path).await {
                 Ok(body) => {

@@ -73,7 +73,8 @@ impl Model {
     }
 
     fn observe(&mut self, replica: &Replica) {
-        let (state, earliest) = (State::of(replica), self.earliest.take());
+        let state = State::of(replica);
+        let earliest = self.earliest.take();
         self.may_be_lost = false;
         if self.history.last() == Some(&state) {
             return;
@@ -169,7 +170,8 @@ impl Simulation {
 
     /// Route and registry lead to the tenant, also after a restart.
     pub fn check_end(&self) {
-        let (shard, model) = (self.route(), self.model.borrow());
+        let shard = self.route();
+        let model = self.model.borrow();
         self.reload_routes();
         assert_eq!(self.route(), shard, "a restart changes the route");
         if model.is_purged {

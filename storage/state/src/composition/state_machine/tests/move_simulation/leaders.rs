@@ -53,7 +53,9 @@ impl Simulation {
         }
         self.shard(shard).changed.clear();
         let leaving = self.advance(shard, from, from.generation + 2, from.state).await?;
-        let (tenant, generation, mut steps) = (TENANT, leaving.generation + 1, 0);
+        let tenant = TENANT;
+        let generation = leaving.generation + 1;
+        let mut steps = 0;
         while !self.propose(to, PrepareCopy { tenant, generation }).await? {}
         let mut send = |records: Vec<CopiedRecord>| {
             steps += 1;

@@ -135,9 +135,10 @@ fn run(simulation: Simulation) -> BTreeMap<&'static str, usize> {
 #[test]
 fn the_simulation_of_moves_keeps_the_best_copy_and_erases_all_others() {
     let variable = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u64>().unwrap());
-    let (first, seeds) =
-        (variable("JANUA_SEED_FROM").unwrap_or(1), variable("JANUA_SEEDS").unwrap_or(SEEDS));
-    let (mut failed, mut totals) = (Vec::new(), BTreeMap::<&str, usize>::new());
+    let first = variable("JANUA_SEED_FROM").unwrap_or(1);
+    let seeds = variable("JANUA_SEEDS").unwrap_or(SEEDS);
+    let mut failed = Vec::new();
+    let mut totals = BTreeMap::<&str, usize>::new();
     for seed in first..first + seeds {
         let Ok(counts) = catch_unwind(|| run(Simulation::with_tenant(seed))) else {
             println!("seed {seed} failed; again: tests/long/simulate 1 {seed}");

@@ -67,7 +67,8 @@ impl Simulation {
 
     /// Reads the shards one after the other, and restores them as another cluster.
     pub async fn back_up(&self) -> Option<()> {
-        let (id, start) = (self.count("start of a backup") as u64, self.model.borrow().clone());
+        let id = self.count("start of a backup") as u64;
+        let start = self.model.borrow().clone();
         self.commit(
             REGISTRY,
             StartBackup { id, node: 1, key_fingerprint: "key".into(), scheduled: None },
@@ -115,7 +116,8 @@ impl Simulation {
         own.value = Tenant { name, ..tenant }.encode().expect("a tenant");
         self.model.borrow_mut().expect_restore(&records);
         while !self.propose(shard, ClearCopy(copy)).await? {}
-        let (generation, step) = (copy.generation, CLEARED + 2);
+        let generation = copy.generation;
+        let step = CLEARED + 2;
         self.propose(shard, CopyRecords { tenant: TENANT, generation, step: CLEARED + 1, records })
             .await?;
         while !self
@@ -124,8 +126,8 @@ impl Simulation {
         {}
         let kept =
             self.read(home, |source| restores::kept_records(&source.records, TENANT)).await?;
-        let (kept, signing_key) =
-            (restores::digest(&kept.expect("no fault")), self.next_key(shard)?);
+        let kept = restores::digest(&kept.expect("no fault"));
+        let signing_key = self.next_key(shard)?;
         let finish = FinishRestore {
             copy,
             step,

@@ -226,7 +226,8 @@ impl Simulation {
     }
 
     fn apply_encoded(&self, id: ShardId, tenant: TenantNumber, command: EncodedCommand) -> Outcome {
-        let (name, clock) = (command.name.clone(), World { now: self.now.get(), ..World::new() });
+        let name = command.name.clone();
+        let clock = World { now: self.now.get(), ..World::new() };
         let shard = &mut *self.shard(id);
         let mut transaction = Transaction::new(&shard.leader.records);
         version::raise(&mut transaction, NEWEST).expect("no fault");
@@ -247,7 +248,8 @@ impl Simulation {
         }
         let TenantCopy { residence: Residence { generation, state, .. }, content, .. } =
             shard.leader.copy(id);
-        let (result, route) = (outcome.result.as_ref().map(|_| ()), shard.leader.route);
+        let result = outcome.result.as_ref().map(|_| ());
+        let route = shard.leader.route;
         self.trace(format_args!(
             "shard {id}: {name} {result:?}: {generation} {state:?} {content:?}, route {route:?}"
         ));

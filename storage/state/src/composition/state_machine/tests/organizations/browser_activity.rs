@@ -83,7 +83,8 @@ fn one_entry_records_the_activity_of_several_users_and_sessions() {
     let mut world = with_timeout(true);
     world.register(9).expect("a session");
     world.pass(PAUSE);
-    let (sessions, seen) = ([(1, 2), (9, 9), (8, 8), (1, 3)], world.now);
+    let sessions = [(1, 2), (9, 9), (8, 8), (1, 3)];
+    let seen = world.now;
     let activity = sessions.map(|(of, id)| Activity { user: user(of), session: session(id), seen });
     world.propose(RecordActivity { activity: activity.into() }).expect("an activity");
     world.pass(PAUSE);

@@ -35,7 +35,8 @@ fn an_invitation_shows_the_failure_of_its_last_mail() {
 #[test]
 fn a_delayed_mail_fails_only_if_it_expires() {
     let mut world = World::with_organization(&[]);
-    let (late, lost) = (invite(8, MEMBER, 50), invite(9, MEMBER, 51));
+    let late = invite(8, MEMBER, 50);
+    let lost = invite(9, MEMBER, 51);
     for one in [&late, &lost] {
         world.act(acting(1), one.clone()).expect("an invitation");
         world.propose(rejection(one, 451)).expect("a record");
@@ -52,7 +53,8 @@ fn a_delayed_mail_fails_only_if_it_expires() {
 fn a_failure_ends_with_a_success_or_after_a_week() {
     let mut world = World::new();
     for (id, cause) in [("login", Some("late")), ("password", Some("late")), ("login", None)] {
-        let (dependency, cause) = (Dependency::Hook, cause.map(String::from));
+        let dependency = Dependency::Hook;
+        let cause = cause.map(String::from);
         world.propose(RecordResult { dependency, id: id.into(), cause }).expect("a record");
     }
     assert_eq!(world.count::<DependencyFailure>(), 1);

@@ -24,7 +24,8 @@ fn set_direct(number: u8, texts: &[&'static str]) -> SetRole {
 impl World {
     fn define_permission(&mut self, id: &'static str, roles: &[SystemRole]) {
         let (name, description, category) = Default::default();
-        let (permission, roles) = (Permission::new(id), roles.to_vec());
+        let permission = Permission::new(id);
+        let roles = roles.to_vec();
         let definition = PermissionDefinition { permission, name, description, category, roles };
         self.propose(DefinePermission { definition }).expect("a permission");
     }
@@ -52,7 +53,8 @@ fn a_permission_reaches_its_role_and_the_higher_ones() {
     assert_eq!(holders(&world), [true, true, false, false]);
     for (rank, role) in SystemRole::ALL.into_iter().enumerate() {
         let (name, description, category) = Default::default();
-        let (permission, roles) = (Permission::new(READ), Some(vec![SystemRole::Owner, role]));
+        let permission = Permission::new(READ);
+        let roles = Some(vec![SystemRole::Owner, role]);
         let update = UpdatePermission { permission, name, description, category, roles };
         world.propose(update).expect("a permission");
         assert_eq!(holders(&world), [0, 1, 2, 3].map(|other| other <= rank), "{role:?}");
@@ -180,7 +182,8 @@ fn the_grant_for_a_resource_is_read_without_a_scan() {
     for resource in 0..10 {
         world.act(acting(1), grant(2, resource, &["audit:read"])).expect("a grant");
     }
-    let (records, member) = (Lookups(&world, 0.into()), world.member(2).expect("a member"));
+    let records = Lookups(&world, 0.into());
+    let member = world.member(2).expect("a member");
     let found = View::new(&records, TENANT).resource_grant(&member, "9").expect("no fault");
     assert_eq!((found.is_some(), records.1.into_inner()), (true, 3));
 }

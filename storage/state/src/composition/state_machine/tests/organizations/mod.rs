@@ -285,7 +285,9 @@ fn a_defined_permission_can_be_granted() {
     let mut world = World::with_organization(&[]);
     let define = || {
         let permission = Permission::parse_any("projects:read").expect("a permission");
-        let (name, description, category) = ("Projects".into(), String::new(), String::new());
+        let name = "Projects".into();
+        let description = String::new();
+        let category = String::new();
         DefinePermission {
             definition: PermissionDefinition {
                 permission,

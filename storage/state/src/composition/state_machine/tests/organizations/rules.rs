@@ -190,7 +190,8 @@ fn an_application_obtains_a_session_only_within_the_rules() {
         world.issue(secret(2, 1), &transfer);
         configure(&mut world, rule);
         world.pass(Duration::from_secs(900));
-        let (code, new) = (secret(2, 1), new_login(8, temporary(8)));
+        let code = secret(2, 1);
+        let new = new_login(8, temporary(8));
         let redeemed = world.propose(RedeemCode { code, proof: Proof::None, new });
         assert_eq!(redeemed.err(), rejection);
     }
@@ -220,7 +221,8 @@ fn a_session_selects_one_of_several_organizations() {
 #[test]
 fn events_name_further_roles_that_are_granted_or_revoked() {
     let mut world = World::with_organization(&[VIEWER]);
-    let (role_id, member) = (custom(1), user(2));
+    let role_id = custom(1);
+    let member = user(2);
     world.act(acting(1), role(1, &["billing:read"])).expect("a role");
     world.act(acting(1), AssignRole { role: role_id, user: member }).expect("a member");
     world.act(acting(1), UnassignRole { role: role_id, user: member }).expect("a member");

@@ -25,7 +25,8 @@ fn with_permissions(key: &str, texts: &[&'static str]) -> UpdateTenantRole {
 impl World {
     /// Returns the id as a request names it.
     fn create_tenant_role(&mut self, name: &str, texts: &[&'static str]) -> RoleId {
-        let (key, permissions) = (role_key(name), permissions(texts));
+        let key = role_key(name);
+        let permissions = permissions(texts);
         let create =
             CreateTenantRole { key, name: name.into(), description: String::new(), permissions };
         self.propose(create).expect("a role");

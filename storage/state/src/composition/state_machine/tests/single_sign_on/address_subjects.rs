@@ -54,7 +54,8 @@ fn only_the_first_permanent_id_replaces_an_address() {
 
 #[test]
 fn a_permanent_id_replaces_the_link_of_a_guest_only_with_a_verified_address() {
-    let (mut world, address) = (World::with_connections(), email(1));
+    let mut world = World::with_connections();
+    let address = email(1);
     world.register(1).expect("a session");
     world.add(1, MEMBER).expect("a member");
     world

@@ -173,7 +173,8 @@ fn wrong_codes_after_the_login_of_a_provider_do_not_lock_the_second_factor_elsew
     world.must_all([enroll(), enable(100)]);
     let answer = |world: &mut World, number, time_step| {
         let proof = mfa::Proof::Totp { generation: 1, time_step };
-        let (temp_token, new) = (temporary(number), new_session(number));
+        let temp_token = temporary(number);
+        let new = new_session(number);
         world
             .propose(VerifySecondFactor { temp_token, user: user(1), proof, policy: POLICY, new })
             .map(drop)

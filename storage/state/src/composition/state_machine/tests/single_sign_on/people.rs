@@ -123,7 +123,8 @@ fn a_subject_of_an_earlier_client_does_not_sign_in_another_person() {
 
 #[test]
 fn a_membership_that_a_login_would_restore_protects_the_factors() {
-    let (mut world, id) = (World::with_connections(), organization(1));
+    let mut world = World::with_connections();
+    let id = organization(1);
     world.enter(5, employee(1, "alice")).expect("a session");
     world.store_passkey(5);
     world.propose_as(acting(5), Leave { organization: id }).expect("an end");

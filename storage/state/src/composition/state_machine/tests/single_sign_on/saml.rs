@@ -62,8 +62,8 @@ impl World {
         number: u8,
         login: Result<VerifiedLogin, Failure>,
     ) -> Result<Option<String>, Rejection> {
-        let (state, response) =
-            (secret(number, 1), ReceivedResponse { code: secret(number, 2), login });
+        let state = secret(number, 1);
+        let response = ReceivedResponse { code: secret(number, 2), login };
         self.propose(AcceptResponse { connection: connection(1), state, response })?;
         let flow = self.get::<OneTimeToken>(state).expect("a token").payload::<Flow>();
         let stored = flow.expect("no fault").expect("a flow").response.expect("a response");
@@ -213,7 +213,8 @@ fn owners_are_reminded_once_30_and_7_days_before_the_last_certificate_expires() 
     assert_eq!(mails, [(NoticeKind::CertificateExpiring, "alice@acme1.example".into())]);
     world.refresh_metadata(URL, Some(metadata(&[100])));
     assert_eq!([22, 1, 1, 30].map(|days| world.reminders_after(days)), [1, 2, 2, 2]);
-    let (saml, end) = (world.saml(), START.after(100 * DAY));
+    let saml = world.saml();
+    let end = START.after(100 * DAY);
     assert_eq!(saml.warnings(START.after(69 * DAY)), []);
     assert_eq!(saml.warnings(START.after(70 * DAY)), [Warning::CertificateExpiring(end)]);
     assert_eq!(saml.warnings(end), [Warning::CertificateExpired(end)]);
