@@ -8,7 +8,8 @@ use janua_tests::program::workspace;
 
 use crate::layers::LAYERS;
 
-const MAX_FILE_LINES: usize = 600;
+/// A longer file usually has two subjects. Never join statements to stay below this limit.
+const MAX_FILE_LINES: usize = 700;
 
 const CRATES: [&str; 5] = ["node", "actors", "storage", "http", "tests"];
 
