@@ -50,8 +50,6 @@ async fn sizes(node: &Node) -> String {
     let metric = async |series: &str| node.metric(series).await.expect(series) / 1024.0 / 1024.0;
     let database = metric(r#"janua_disk_bytes{part="state"}"#).await;
     let log = metric(r#"janua_disk_bytes{part="log"}"#).await;
-    // Version 0.2.0 compresses nothing, and lacks the first metric.
-    let stored = node.metric("janua_stored_bytes").await.map(|bytes| bytes / 1024.0 / 1024.0);
-    let factor = database / stored.unwrap_or(metric("janua_kept_bytes").await);
+    let factor = database / metric("janua_stored_bytes").await;
     format!("database {database:.0} MB, {factor:.2} times its records; log {log:.1} MB")
 }

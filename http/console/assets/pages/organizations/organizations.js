@@ -145,8 +145,7 @@ function Members({ organization: { id: orgId }, params: { search, role, cursor }
           { label: t('Member'), cell: (member) => person(member, link(`users/${member.id}`)) },
           {
             label: t('Role'),
-            // During an upgrade, a node of 0.2.0 sends only the main role.
-            cell: (member) => (member.roles ?? [member.role]).map((role) => html`<div>${roleName(role, roles)}</div>`),
+            cell: (member) => member.roles.map((role) => html`<div>${roleName(role, roles)}</div>`),
           },
           {
             label: t('Status'),
