@@ -32,12 +32,12 @@ print_summary && exit "$status"
 
 /// Returns true if the run passes, and its summary.
 fn run(failing: &str, part_seconds: u32) -> (bool, String) {
-    let logs = tempfile::tempdir().unwrap();
+    let logs = tempfile::tempdir().expect("a directory");
     let mut bash = Command::new("bash");
     bash.args(["-c", RUN, "run"]).arg(logs.path()).current_dir(workspace());
     bash.env("FAILING", failing).env("PART_SECONDS", part_seconds.to_string());
-    let output = bash.output().unwrap();
-    (output.status.success(), String::from_utf8(output.stdout).unwrap())
+    let output = bash.output().expect("bash runs");
+    (output.status.success(), String::from_utf8_lossy(&output.stdout).into())
 }
 
 #[test]

@@ -171,7 +171,7 @@ fn main() {
     while start.elapsed().as_secs() < seconds {
         let slot = random.below(256);
         let depth = 2 + random.below(5);
-        let is_new = count % 2 == 0;
+        let is_new = count.is_multiple_of(2);
         let source = if is_new {
             let form = random.choose("['a'].map(x, $V);user.groups.all(x, $B);scopes.map(x, $V)");
             random.expand(form, depth)

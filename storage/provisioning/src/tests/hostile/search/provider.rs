@@ -67,14 +67,7 @@ impl State {
         account: Account,
         next: NextStep,
     ) -> Option<FlowOutcome> {
-        let mapped = self.model.provider.mapped_group;
-        let group_mapping = Vec::from_iter(mapped.map(|group| (GROUP_NAME.to_owned(), group.id())));
-        let login = CompleteProviderLogin {
-            account,
-            group_mapping,
-            may_register: false,
-            ..provider_login(next)
-        };
+        let login = CompleteProviderLogin { account, may_register: false, ..provider_login(next) };
         let outcome = self.send(Principal::Anonymous, login)?;
         self.model.account.controllers.insert(party);
         Some(outcome)

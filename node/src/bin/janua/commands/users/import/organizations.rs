@@ -64,7 +64,7 @@ pub async fn import<'a>(
                 (None, Outcome::Created) => Target::Planned,
                 (None, _) => Target::Impossible(format!("The organization {slug} is not imported")),
             };
-            targets.insert(id, target);
+            targets.insert(id.as_str(), target);
         }
     }
     Ok(targets)
