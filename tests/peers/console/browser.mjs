@@ -12,7 +12,7 @@ export const DESKTOP = { width: 1280, height: 800 };
 export const PHONE = { width: 390, height: 844 };
 
 export function launch() {
-  return chromium.launch({ executablePath: execSync('command -v chromium').toString().trim() });
+  return chromium.launch({ executablePath: execSync('command -v chromium-headless-shell || command -v chromium').toString().trim() });
 }
 
 export class Visitor {

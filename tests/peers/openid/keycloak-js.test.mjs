@@ -49,7 +49,7 @@ const janua = (line) => execFileSync(PROGRAM, line.split(' '), { cwd: node.direc
 janua(`users import --from keycloak realm.json --configuration realm.yaml --issuer ${node.url}/realms/works --keep-wildcards`);
 janua('apply -f realm.yaml');
 
-const executablePath = execFileSync('sh', ['-c', 'command -v chromium']).toString().trim();
+const executablePath = execFileSync('sh', ['-c', 'command -v chromium-headless-shell || command -v chromium']).toString().trim();
 const browser = await chromium.launch({ executablePath });
 after(() => browser.close().finally(() => server.close()));
 const page = await browser.newPage();

@@ -34,7 +34,7 @@ test('oauth2-proxy admits a user, and a logout ends both sessions', async (t) =>
   t.after(() => running.kill());
   await until('oauth2-proxy is ready', async () => (await fetch(`${proxy}/ping`)).ok);
 
-  const browser = await chromium.launch({ executablePath: execSync('command -v chromium').toString().trim() });
+  const browser = await chromium.launch({ executablePath: execSync('command -v chromium-headless-shell || command -v chromium').toString().trim() });
   t.after(() => browser.close());
   const page = await browser.newPage();
   page.setDefaultTimeout(90_000);

@@ -127,7 +127,10 @@ async function copyExample(name, outdir) {
 }
 
 export async function launchBrowser(args = []) {
-  const { stdout } = await promisify(execFile)('sh', ['-c', 'command -v chromium']);
+  const { stdout } = await promisify(execFile)('sh', [
+    '-c',
+    'command -v chromium-headless-shell || command -v chromium',
+  ]);
   return chromium.launch({ executablePath: stdout.trim(), args });
 }
 

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 /** The example's configuration of Playwright, with the Chromium of the system and time for a busy machine. */
 const PLAYWRIGHT = `import { execSync } from 'node:child_process';
   import config from './playwright.config.js';
-  const launchOptions = { executablePath: String(execSync('command -v chromium')).trim() };
+  const launchOptions = { executablePath: String(execSync('command -v chromium-headless-shell || command -v chromium')).trim() };
   export default { ...config, workers: 1, timeout: 120_000, use: { launchOptions } };`;
 
 export async function runOwnTests(name, { directory: cwd }) {

@@ -55,7 +55,7 @@ async function signInWithPasskey(page) {
   assert.equal(await page.evaluate(() => keycloak.tokenParsed.preferred_username), username);
 }
 
-const executablePath = execSync('command -v chromium').toString().trim();
+const executablePath = execSync('command -v chromium-headless-shell || command -v chromium').toString().trim();
 const browser = await chromium.launch({ executablePath, args: ['--ignore-certificate-errors'] });
 try {
   const page = await browser.newPage();
