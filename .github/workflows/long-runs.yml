@@ -29,6 +29,8 @@ jobs:
             command: tests/peers/provide namespaces && tests/long/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
           - name: upgrade
             command: tests/long/upgrade
+          - name: full size
+            command: tests/long/full-size
           - name: fuzzing
             command: tests/long/fuzz
           - name: mutations

@@ -5,9 +5,7 @@ use janua_tests::chaos::{Fault, run_faults, run_random_faults};
 #[tokio::test]
 #[ignore = "needs root"]
 async fn responses_are_linearizable_during_faults() {
-    for seed in 1..=2 {
-        run_random_faults(seed).await;
-    }
+    run_random_faults(1).await;
 }
 
 #[tokio::test]

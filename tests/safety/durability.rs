@@ -2,20 +2,20 @@
 
 use std::time::Duration;
 
+use janua_tests::size::size;
 use janua_tests::write_records::{self, Writers};
 use janua_tests::{Node, SeededRandom, audit};
 
 const WRITERS: usize = 64;
-const KILLS: u64 = 20;
 const SEED: u64 = 20_250_115;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs `tests/run all`"]
-async fn every_answered_write_survives_twenty_kills() {
+async fn every_answered_write_survives_repeated_kills() {
     let node = Node::start().await;
     let mut random = SeededRandom::from_seed(SEED);
     let mut records = Vec::new();
-    for round in 0..KILLS {
+    for round in 0..size(6, 20) {
         let writers = Writers::start(&node.api, &format!("round-{round}"), WRITERS);
         write_records::pause(Duration::from_millis(50 + random.below(450))).await;
         node.kill_9();

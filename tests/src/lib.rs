@@ -62,6 +62,7 @@ pub mod second_factors;
 pub mod server;
 pub mod setup;
 pub mod shell;
+pub mod size;
 pub mod slow_links;
 pub mod small_disk;
 pub mod smtp;

@@ -7,10 +7,11 @@ use std::time::{Duration, Instant};
 use janua_services::backup_store::BackupName;
 use janua_tests::cluster::Status;
 use janua_tests::command::Janua;
+use janua_tests::size::is_full_size;
 use janua_tests::{Node, damage, wait};
 
 use super::writes::{Clients, expect_state_of, users};
-use super::{Store, is_full_size, now, status, time};
+use super::{Store, now, status, time};
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]

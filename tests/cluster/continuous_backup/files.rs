@@ -11,11 +11,12 @@ use janua_engine::backup::{Archive, LogPage, PartChunk};
 use janua_services::backup_store::IncrementName;
 use janua_services::clock::{Clock, SystemClock};
 use janua_storage::restore::{exact, inspect};
+use janua_tests::size::size;
 use janua_tests::{audit, peak_memory, wait};
 use tokio::sync::mpsc;
 
+use super::Store;
 use super::writes::{Clients, expect_state_of, users};
-use super::{Store, size};
 
 /// Creates an increment from the end of its predecessor and the new entries of each shard.
 async fn increment(

@@ -11,12 +11,13 @@ use janua_tests::network::Network;
 use janua_tests::node::answer;
 use janua_tests::program::workspace;
 use janua_tests::random::SeededRandom;
+use janua_tests::size::{is_full_size, size};
 use janua_tests::{Node, wait};
 use reqwest::Method;
 use serde_json::json;
 
 use super::writes::{Clients, expect_state_of, users};
-use super::{Store, TOLERANCE, is_full_size, now, size, time};
+use super::{Store, TOLERANCE, now, time};
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]

@@ -1,4 +1,4 @@
-//! Continuous backup. `tests/long/continuous-backup` repeats the tests at their full size (`BACKUP_TEST_SIZE=full`), and
+//! Continuous backup. `tests/long/continuous-backup` repeats the tests at their full size (`TEST_SIZE=full`), and
 //! with a bucket of SeaweedFS in place of a directory (`BACKUP_TEST_STORE=s3`).
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
@@ -31,14 +31,6 @@ use tempfile::TempDir;
 
 /// Maximum difference between the clocks of a node and of the test.
 const TOLERANCE: Duration = Duration::from_secs(1);
-
-fn is_full_size() -> bool {
-    std::env::var("BACKUP_TEST_SIZE").is_ok_and(|size| size == "full")
-}
-
-fn size(short: usize, full: usize) -> usize {
-    if is_full_size() { full } else { short }
-}
 
 fn now() -> Timestamp {
     SystemClock::default().now()

@@ -6,12 +6,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use janua_tests::node::answer;
+use janua_tests::size::is_full_size;
 use janua_tests::small_disk::SmallDisk;
 use janua_tests::{Node, wait};
 use reqwest::Method;
 
 use super::writes::{Clients, expect_state_of, users};
-use super::{Store, is_full_size, status, time};
+use super::{Store, status, time};
 
 /// A store that hangs reports no failure, so its warning takes five minutes.
 const MAX_WARNING_DELAY: Duration = Duration::from_secs(360);

@@ -6,15 +6,13 @@ mod receiver;
 use std::time::{Duration, Instant};
 
 use janua_tests::cluster::Cluster;
+use janua_tests::size::size;
 use janua_tests::{WebhookReceiver, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use self::changes::{Changes, KINDS};
 use self::receiver::{Data, MEMBER, ORGANIZATION, ROLE, USER, select};
-
-/// Number of accepted changes.
-const CHANGES: usize = 1000;
 
 /// Reads all pages of a list.
 async fn list(client: &Changes, organization: &str, path: &str) -> Vec<Value> {
@@ -74,8 +72,9 @@ async fn a_receiver_keeps_a_copy_across_random_changes_and_a_failover() {
     client.add_customer("globex").await;
 
     let mut accepted = [0; KINDS.len()];
-    for number in 0..CHANGES {
-        if number == CHANGES / 2 {
+    let changes = size(400, 1000);
+    for number in 0..changes {
+        if number == changes / 2 {
             cluster.node(leader).kill_9();
         }
         accepted[client.make_one().await] += 1;

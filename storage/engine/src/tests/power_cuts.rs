@@ -1,12 +1,12 @@
-//! A thousand power cuts. Each one drops every byte, length and name without a completed sync.
+//! Power cuts. Each one drops every byte, length and name without a completed sync.
 //! After an unclean stop, sled's files are kept, deleted, truncated, flipped, or replaced by an
 //! older copy. All acknowledged writes exist afterwards, and no write exists by half.
 
 use super::*;
 use crate::files::read_all;
 
-/// Number of data directories, each of which goes through many cuts.
-const LIVES: u64 = 100;
+/// Number of data directories, each of which goes through many cuts. `tests/long/full-size` raises it with `JANUA_SEEDS`.
+const LIVES: u64 = 25;
 /// Number of cuts for each directory.
 const CUTS: u64 = 10;
 /// Number of concurrent writers.
@@ -107,8 +107,9 @@ impl Life {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nothing_acknowledged_is_lost_to_a_thousand_power_cuts() {
-    let lives = (0..LIVES).map(|seed| async move {
+async fn nothing_acknowledged_is_lost_to_power_cuts() {
+    let seeds = std::env::var("JANUA_SEEDS").map_or(LIVES, |text| text.parse().expect("a number"));
+    let lives = (0..seeds).map(|seed| async move {
         let mut life = Life::new(seed);
         for _ in 0..CUTS {
             life.cut().await;
@@ -123,5 +124,5 @@ async fn nothing_acknowledged_is_lost_to_a_thousand_power_cuts() {
     while let Some(count) = futures::StreamExt::next(&mut lives).await {
         acknowledged += count;
     }
-    assert!(acknowledged > 1_000, "only {acknowledged} writes were acknowledged");
+    assert!(acknowledged as u64 > seeds * CUTS, "only {acknowledged} writes were acknowledged");
 }

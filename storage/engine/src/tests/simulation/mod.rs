@@ -29,7 +29,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use self::world::{Report, World};
 
 /// Default number of seeds, and the first of them.
-const SEEDS: u64 = 24;
+const SEEDS: u64 = 12;
 const FROM: u64 = 1;
 
 fn named(variable: &str) -> Option<u64> {
