@@ -13,6 +13,7 @@ use crate::cluster::Cluster;
 use crate::network::Network;
 use crate::node::Api;
 use crate::random::SeededRandom;
+use crate::size::size;
 use crate::workload::Workload;
 
 /// Number of random faults in a run.
@@ -28,7 +29,7 @@ pub async fn run_random_faults(seed: u64) {
         _ if step == FAULTS + 1 => Some(Fault::TenantMoved(1 + random.below(3) as usize)),
         _ => None,
     };
-    run(seed, at_random, true).await;
+    run(seed, 4, at_random, true).await;
 }
 
 /// Runs the test with faults that the caller chooses, until it returns `None`.
@@ -36,18 +37,20 @@ pub async fn run_faults(
     seed: u64,
     choose: impl AsyncFn(&mut SeededRandom, &Cluster, u64) -> Option<Fault>,
 ) {
-    run(seed, choose, false).await;
+    // Two users keep each kind of request running through each fault.
+    run(seed, size(2, 4), choose, false).await;
 }
 
 async fn run(
     seed: u64,
+    users: usize,
     choose: impl AsyncFn(&mut SeededRandom, &Cluster, u64) -> Option<Fault>,
     loses_quorum: bool,
 ) {
     let mut random = SeededRandom::from_seed(seed);
     let mut cluster = Cluster::with_faults(Some(Network::of(4)), 3).await;
     let nodes: Vec<Api> = cluster.nodes().iter().map(|node| node.api.clone()).collect();
-    let mut work = Workload::start(&nodes, seed, 4).await;
+    let mut work = Workload::start(&nodes, seed, users).await;
     let mut injected = Vec::new();
     for step in 0.. {
         pause(&mut random).await;

@@ -104,9 +104,10 @@ test('the example applications', { concurrency: true }, async (context) => {
   );
   await Promise.all(journeys);
 
-  const visitors = Array.from({ length: 200 }, () => new Agent());
+  // A few visitors already overlap in each process. `tests/long/full-size` also fills its queues.
+  const visitors = Array.from({ length: process.env.TEST_SIZE === 'full' ? 200 : 25 }, () => new Agent());
   for (const name of SERVERS) {
-    await context.test(`${name}: no response of 200 parallel visitors belongs to another one`, async () => {
+    await context.test(`${name}: no response of parallel visitors belongs to another one`, async () => {
       const { url } = applications[name];
       // The tenant's hashing and the listening socket have queues of a limited length.
       const waiting = visitors.values();
