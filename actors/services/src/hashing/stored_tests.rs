@@ -3,6 +3,7 @@
 
 use janua_base::password::Password;
 use janua_base::timestamp::Timestamp;
+use rustix::time::{ClockId, clock_gettime};
 
 use super::*;
 
@@ -137,6 +138,11 @@ fn a_password_is_bounded_after_normalization() {
     assert!(Plaintext::new(&"e\u{301}".repeat(2049)).is_none());
 }
 
+/// The CPU time of this thread. Unlike wall time, it does not grow while other tests occupy the cores.
+fn cpu_time() -> Duration {
+    Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).expect("a time")
+}
+
 #[test]
 fn a_spelling_that_would_take_more_than_a_second_is_not_hashed() {
     let sha512 = "a".repeat(86);
@@ -147,10 +153,10 @@ fn a_spelling_that_would_take_more_than_a_second_is_not_hashed() {
         format!("$P$Isaltsalt{md5}"),
     ] {
         assert_eq!(check(&text), Ok(()), "{text}");
-        let begun = std::time::Instant::now();
+        let begun = cpu_time();
         // Each character has three bytes, and nine after its decomposition.
         assert!(!shown(&"\u{d7a3}".repeat(4096), &text).matches);
-        assert!(begun.elapsed() < Duration::from_secs(1), "{text}");
+        assert!(cpu_time() - begun < Duration::from_secs(1), "{text}");
     }
 }
 
