@@ -24,7 +24,7 @@ save_crates() {
   # An interrupted run must not leave half a cache.
   local new=$crates.part
   rm -rf "$new" && mkdir -p "$new" &&
-    cp -a --reflink=auto target/debug target/CACHEDIR.TAG "$new" &&
+    cp -a --reflink=auto target/debug "$new" &&
     cargo clean --workspace --locked --quiet --target-dir "$new" &&
     touch "$new/compiler-$compiler" "$new/manifests-$manifests" &&
     rm -rf "$crates" && mv "$new" "$crates" ||
