@@ -14,7 +14,6 @@ use url::Url;
 
 use crate::Provider;
 use crate::client_keys::{MAX_JWKS_BYTES, MAX_KEYS};
-use crate::redirect_origins::url_at_origin;
 use crate::redirect_patterns::is_at_pattern;
 
 const MAX_NAME_LENGTH: usize = 100;
@@ -37,7 +36,7 @@ pub(crate) fn absolute_uri(text: &str) -> Result<Url, &'static str> {
 }
 
 /// Splits a URI into its scheme, its authority and the rest.
-fn split(uri: &str) -> Option<(&str, &str, &str)> {
+pub(crate) fn split(uri: &str) -> Option<(&str, &str, &str)> {
     let (scheme, rest) = uri.split_once("://")?;
     let (authority, rest) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     Some((scheme, authority, rest))
@@ -57,25 +56,6 @@ pub fn check_redirect_uri(text: &str) -> Result<(), &'static str> {
         }
         _ => Ok(()),
     }
-}
-
-/// The parts of a loopback URI, without its port.
-fn without_port(uri: &str) -> Option<(&str, &str, &str)> {
-    let (scheme, authority, rest) = split(uri)?;
-    let is_port = |port: &str| !port.starts_with('+') && port.parse::<u16>().is_ok();
-    let host = ["127.0.0.1", "[::1]", "localhost"].into_iter().find(|host| {
-        let port = authority.strip_prefix(host);
-        port.is_some_and(|port| port.is_empty() || port.strip_prefix(':').is_some_and(is_port))
-    })?;
-    Some((scheme, host, rest))
-}
-
-/// True if a URI equals a registered one as text. Only the port on loopback may differ (RFC 8252 §7.3).
-fn matches_redirect_uri(registered: &[String], given: &str) -> bool {
-    let loopback = without_port(given);
-    registered
-        .iter()
-        .any(|uri| uri == given || (loopback.is_some() && without_port(uri) == loopback))
 }
 
 /// True if a JWK has a private or symmetric part.
@@ -126,31 +106,6 @@ impl Provider {
                 && own.port() == url.port()
                 && (own.host() == url.host() || (is_loopback(&own) && is_loopback(&url)))
         })
-    }
-
-    /// True if a browser may be sent to a URI, given the client's list for logins or logouts.
-    ///
-    /// Invariant: a self-registered client cannot make a browser post to the forms of this server. The registration
-    /// alone cannot ensure this, because a request selects the port on loopback.
-    fn allows_redirect(&self, client: &Client, registered: &[String], uri: &str) -> bool {
-        let lists = [registered, &client.settings.allowed_redirect_uris];
-        if lists.into_iter().any(|list| matches_redirect_uri(list, uri)) {
-            return !(client.is_self_registered() && self.is_own_origin(uri));
-        }
-        // A tenant may have received the host since the client was saved.
-        url_at_origin(&client.settings, uri).is_some_and(|url| !self.is_own_host(&url))
-    }
-
-    /// True if a URI may receive the codes of a client.
-    pub fn allows_callback(&self, client: &Client, uri: &str) -> bool {
-        self.allows_redirect(client, &client.settings.redirect_uris, uri)
-            || client.is_forward_callback(uri)
-            || client.settings.saml.iter().flat_map(|saml| &saml.acs_urls).any(|url| url == uri)
-    }
-
-    /// True if a logout may lead to a URI.
-    pub fn allows_logout_redirect(&self, client: &Client, uri: &str) -> bool {
-        self.allows_redirect(client, &client.settings.post_logout_redirect_uris, uri)
     }
 
     /// Checks the settings of a client, and lists all invalid fields.
@@ -348,24 +303,6 @@ mod tests {
             " https://app.example/cb",
         ] {
             assert!(check_redirect_uri(invalid).is_err(), "{invalid}");
-        }
-    }
-
-    #[test]
-    fn only_the_port_on_loopback_may_differ() {
-        let registered = ["https://app.example/cb", "http://127.0.0.1:1/cb"].map(String::from);
-        for same in ["https://app.example/cb", "http://127.0.0.1/cb", "http://127.0.0.1:80/cb"] {
-            assert!(matches_redirect_uri(&registered, same), "{same}");
-        }
-        for other in [
-            "https://app.example:443/cb",
-            "https://app.example/cb/",
-            "http://localhost:1/cb",
-            "http://127.0.0.1:1/cb?x",
-            "http://127.0.0.1:1@evil.example/cb",
-            "http://127.0.0.1.evil.example/cb",
-        ] {
-            assert!(!matches_redirect_uri(&registered, other), "{other}");
         }
     }
 }

@@ -5,6 +5,7 @@ mod admission;
 mod approvals;
 mod authentication;
 mod authorization;
+mod callbacks;
 mod claims;
 mod client_keys;
 mod client_metadata;
@@ -83,7 +84,7 @@ pub use self::forward_auth::{IdentityHeaders, LoginState, ProxiedSite, VisitorCh
 pub use self::jwt::{CLIENT_ALGORITHMS, claimed_text};
 use self::logout::{LogoutMessage, LogoutSender};
 pub use self::realm::REALM_PATHS;
-pub use self::redirect_origins::{explain_refused_uri, redirect_target};
+pub use self::redirect_origins::redirect_target;
 pub use self::saml_certificates::encrypt_saml_key;
 pub use self::saml_messages::{SamlTarget, SessionIndex};
 pub use self::saml_metadata::SamlMetadata;

@@ -8,7 +8,7 @@
 use janua_actors::routing::hosts::Hosts;
 use janua_openid_state::ClientSettings;
 use janua_services::outbound::is_loopback;
-use url::{Url, form_urlencoded};
+use url::Url;
 
 use crate::Provider;
 use crate::forward_auth::rules::{ORIGIN_RULE, is_origin};
@@ -31,30 +31,7 @@ pub(crate) fn url_at_origin(settings: &ClientSettings, uri: &str) -> Option<Url>
         && url.fragment().is_none()
         && url.as_str().len() <= MAX_URL_BYTES;
     let is_listed = settings.redirect_origins.contains(&url.origin().ascii_serialization());
-    (is_plain && is_listed && !has_response_parameter(&url)).then_some(url)
-}
-
-/// True if a URL has a parameter that an application could take for that of the response.
-///
-/// Some frameworks also split at `;`, ignore case, or read `code[]` and `[code]` as `code`.
-fn has_response_parameter(url: &Url) -> bool {
-    let query = url.query().unwrap_or_default().replace(';', "&");
-    form_urlencoded::parse(query.as_bytes()).any(|(name, _)| {
-        let mut parts = name.split(['[', ']', '\0']).map(str::trim);
-        let name = parts.find(|part| !part.is_empty()).unwrap_or_default();
-        ["code", "iss"].iter().any(|reserved| name.eq_ignore_ascii_case(reserved))
-    })
-}
-
-/// Returns the reason for which a client refuses a redirect URI, with its remedy.
-pub fn explain_refused_uri(settings: &ClientSettings, uri: &str) -> &'static str {
-    let origin = Url::parse(uri).map(|url| url.origin().ascii_serialization());
-    if origin.is_ok_and(|origin| settings.redirect_origins.contains(&origin)) {
-        "redirect_uri is not registered; redirectOrigins allows no fragment, no credentials, \
-         no parameter code or iss, and no host of Janua"
-    } else {
-        "redirect_uri is not registered; add it to the redirect URIs of the client"
-    }
+    (is_plain && is_listed).then_some(url)
 }
 
 /// Returns the URL to which the browser goes for an allowed redirect URI.

@@ -66,7 +66,9 @@ impl Provider {
         let known = self.shared.refused_uris.get(&(self.tenant.number(), client.id));
         let mut uris = known.unwrap_or_default();
         uris.retain(|uri| {
-            matches_pattern(&client.settings, uri) && !self.allows_callback(client, uri)
+            matches_pattern(&client.settings, uri)
+                && !self.is_exact_callback(client, uri)
+                && !self.is_at_redirect_origin(client, uri)
         });
         uris
     }

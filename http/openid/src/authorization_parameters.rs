@@ -10,7 +10,6 @@ use janua_http::types::fields::is_provider_name;
 use janua_openid_actors::{
     ACR_MFA, ACR_SINGLE, ActionRequest, AuthorizationRequest, Callback, CodeRequest, ErrorCode,
     LoginRequirements, OAuthError, Prompt, Provider, ResponseMode, Target, claimed_text,
-    explain_refused_uri,
 };
 use janua_openid_state::{Client, GrantType};
 use janua_pages::hosted_flow::parameter;
@@ -54,10 +53,6 @@ pub(crate) fn callback(
     let redirect_uri = parameter(text, "redirect_uri");
     let redirect_uri = redirect_uri.ok_or_else(|| invalid("Send redirect_uri exactly once"))?;
     check_length("redirect_uri", &redirect_uri)?;
-    if !provider.allows_callback(client, &redirect_uri) {
-        provider.remember_refused_uri(client, &redirect_uri);
-        return Err(invalid(explain_refused_uri(&client.settings, &redirect_uri)));
-    }
     // A request with an object always fails. The unverified object selects only the delivery of that error.
     let object = parameter(text, "request").filter(|it| check_length("request", it).is_ok());
     let modes = [
@@ -66,7 +61,12 @@ pub(crate) fn callback(
     ];
     let mode = modes.iter().flatten().find_map(|name| ResponseMode::parse(name));
     let state = parameter(text, "state").filter(|state| check_length("state", state).is_ok());
-    Ok(Callback { redirect_uri, state, mode: mode.unwrap_or(ResponseMode::Query) })
+    let callback = Callback { redirect_uri, state, mode: mode.unwrap_or(ResponseMode::Query) };
+    if let Err(reason) = provider.check_callback(client, &callback) {
+        provider.remember_refused_uri(client, &callback.redirect_uri);
+        return Err(invalid(reason));
+    }
+    Ok(callback)
 }
 
 /// Validates a request. `pushed` is its secret, if it comes from `/par`.

@@ -69,17 +69,57 @@ async fn no_other_url_receives_a_response() {
         "//app.example/",
         "blob:https://app.example/1",
         "javascript://app.example/%0Aalert(1)",
-        "https://app.example/?code=planted",
-        "https://app.example/?a=1&%63ode",
-        "https://app.example/?a=1;Code=planted",
-        "https://app.example/?code[]=planted",
-        "https://app.example/?%5Bcode%5D=planted",
-        "https://app.example/?iss=https://evil.example",
     ] {
         tab.open(&notes.address(&[("redirect_uri", uri)])).await;
         tab.expect_problem("not registered");
     }
-    tab.expect_problem("no parameter code or iss");
+}
+
+#[tokio::test]
+async fn a_link_plants_no_parameter_in_the_part_that_carries_the_response() {
+    let (_node, notes, _, mut tab) = scene(settings()).await;
+    for query in [
+        "code=planted",
+        "state=planted",
+        "error=access_denied",
+        "iss=https://evil.example",
+        "kc_action_status=success",
+        "a=1&%73tate",
+        "a=1;Code=planted",
+        "code[]=planted",
+        "%5Bcode%5D=planted",
+        "error.description=planted",
+        "sta\tte=planted",
+    ] {
+        let uri = format!("{ORIGIN}/?{query}");
+        tab.open(&notes.address(&[("redirect_uri", &uri)])).await;
+        tab.expect_problem("has a parameter of the response");
+    }
+
+    // keycloak-js receives the response in the fragment, so the query belongs to its page.
+    let page = "https://app.example/orders?state=open";
+    tab.open(&notes.address(&[("redirect_uri", page), ("response_mode", "fragment")])).await;
+    assert!(tab.destination().starts_with(&format!("{page}#code=")), "{}", tab.destination());
+
+    let tokens = notes.tokens(&mut tab, &[]).await;
+    let fields = [("id_token_hint", tokens.get("id_token")), ("post_logout_redirect_uri", page)];
+    tab.open(&format!("{OAUTH}/logout?{}", encode(&fields))).await;
+    tab.expect_form("/ui/logout");
+}
+
+#[tokio::test]
+async fn only_an_exact_redirect_uri_receives_a_form() {
+    let settings = json!({ "redirectUris": [BACK], "redirectOrigins": [ORIGIN] });
+    let (_node, notes, _, mut tab) = scene(settings).await;
+    let mode = ("response_mode", "form_post");
+    let other = ("redirect_uri", "https://app.example/account/delete");
+    // An error would be posted too, and needs no session.
+    for scope in ["openid", "unknown"] {
+        tab.open(&notes.address(&[mode, other, ("scope", scope)])).await;
+        tab.expect_problem("form_post needs an exact URI");
+    }
+    tab.open(&notes.address(&[mode])).await;
+    tab.expect_form(BACK);
 }
 
 #[tokio::test]

@@ -217,7 +217,7 @@ impl Provider {
         let mut all = saml.acs_urls.iter().chain(&client.settings.allowed_redirect_uris);
         let has_choice = !saml.acs_indexes.is_empty() || all.clone().count() > 1;
         match (&login.acs_url, login.acs_index.filter(|_| has_choice)) {
-            (Some(url), _) if self.allows_callback(client, url) => Ok(url.clone()),
+            (Some(url), _) if self.is_exact_callback(client, url) => Ok(url.clone()),
             (Some(url), _) => {
                 self.remember_refused_uri(client, url);
                 Err(invalid("The ACS URL is not registered; add it to acsUrls of the application"))

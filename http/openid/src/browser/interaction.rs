@@ -117,7 +117,7 @@ async fn current_client(
         Target::Code(_) | Target::Device { .. } => provider.client(&request.client_id).await?,
     };
     match request.callback() {
-        Some(callback) if !provider.allows_callback(&client, &callback.redirect_uri) => {
+        Some(callback) if provider.check_callback(&client, callback).is_err() => {
             Err(invalid("The return URL is no longer registered for the client"))
         }
         _ => Ok(client),

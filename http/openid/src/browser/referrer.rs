@@ -36,12 +36,13 @@ async fn way_back(call: &Call) -> Result<Option<Departure>, Error> {
         Ok(_) | Err(OAuthError::Rejected(..)) => return Ok(None),
         Err(OAuthError::Request(error)) => return Err(error.into()),
     };
+    let link = |redirect_uri| Callback { redirect_uri, state: None, mode: ResponseMode::Query };
     // keycloak-js sends the URL of its page, also with a fragment.
     let page = parameter(&call.query, "referrer_uri")
         .and_then(|uri| uri.split('#').next().map(str::to_owned))
         .filter(|uri| check_length("redirect_uri", uri).is_ok())
-        .filter(|uri| provider.allows_callback(&client, uri));
-    Ok(page.or_else(|| client.settings.home_url.clone()).map(|redirect_uri| {
-        Departure::new(&client, &Callback { redirect_uri, state: None, mode: ResponseMode::Query })
-    }))
+        .map(link)
+        .filter(|page| provider.check_callback(&client, page).is_ok());
+    let target = page.or_else(|| client.settings.home_url.clone().map(link));
+    Ok(target.map(|target| Departure::new(&client, &target)))
 }
