@@ -12,6 +12,10 @@ use crate::response::output::{Raw, Response};
 const SCRIPT: &str = "document.forms[0].submit()";
 
 /// Creates the page. Without scripts it shows a button. `action` must be an HTTP or HTTPS URL.
+///
+/// Invariant: the sandbox gives the page an opaque origin, so the browser treats its post as that of a foreign site. The
+/// owner of an organization chooses `action`. Otherwise a link could post to an application that shares its site with
+/// this server, with the visitor's `SameSite` cookies.
 pub fn render(action: &str, fields: &[(&'static str, String)]) -> Result<Raw, Error> {
     let escape =
         |text: &str| text.replace('&', "&amp;").replace('"', "&quot;").replace('<', "&lt;");
@@ -27,7 +31,10 @@ pub fn render(action: &str, fields: &[(&'static str, String)]) -> Result<Raw, Er
     );
     // Browsers would apply `form-action` also to the redirects of the other site.
     let hash = STANDARD.encode(Sha256::digest(SCRIPT));
-    let policy = format!("default-src 'none'; script-src 'sha256-{hash}'; frame-ancestors 'none'");
+    let policy = format!(
+        "default-src 'none'; script-src 'sha256-{hash}'; frame-ancestors 'none'; \
+         sandbox allow-forms allow-scripts"
+    );
     let mut response = Response::new(page.into());
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));

@@ -28,6 +28,9 @@ async fn a_provider_with_only_http_post_receives_a_form() {
             (page.status, attribute(&page.text, "action")),
             (200, &*scene.provider.sso_url())
         );
+        // Without `allow-same-origin`, the post has no `SameSite` cookies of the application.
+        let policy = page.header("content-security-policy");
+        assert!(policy.ends_with("; sandbox allow-forms allow-scripts"), "{policy}");
         let request =
             String::from_utf8(STANDARD.decode(attribute(&page.text, "value")).unwrap()).unwrap();
         assert!(request.starts_with("<samlp:AuthnRequest") && !request.contains("Signature"));
