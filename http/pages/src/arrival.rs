@@ -1,7 +1,7 @@
 //! The way back into an application, in the organization that the user has just created, joined or selected.
 //!
-//! Invariant: only a form, a completed login or the tile of the session's own provider issues a ticket, and only a
-//! cookie carries it. No other site's link therefore replaces "Continue as …".
+//! Invariant: only a form or a completed login issues a ticket, and only a cookie carries it. No other site's link
+//! therefore replaces "Continue as …".
 
 use janua_actors::session::Usage;
 use janua_base::ids::{OrganizationId, SessionId, UserId};

@@ -29,8 +29,6 @@ pub enum Cookie<'a> {
     Verification,
     /// Ticket that replaces "Continue as …" once.
     Arrival,
-    /// Id of a connection, while the login that its tile has started is at the provider.
-    Tile,
 }
 
 impl Cookie<'_> {
@@ -48,7 +46,6 @@ impl Cookie<'_> {
             Self::Invitation => "janua-invitation",
             Self::Verification => "janua-verification",
             Self::Arrival => "janua-arrival",
-            Self::Tile => "janua-tile",
         };
         cookies::name(name, is_https)
     }

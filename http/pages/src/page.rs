@@ -196,7 +196,7 @@ impl Page {
     }
 
     /// Returns the browser's session, even if the endpoint does not accept it.
-    pub(crate) async fn authenticate(
+    async fn authenticate(
         &self,
         call: &Call,
         usage: Usage,

@@ -30,7 +30,6 @@ use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::cookies::Cookie;
 use super::frame::Frame;
 use super::hosted_flow::{HostedFlow, parameter};
 use super::icons::Icon;
@@ -149,7 +148,7 @@ pub async fn linkable(page: &Page, call: &Call) -> Result<Vec<ProviderInfo>, Err
 
 /// Returns the parameters of the authorization request. They return the browser to this page and
 /// preserve the flow.
-pub(crate) fn start(page: &Page) -> FlowParams {
+fn start(page: &Page) -> FlowParams {
     FlowParams {
         redirect_uri: Some(format!("{}{HOSTED_PAGE}", page.owner.urls().base)),
         page_state: Some(format!("{}.{}", page.browser_binding(), page.frame.flow.query())),
@@ -237,16 +236,6 @@ pub fn split_state(state: &str) -> (&str, &str) {
 }
 
 async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
-    let app = call.app.clone();
-    let is_from_tile = Cookie::Tile.of(&app, &call.headers).is_some();
-    let Raw(mut response) = Box::pin(complete_flow(call)).await?;
-    if is_from_tile {
-        Cookie::Tile.clear(&app, &mut response);
-    }
-    Ok(Raw(response))
-}
-
-async fn complete_flow(call: Call) -> Result<Raw, Error> {
     let state = parameter(&call.query, "state").unwrap_or_default();
     let (browser_binding, flow) = split_state(&state);
     let mut page = Page::of_flow(&call, flow).await?;
@@ -351,7 +340,7 @@ async fn linked(page: &mut Page, call: &Call) -> Result<Raw, Error> {
 }
 
 /// Shows the page for a failed login through a provider, with the reason.
-pub(crate) fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
+fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
     let limits = [Code::QuotaExceeded, Code::InsufficientStorage];
     if let Some(code) = limits.into_iter().find(|code| code.as_str() == error) {
         return Err(code.into());

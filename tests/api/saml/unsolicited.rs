@@ -1,13 +1,14 @@
 //! Logins that the identity provider initiates.
 
 use janua_tests::Response;
-use janua_tests::browser::{Browser, parameter};
-use janua_tests::customers::Customer;
+use janua_tests::browser::parameter;
 use janua_tests::node::answer;
 use janua_tests::saml::{
     APPLICATION, Assertion, Login, SigningKey, exchange, form, redirect_target,
 };
+use janua_tests::visitor::Visitor;
 use serde_json::{Value, json};
+use url::Position;
 
 use super::{ALICE, Scene, expect_invalid_field};
 
@@ -23,68 +24,43 @@ fn code(posted: &Response) -> Option<String> {
     Some(parameter(&page, "code")).filter(|code| !code.is_empty())
 }
 
-/// Posts the response of a tile. Returns the URL that starts the login.
+/// Posts the response of a tile. Returns the path and the query of the page that follows.
 async fn tile(scene: &Scene) -> String {
     let url = redirect_target(&post(scene, &scene.assertion(ALICE), None).await);
-    assert_eq!(url.path(), "/ui/tile");
-    url.into()
-}
-
-async fn start_by_tile(scene: &Scene, browser: &mut Browser) -> Login {
-    let started = browser.asks(&tile(scene).await).await;
-    Login::at(redirect_target(&started), &scene.node.api, &scene.connection)
-}
-
-/// Posts a response, and returns the page at which the login ends.
-async fn finish(login: &Login, browser: &mut Browser, xml: &str) -> Response {
-    let callback = redirect_target(&login.post(xml).await);
-    let page = browser.follow(callback.as_str(), "http://localhost:3000/ui/callback").await;
-    browser.asks(page.as_str()).await
+    assert_eq!(url.path(), "/ui/sign-in");
+    url[Position::BeforePath..].to_owned()
 }
 
 #[tokio::test]
 #[ignore = "needs xmlsec1"]
-async fn a_tile_starts_a_login_without_a_click_but_replaces_no_session() {
-    let mut scene = Scene::start().await;
+async fn a_tile_starts_a_login_only_after_a_click() {
+    let scene = Scene::start().await;
     scene.node.configure(json!({ "applicationUrl": "https://app.example.com" })).await;
-    let mut browser = Browser::new(&scene.node.api);
-    let link = tile(&scene).await.replace("token=", "token=1");
-    assert_eq!(redirect_target(&browser.asks(&link).await).path(), "/ui/sign-in");
-
-    let login = start_by_tile(&scene, &mut browser).await;
+    let mut tab = Visitor::open(&scene.node, &tile(&scene).await).await;
+    assert_eq!((tab.page.status, tab.page.header("refresh")), (200, ""));
+    tab.expect_text("Continue with acme.example");
     assert!(!scene.has_account(ALICE).await);
-    let first = finish(&login, &mut browser, &scene.response(&login, ALICE)).await;
-    let second = browser.asks(&tile(&scene).await).await;
-    let target = format!("0;url=https://app.example.com/?janua_organization={}", scene.acme.id);
-    for page in [first, second] {
-        assert_eq!(page.header("refresh"), target, "{}", page.text);
-    }
-    assert_eq!(scene.reason().await, Value::Null);
 
-    let other = Customer::create(&scene.node, "other").await;
-    scene.node.verifies_domain(&other.id, &other.domain).await;
-    let metadata = json!({ "metadataUrl": scene.provider.metadata_url() });
-    scene.connection = other.connect_saml(metadata).await;
-    assert_eq!(redirect_target(&browser.asks(&tile(&scene).await).await).path(), "/ui/sign-in");
+    tab.submit("/ui/provider", &[]).await;
+    let url = tab.redirect_target().parse().unwrap();
+    let login = Login::at(url, &scene.node.api, &scene.connection);
+    let callback = redirect_target(&login.post(&scene.response(&login, ALICE)).await);
+    tab.go_to(&callback[Position::BeforePath..]).await;
+    let page = redirect_target(&tab.page);
+    tab.go_to(&page[Position::BeforePath..]).await;
+    let target = format!("https://app.example.com/?janua_organization={}", scene.acme.id);
+    assert_eq!(tab.redirect_target(), target);
+    assert_eq!(scene.reason().await, Value::Null);
 }
 
 #[tokio::test]
 #[ignore = "needs xmlsec1"]
-async fn a_provider_that_never_names_the_request_causes_a_failure_and_no_loop() {
-    for returns_relay_state in [true, false] {
-        let scene = Scene::start().await;
-        let mut browser = Browser::new(&scene.node.api);
-        let login = start_by_tile(&scene, &mut browser).await;
-        let page = if returns_relay_state {
-            let xml = scene.assertion(ALICE).signed_by(&scene.provider.key);
-            finish(&login, &mut browser, &xml).await
-        } else {
-            browser.asks(&tile(&scene).await).await
-        };
-        assert!(!page.headers.contains_key("location") && !page.headers.contains_key("refresh"));
-        assert_eq!(scene.reason().await, "request");
-        assert!(!scene.has_account(ALICE).await);
-    }
+async fn a_provider_that_does_not_name_the_request_causes_a_failure() {
+    let scene = Scene::start().await;
+    let xml = scene.assertion(ALICE).signed_by(&scene.provider.key);
+    assert!(scene.start_login().await.finish(&xml).await.is_err());
+    assert_eq!(scene.reason().await, "request");
+    assert!(!scene.has_account(ALICE).await);
 }
 
 #[tokio::test]

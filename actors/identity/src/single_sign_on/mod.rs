@@ -12,5 +12,5 @@ pub use connections::Connections;
 pub use domains::{Domains, normalize as normalize_domain, txt_name, without_scheme};
 pub use saml::{
     MetadataSource, NextPage, PostedResponse, REQUEST_PAGE, RequestForm, Saml, SamlRuntime,
-    ServiceProviderUrls, TILE_PAGE, extension,
+    ServiceProviderUrls, extension,
 };

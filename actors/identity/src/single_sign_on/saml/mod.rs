@@ -7,7 +7,6 @@ mod extension;
 mod metadata;
 mod requests;
 mod responses;
-mod tiles;
 
 use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
@@ -24,7 +23,6 @@ pub use self::metadata::MetadataSource;
 pub(super) use self::metadata::read_metadata;
 pub use self::requests::{REQUEST_PAGE, RequestForm};
 pub use self::responses::{NextPage, PostedResponse};
-pub use self::tiles::TILE_PAGE;
 use crate::single_sign_on::Connections;
 
 /// The values of a service provider that an identity provider needs.

@@ -44,7 +44,7 @@ pub struct PostedResponse {
 
 /// The page to which a browser continues after it has posted a response.
 pub enum NextPage {
-    /// The callback of the flow, or the page of a tile or an IdP-initiated login. The URL contains a secret.
+    /// The callback of the flow, or the page of a tile or an IdP-initiated login. The URL may contain a secret.
     Url(Secret),
     /// The page of an IdP-initiated login, with an error: the response is valid, but the account may not sign in.
     Rejected(Box<CallbackRedirect>),
@@ -58,7 +58,7 @@ enum Verdict {
 
 /// The validation result of a signed IdP-initiated response, kept for the case that it signs nobody in.
 enum Unsolicited {
-    /// The response is valid, but IdP-initiated login is off.
+    /// The response is valid, but IdP-initiated login is off. The tile in a provider's dashboard sends it.
     Tile,
     Valid(Box<VerifiedLogin>),
     Invalid(Reason, String),
@@ -109,7 +109,11 @@ impl Saml<'_> {
         let prepare = self.prepare_response(&connection, posted, page.as_ref(), &mut unsolicited);
         let received = self.tenant.propose_with(context, prepare).await;
         if matches!(unsolicited, Some(Unsolicited::Tile)) {
-            return Ok(NextPage::Url(self.tile_url(connection.id)));
+            // Invariant: a tile starts no login without a click. Any page can post the response of a hostile provider,
+            // which would then sign the visitor in to an account of its choice.
+            let query = format!("tenant={}&connection={}", self.tenant.id(), connection.id);
+            let url = format!("{}/ui/sign-in?{query}", self.tenant.urls().base);
+            return Ok(NextPage::Url(Secret::given(&url)));
         }
         if let (Err(RequestError::Rejected(rejection, _)), Some(unsolicited)) =
             (&received, unsolicited)
