@@ -141,8 +141,8 @@ pub trait Protocol: Sync {
         error.into_response()
     }
 
-    /// Creates the page that ends the redirects behind a proxy that replaces `Host`, for endpoints of all protocols.
-    fn replaced_host_page(&self, _: &App, _request: &RequestHead) -> Option<Response> {
+    /// Creates the page for an unknown host and for a proxy that replaces `Host`, for endpoints of all protocols.
+    fn replaced_host_page(&self, _request: &RequestHead) -> Option<Response> {
         None
     }
 

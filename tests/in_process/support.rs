@@ -117,7 +117,7 @@ pub async fn send(app: &Arc<App>, request: http::request::Builder, body: &str) -
 /// Completes a request with a body and a `Host` header.
 pub fn complete(request: http::request::Builder, body: &str) -> Request<Full<Bytes>> {
     let mut request = request.body(Full::from(body.to_owned())).unwrap();
-    request.headers_mut().entry(HOST).or_insert(HeaderValue::from_static("id.example"));
+    request.headers_mut().entry(HOST).or_insert(HeaderValue::from_static("localhost"));
     request
 }
 

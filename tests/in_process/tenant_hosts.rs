@@ -1,4 +1,4 @@
-//! Redirects between the hosts of a tenant.
+//! Redirects between the hosts of a tenant, and the hosts that serve pages.
 
 use http::Request;
 use serde_json::{Value, json};
@@ -9,10 +9,14 @@ use crate::test_server::{TestServer, bearing};
 /// Starts a server whose tenant `acme` has the host `a.example`.
 async fn start() -> TestServer {
     let server = TestServer::new().await;
-    let request = bearing(Request::post("/admin/tenants"), &server.operator);
-    assert_eq!(server.send(request, &json!({ "id": "acme", "slug": "acme" })).await.status, 201);
+    create_acme(&server).await;
     change(&server, "acme", json!({ "publicUrl": "https://a.example" })).await;
     server
+}
+
+async fn create_acme(server: &TestServer) {
+    let request = bearing(Request::post("/admin/tenants"), &server.operator);
+    assert_eq!(server.send(request, &json!({ "id": "acme", "slug": "acme" })).await.status, 201);
 }
 
 async fn change(server: &TestServer, tenant: &str, body: Value) -> Value {
@@ -32,16 +36,16 @@ async fn a_proxy_that_replaces_the_host_leads_to_a_page_with_the_cause() {
     let first = "/ui/sign-in?tenant=acme";
     let mut path = first.to_owned();
     for _ in 0..4 {
-        let redirect = visit(&server, "janua:3000", &path).await;
+        let redirect = visit(&server, "localhost:3000", &path).await;
         path = redirect.header("location").strip_prefix("https://a.example").unwrap().into();
     }
-    let page = visit(&server, "janua:3000", &path).await;
+    let page = visit(&server, "localhost:3000", &path).await;
     assert_eq!(page.status, 421);
     let text = String::from_utf8_lossy(&page.body);
     assert!(text.contains("replaces the Host header") && text.contains("stylesheet"), "{text}");
 
     // A visitor who only repeats a link still arrives.
-    assert_eq!(visit(&server, "janua:3000", first).await.status, 302);
+    assert_eq!(visit(&server, "localhost:3000", first).await.status, 302);
     assert_eq!(visit(&server, "a.example", &path).await.status, 200);
 }
 
@@ -50,11 +54,11 @@ async fn no_page_is_served_if_a_proxy_reports_the_host_of_another_tenant() {
     let server = start().await;
     change(&server, "acme", json!({ "publicUrl": "https://b.example" })).await;
     for (host, header, value, status) in [
-        ("janua:3000", "x-forwarded-host", "b.example", 421),
+        ("localhost:3000", "x-forwarded-host", "b.example", 421),
         ("localhost:3000", "x-forwarded-host", "A.example:443, inner", 421),
-        ("janua:3000", "forwarded", r#"for=192.0.2.1;Host="b.example:443", host=inner"#, 421),
-        ("janua:3000", "x-forwarded-host", "localhost:3000", 200),
-        ("janua:3000", "forwarded", "for=b.example", 200),
+        ("localhost:3000", "forwarded", r#"for=192.0.2.1;Host="b.example:443", host=inner"#, 421),
+        ("localhost:3000", "x-forwarded-host", "localhost:3000", 200),
+        ("localhost:3000", "forwarded", "for=b.example", 200),
         ("B.example:443", "x-forwarded-host", "b.example", 200),
         ("b.example", "x-forwarded-host", "a.example", 200),
     ] {
@@ -64,8 +68,56 @@ async fn no_page_is_served_if_a_proxy_reports_the_host_of_another_tenant() {
     for (request, status) in
         [(Request::post("/ui/sign-in"), 421), (Request::get("/.well-known/jwks.json"), 200)]
     {
-        let request = request.header("host", "janua").header("x-forwarded-host", "b.example");
+        let request = request.header("host", "localhost").header("x-forwarded-host", "b.example");
         assert_eq!(send(&server.app, request, "").await.status, status);
+    }
+}
+
+#[tokio::test]
+async fn with_several_tenants_only_a_known_host_serves_pages() {
+    let server = TestServer::new().await;
+    assert_eq!(visit(&server, "janua:3000", "/ui/sign-in").await.status, 200);
+
+    create_acme(&server).await;
+    for url in ["https://released.example", "https://a.example"] {
+        change(&server, "acme", json!({ "publicUrl": url })).await;
+    }
+    change(&server, "acme", json!({ "releaseHost": "released.example" })).await;
+    for host in ["released.example", "janua:3000", "10.0.0.5:3000"] {
+        for request in [
+            Request::get("/ui/sign-in"),
+            Request::post("/ui/sign-in"),
+            Request::get("/ui/sign-in?tenant=acme"),
+            Request::get("/tenants/default/oauth/authorize"),
+            Request::get("/auth/oauth/google"),
+        ] {
+            let page = send(&server.app, request.header("host", host), "").await;
+            let text = String::from_utf8_lossy(&page.body);
+            assert_eq!(page.status, 421, "{host}: {text}");
+            assert!(text.contains("proxy_set_header Host"), "{text}");
+        }
+    }
+    for host in ["A.example.:443", "localhost:3000", "127.0.0.1:3001", "[::1]:3001"] {
+        assert_eq!(visit(&server, host, "/ui/sign-in").await.status, 200, "{host}");
+    }
+    // Backends and probes use internal names.
+    for path in ["/health/live", "/.well-known/jwks.json", "/tenants/default/saml/metadata"] {
+        assert_eq!(visit(&server, "janua:3000", path).await.status, 200, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn a_loopback_name_serves_no_page_once_it_can_hide_the_domain_of_a_tenant() {
+    let server =
+        TestServer::with(|settings| settings.public_url = "https://id.example".into()).await;
+    let status_at = async |host: &str| visit(&server, host, "/ui/sign-in").await.status;
+    create_acme(&server).await;
+    assert_eq!(status_at("127.0.0.1:3000").await, 200);
+
+    // Without a setting, nginx sends this host for the visitors of each domain.
+    change(&server, "acme", json!({ "publicUrl": "https://a.example" })).await;
+    for (host, status) in [("127.0.0.1:3000", 421), ("id.example", 200), ("a.example", 200)] {
+        assert_eq!(status_at(host).await, status, "{host}");
     }
 }
 

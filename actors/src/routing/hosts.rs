@@ -69,6 +69,12 @@ impl<'a> Hosts<'a> {
         cache.as_ref().map(|(table, _)| table.clone()).unwrap_or_default()
     }
 
+    /// True if the cluster has at most one tenant. False also while the replica cannot be read.
+    pub fn has_single_tenant(self) -> bool {
+        let Ok(records) = self.node.shards.of(TenantNumber::CLUSTER).follow() else { return false };
+        View::new(&records, TenantNumber::CLUSTER).tenant_count().is_ok_and(|count| count <= 1)
+    }
+
     /// True if [`Self::all`] contains each change that has returned before this time.
     pub fn has_lease_at(self, time: Instant) -> bool {
         Some(time) < *self.node.hosts.lease_end.read()

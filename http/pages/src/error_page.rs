@@ -185,13 +185,13 @@ impl ErrorPage {
     }
 }
 
-/// Creates the page for a proxy that replaces `Host`. It has no link, because each one would lead back to it.
-pub(crate) fn replaced_host(
-    request: &RequestHead,
-    settings: Option<&Settings>,
-) -> Result<Response, Error> {
-    let frame = frame_of(settings, language::accepted(&request.headers).into_iter());
-    let page = Notice::new(&frame, &frame.t.problem_title, [&frame.t.host_replaced]);
+/// Creates the page for an unknown host, and for a proxy that replaces `Host`. It has no link, because each one would lead
+/// back to it, and no branding, because the visitor may belong to any tenant.
+pub(crate) fn replaced_host(request: &RequestHead) -> Result<Response, Error> {
+    let frame = frame_of(None, language::accepted(&request.headers).into_iter());
+    let t = &frame.t;
+    let page = Notice::new(&frame, &t.problem_title, [&t.host_replaced])
+        .with_value("proxy_set_header Host $http_host;".into(), &t.host_replaced_hint);
     html(StatusCode::MISDIRECTED_REQUEST, &frame, &page.with_icon("alert"))
 }
 

@@ -89,8 +89,8 @@ impl Protocol for PageProtocol {
         }
     }
 
-    fn replaced_host_page(&self, app: &App, request: &RequestHead) -> Option<Response> {
-        error_page::replaced_host(request, settings(app, request).as_deref()).ok()
+    fn replaced_host_page(&self, request: &RequestHead) -> Option<Response> {
+        error_page::replaced_host(request).ok()
     }
 
     fn describe_errors(

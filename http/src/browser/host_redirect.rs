@@ -62,8 +62,8 @@ pub(crate) fn respond(app: &App, request: &RequestHead, url: &str) -> Result<Res
     Ok(response)
 }
 
-/// Returns the page that names the proxy as the cause.
+/// Returns the page that names the proxy's setting.
 pub(crate) fn replaced_host_page(app: &App, request: &RequestHead) -> Result<Response, Error> {
-    let page = app.protocols.iter().find_map(|it| it.replaced_host_page(app, request));
+    let page = app.protocols.iter().find_map(|it| it.replaced_host_page(request));
     page.ok_or_else(Error::not_found)
 }

@@ -95,6 +95,8 @@ pub struct Endpoint {
     pub consumes_token: bool,
     /// True for the start and the callback of an external login.
     pub uses_flow_cookie: bool,
+    /// True if servers fetch the endpoint, although its protocol serves pages.
+    pub serves_backends: bool,
     /// True if the operation is idempotent, so that it needs no idempotency record.
     pub idempotent: bool,
     /// True if a restricted session may call the endpoint although it selects no organization.
@@ -192,6 +194,7 @@ impl Endpoint {
             takes_body: Empty::TAKES_BODY,
             consumes_token: false,
             uses_flow_cookie: false,
+            serves_backends: false,
             idempotent: false,
             allows_restricted_session: false,
             usage: Usage::Activity,
@@ -251,6 +254,11 @@ impl Endpoint {
     /// Declares a navigation that sets or reads the cookie of an external login. It needs the host of its tenant.
     pub fn uses_flow_cookie(self) -> Self {
         Self { uses_flow_cookie: true, ..self }
+    }
+
+    /// Declares a document among pages. A server may fetch it at any host, such as an internal name of the node.
+    pub fn serves_backends(self) -> Self {
+        Self { serves_backends: true, ..self }
     }
 
     /// Marks the operation as idempotent, regardless of its method.

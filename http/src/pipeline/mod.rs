@@ -254,7 +254,7 @@ async fn handle<'a, B: Stream>(
     let (endpoint, parameters) = app.find(request.listener, &request.method, request.uri.path())?;
     context.endpoint = Some(endpoint);
     fetch_destination::check(endpoint, &request.headers)?;
-    if tenant_host::is_navigation(endpoint) && tenant_host::is_replaced(app, request) {
+    if tenant_host::is_misdirected(app, endpoint, request, context) {
         context.handled = true;
         return host_redirect::replaced_host_page(app, request);
     }

@@ -1,4 +1,4 @@
-//! Requests at the host of a tenant, and the redirect of its browsers from other hosts.
+//! Requests at the host of a tenant, the redirect of its browsers from other hosts, and the hosts that serve no pages.
 //!
 //! Invariant: the node that receives a request writes the tenant of its `Host` into `X-Tenant-ID`. All rules for that
 //! header then apply, on every node and in the cache of token checks.
@@ -9,12 +9,15 @@ use http::header::{FORWARDED, HOST, SET_COOKIE};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Uri};
 use janua_actors::routing::hosts::Hosts;
+use janua_actors::runtime::Runtime;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantId;
 use janua_base::secret::{Purpose, Secret};
+use janua_services::outbound::{is_local, is_loopback};
 use janua_state::cluster::hosts::TenantHost;
 use janua_state::identity::tenants::host_of;
 use tokio::time::Instant;
+use url::Url;
 
 use super::RequestContext;
 use crate::app::{App, Listener};
@@ -60,15 +63,60 @@ pub(super) async fn find(app: &App, head: &Parts, arrival: Instant) -> Option<Ar
     }
 }
 
-/// Returns the host of a request. That of an absolute target replaces the header (RFC 9112 §3.2.2).
+/// Returns the host of a request, possibly with a port. That of an absolute target replaces the header (RFC 9112
+/// §3.2.2).
+fn host_in<'a>(target: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
+    target.host().or_else(|| headers.get(HOST)?.to_str().ok())
+}
+
+/// Returns the DNS name in the host of a request.
 fn name_in<'a>(target: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
-    target.host().or_else(|| headers.get(HOST)?.to_str().ok()).map(host_of)
+    host_in(target, headers).map(host_of)
+}
+
+/// True if a browser opens an endpoint at a host that must not serve it.
+///
+/// Invariant: with several tenants, only a known host serves pages. The visitor of a released host, or of a proxy that
+/// replaces `Host`, would otherwise enter a password on the page of the default tenant, whose hook can receive it.
+pub(super) fn is_misdirected(
+    app: &App,
+    endpoint: &Endpoint,
+    request: &RequestHead,
+    context: &RequestContext<'_>,
+) -> bool {
+    // The first node has checked a forwarded request, which may have lost its host since.
+    let is_from_client = request.listener == Listener::Public && context.version.is_some();
+    if !is_navigation(endpoint) || endpoint.serves_backends || !is_from_client {
+        return false;
+    }
+    let Ok(runtime) = app.runtime() else { return false };
+    let may_serve = context.host.is_some()
+        || is_at_cluster(app, runtime, request)
+        || Hosts::of(runtime.node()).has_single_tenant();
+    !may_serve || is_replaced(app, request)
+}
+
+/// True if a request has a host of the cluster's configuration, or a loopback name that cannot hide a tenant's domain.
+///
+/// Decision: developers and operators open pages at `localhost` and `127.0.0.1`. But nginx also sends these names by
+/// default, in place of the visitor's host. They therefore count only if the cluster's URL is local too, or if no tenant
+/// has a domain.
+fn is_at_cluster(app: &App, runtime: &Runtime, request: &RequestHead) -> bool {
+    let Some(host) = host_in(&request.uri, &request.headers) else { return false };
+    let name = host_of(host);
+    let node = runtime.node();
+    if app.is_cluster_host(name) || host_of(&node.mail.link_base_url).eq_ignore_ascii_case(name) {
+        return true;
+    }
+    let is_on_machine = Url::parse(&format!("http://{host}")).is_ok_and(|url| is_loopback(&url));
+    let has_local_url = Url::parse(&app.settings.public_url).is_ok_and(|url| is_local(&url));
+    is_on_machine && (has_local_url || Hosts::of(node).all().is_empty())
 }
 
 /// True if a proxy reports the host of a tenant, and `Host` does not belong to that tenant.
 ///
 /// Decision: the sender need not be trusted, because a forged header only rejects its own request.
-pub(super) fn is_replaced(app: &App, request: &RequestHead) -> bool {
+fn is_replaced(app: &App, request: &RequestHead) -> bool {
     let tenant_at = |name: &str| {
         let all = Hosts::of(app.runtime().ok()?.node()).all();
         let host = all.get(&name.to_ascii_lowercase())?;

@@ -29,7 +29,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         post(PATH, Access::Public, Limit::SingleSignOn, by_form).with_impersonation(true),
         get("/tenants/{tenantId}/saml/start/{clientId}", Access::Public, Limit::Api, start),
         get("/tenants/{tenantId}/saml/clients/{name}", Access::Public, Limit::Api, start_by_name),
-        get("/tenants/{tenantId}/saml/metadata", Access::Public, Limit::Api, metadata),
+        get("/tenants/{tenantId}/saml/metadata", Access::Public, Limit::Api, metadata)
+            .serves_backends(),
     ]
 }
 

@@ -172,7 +172,7 @@ pub enum TenantCommand {
         #[arg(long)]
         force: bool,
     },
-    /// Release a former host, which then serves the default tenant; delete its DNS record first
+    /// Release a former host, which then belongs to no tenant; delete its DNS record first
     #[command(after_help = "Example:\n  janua tenant release-host acme id.acme.com")]
     ReleaseHost {
         #[command(flatten)]
