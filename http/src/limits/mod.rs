@@ -1,6 +1,7 @@
 //! Rate limits. Each limit allows a burst and refills at a constant rate. The declaration of an
 //! endpoint selects its limit.
 
+pub mod callbacks;
 pub mod counted;
 pub mod key;
 pub(crate) mod remote;
@@ -8,8 +9,10 @@ pub mod single_sign_on;
 pub mod visitors;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
+use dashmap::DashMap;
 pub use janua_base::rate;
 use janua_base::rate::Counter;
 use janua_base::timestamp::Timestamp;
@@ -21,6 +24,7 @@ use crate::endpoint::Limit;
 use crate::error::{Code, Error};
 use crate::settings::Rates;
 
+use callbacks::CallbackQueue;
 use key::{Key, Network};
 use rate::Rate;
 
@@ -91,6 +95,7 @@ pub struct Limits {
     declared: BTreeMap<&'static str, Limit>,
     /// A key has a counter in each bucket, and a new one after a change of its rate.
     counters: Counters<(Meter, Key)>,
+    callback_queues: DashMap<Key, Arc<CallbackQueue>>,
 }
 
 impl Limits {
@@ -108,6 +113,7 @@ impl Limits {
             bucket_names,
             declared,
             counters: Counters::new("rate_limits"),
+            callback_queues: DashMap::new(),
         }
     }
 
@@ -203,6 +209,7 @@ impl Limits {
     /// Removes counters that are no longer needed. Call it about once a minute.
     pub fn tidy(&self) {
         self.counters.tidy(self.clock.now());
+        self.callback_queues.retain(|_, queue| Arc::strong_count(queue) > 1);
     }
 
     fn charge(&self, meter: Meter, key: Key) -> (Option<RateLimitStatus>, Result<(), Error>) {
@@ -248,7 +255,6 @@ impl Meter {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
     use std::sync::atomic::{AtomicU64, Ordering};
 
     use janua_services::clock::Clock;

@@ -64,6 +64,8 @@ type ClaimsChange = Arc<dyn Fn(&mut Value) + Send + Sync>;
 struct IssuerState {
     codes: Codes,
     issued: usize,
+    /// Number of the token requests with a code.
+    exchanges: usize,
     signature: Signature,
     change_claims: Option<ClaimsChange>,
     is_down: bool,
@@ -162,6 +164,11 @@ impl Issuer {
     /// Sets the response to a refresh. Its fields also replace those of the response to a code.
     pub fn set_tokens(&self, tokens: Value) {
         self.state().tokens = tokens;
+    }
+
+    /// Returns the number of token requests with a code, valid or not.
+    pub fn exchanges(&self) -> usize {
+        self.state().exchanges
     }
 
     /// Returns the refresh tokens that have arrived.
@@ -377,6 +384,7 @@ fn jwks((name, key): (Option<&str>, &KeyPair)) -> Value {
 
 /// Returns the grant of a valid code, which is then used (RFC 6749 §4.1.3, RFC 7636 §4.6).
 fn redeem_code(request: &ReceivedRequest, state: &mut IssuerState) -> Result<Grant, &'static str> {
+    state.exchanges += 1;
     let form: Url = format!("http://x/?{}", request.body).parse().expect("a form");
     let field = |name| parameter(&form, name);
     let basic = format!("Basic {}", STANDARD.encode(format!("{CLIENT}:{SECRET}")));

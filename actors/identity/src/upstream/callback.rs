@@ -79,8 +79,8 @@ pub enum Outcome {
     Code(Secret),
     /// The provider is linked.
     Linked,
-    /// A test login was recorded.
-    Tested,
+    /// A test login was recorded, with this result.
+    Tested { has_passed: bool },
     /// The provider returned this error.
     Denied(String),
     /// This server rejected the flow.
@@ -202,11 +202,14 @@ impl UpstreamLogins<'_> {
     ) -> Result<Outcome, RequestError> {
         let CallbackParams { response, name, .. } = callback;
         if claimed.flow.purpose == Purpose::Test {
+            let mut has_passed = true;
             let record = async {
                 let test = self.test_login(context, claimed, response).await?;
+                has_passed = test.login.is_ok();
                 Ok(PreparedCommand::new(&test)?.forward_if_not_leader())
             };
-            return self.tenant.propose_with(context, record).await.map(|_| Outcome::Tested);
+            self.tenant.propose_with(context, record).await?;
+            return Ok(Outcome::Tested { has_passed });
         }
         if let Some(error) = claimed.denial(response) {
             self.record_denial(context, claimed, response).await;

@@ -9,6 +9,7 @@ mod posted;
 
 use garde::Validate;
 use http::StatusCode;
+use janua_actors::error::RequestError;
 use janua_actors::request::pkce;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::browser::{cookies, flow_cookie, posting_page};
@@ -16,6 +17,7 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error, SIGN_UP};
+use janua_http::limits::callbacks::CallbackPermit;
 use janua_http::limits::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::request::input::{Empty, Schemas};
 use janua_http::request::query::Query;
@@ -25,6 +27,7 @@ use janua_identity::upstream::{
     CallbackParams, CallbackRedirect, FLOW_SECONDS, FlowOwner, FlowParams, Outcome, PostedName,
     ProviderResponse, StartedFlow, UpstreamLogins,
 };
+use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -286,10 +289,12 @@ async fn end(
         proof: pkce::proof(body.code_verifier.as_deref()),
         caller: call.optional_session().await?,
     };
+    let permit = CallbackPermit::acquire(&call, &tenant, &provider).await?;
     let login = UpstreamLogins::of(&tenant)
         .complete(&call.login_context(body.device_token.as_deref()), &provider, &returned, &by)
-        .await?;
-    Ok(DataOrRedirect::Data(Box::new(login.into())))
+        .await;
+    permit.finish(login.as_ref().is_err_and(is_unconfirmed));
+    Ok(DataOrRedirect::Data(Box::new(login?.into())))
 }
 
 async fn redirect_callback(
@@ -308,14 +313,35 @@ async fn redirect_callback(
     let tenant = call.tenant_of(&returned.state, Purpose::State).await?;
     let cookie = flow_cookie::name(&call, &returned.flow());
     let browser = cookies::get(&call.headers, &cookie).map(Secret::given);
+    let permit = CallbackPermit::acquire(&call, &tenant, &provider).await?;
     let redirect = UpstreamLogins::of(&tenant)
         .complete_redirect_flow(&call.context(), &provider, &returned, browser.as_ref())
-        .await?;
+        .await;
+    permit.finish(match &redirect {
+        Ok(redirect) => match &redirect.outcome {
+            Outcome::Failed(error) => is_unconfirmed(error),
+            Outcome::Tested { has_passed } => !has_passed,
+            Outcome::Code(_) | Outcome::Linked | Outcome::Denied(_) => false,
+        },
+        Err(error) => is_unconfirmed(error),
+    });
     let forget = cookies::set(&cookie, "", 0, call.app.settings.is_https());
     Ok(Redirect {
-        location: redirect_url(redirect, &provider),
+        location: redirect_url(redirect?, &provider),
         cookies: forget.into_iter().collect(),
     })
+}
+
+/// True if a callback has failed because the provider has not confirmed its code. An invented code can also cause a
+/// server error there.
+///
+/// Decision: no other error counts. An unknown `state` causes no call, and any page could send it from a visitor's
+/// browser. A rule about accounts, such as a full organization, can reject many honest employees at once.
+fn is_unconfirmed(error: &RequestError) -> bool {
+    matches!(
+        error,
+        RequestError::Rejected(Rejection::InvalidCredentials, _) | RequestError::Unavailable { .. }
+    )
 }
 
 /// Builds the URL that returns the browser to the page, with parameters like those of RFC 6749
@@ -325,7 +351,7 @@ pub(crate) fn redirect_url(redirect: CallbackRedirect, provider: &str) -> String
     let (name, value) = match redirect.outcome {
         Outcome::Code(code) => ("code", code.expose().to_owned()),
         Outcome::Linked => ("linked", provider.to_owned()),
-        Outcome::Tested => ("tested", provider.to_owned()),
+        Outcome::Tested { .. } => ("tested", provider.to_owned()),
         Outcome::Denied(error) => ("error", error),
         Outcome::Failed(error) => {
             let error = Error::from(error);
