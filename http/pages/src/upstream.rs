@@ -361,7 +361,19 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
             let notice = Notice::new(frame, &t.problem_title, [&t.error.member_limit_reached]);
             return page.show(StatusCode::CONFLICT, &notice.with(sign_in));
         }
-        "insufficient_permissions" if frame.needs_invitation && !is_connection => {
+        "insufficient_permissions" if is_connection => {
+            // A removal, `jitProvisioning: false` and a closed registration share this code.
+            let title = &t.closed_invite_title;
+            let lead = &t.connection_needs_invitation;
+            let help = &t.connection_help;
+            let notice = if frame.registration_is_open || frame.needs_invitation {
+                Notice::new(frame, title, [lead, help])
+            } else {
+                Notice::new(frame, title, [lead, &frame.branded(&t.closed_lead), help])
+            };
+            return page.show(StatusCode::OK, &notice.with(sign_in));
+        }
+        "insufficient_permissions" if frame.needs_invitation => {
             (&t.closed_invite_title, &t.closed_invite_lead)
         }
         "insufficient_permissions" => (&t.closed_title, &t.closed_lead),

@@ -65,7 +65,7 @@ catalogue! {
     /// The caller lacks a permission, or the tenant does not allow the action.
     InsufficientPermissions(InsufficientPermissions, SecretReplaced,
         MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, PrivilegeRequired, ServerRequired, ServerFields,
-        RestrictedSession, MembershipRequired, SelfServiceDisabled) = row(S::FORBIDDEN, "insufficient_permissions",
+        RestrictedSession, MembershipRequired, AddressRemoved, SelfServiceDisabled) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
     /// The request is not open to an impersonated session, or the tenant has not enabled impersonation.
     ImpersonationNotAllowed(ImpersonationNotAllowed, ImpersonationDisabled) = row(S::FORBIDDEN,
@@ -383,6 +383,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::MembershipRequired => {
             "Only members can use the identity provider of this organization; ask for an invitation"
+        }
+        Rejection::AddressRemoved => {
+            "This email address was removed from the organization; ask for an invitation"
         }
         Rejection::LimitReached {
             level: Some(Level { bucket: Bucket::AccountChanges, .. }),

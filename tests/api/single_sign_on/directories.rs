@@ -244,6 +244,5 @@ async fn no_login_makes_a_former_owner_an_owner_again() {
         assert_eq!(acme.role().await, role);
     }
     acme.customer.send(Method::DELETE, &member, Value::Null).await.expect_ok(200);
-    acme.sign_in(board).await.expect("a session");
-    assert_eq!(acme.role().await, "admin");
+    assert_eq!(acme.sign_in(board).await.err().as_deref(), Some("insufficient_permissions"));
 }

@@ -1520,6 +1520,7 @@ export default {
   'View events': 'Ver eventos',
   'View groups': 'Ver grupos',
   'View keys': 'Ver claves',
+  'View organization': 'Ver organización',
   'View rule': 'Ver regla',
   'View settings': 'Ver ajustes',
   'View tenant role': 'Ver rol del tenant',

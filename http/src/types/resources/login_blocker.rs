@@ -12,7 +12,7 @@ use crate::error::Code;
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LoginBlocker {
-    /// The error code of the login, `client_disabled`, `connection_failing` or `membership_suspended`.
+    /// The error code of the login, `client_disabled`, `connection_failing`, `member_removed` or `membership_suspended`.
     #[schema(example = "account_suspended")]
     pub code: &'static str,
     /// Explanation of the rule, as readable text.
@@ -82,6 +82,12 @@ impl From<Blocker> for LoginBlocker {
                     directory: Some("scim"),
                     ..Self::new("membership_suspended", &message, Some(id))
                 }
+            }
+            Blocker::Removal(NamedOrganization { id, name }) => {
+                let message = format!(
+                    "The user was removed from {name}, and needs an invitation to use its single sign-on"
+                );
+                Self::new("member_removed", &message, Some(id))
             }
             Blocker::FailingConnection(NamedOrganization { id, name }, connection, fault) => {
                 let message = format!("The single sign-on of {name} is failing: {}", fault.message);

@@ -11,8 +11,8 @@ use crate::identity::applications::ApplicationBlocker;
 use crate::identity::callbacks::application_rules;
 use crate::identity::groups::Scope;
 use crate::identity::login_policy::{LoginMethod, LoginPolicy};
-use crate::identity::organizations::Organization;
 use crate::identity::organizations::access::Authentication;
+use crate::identity::organizations::{Member, Organization};
 use crate::identity::sessions;
 use crate::identity::sessions::{LoginKind, Method};
 use crate::identity::single_sign_on::{Connection, Failure};
@@ -29,6 +29,8 @@ pub enum Blocker {
     LdapDeactivation,
     /// The SCIM directory of an organization has deactivated the membership of a guest.
     GuestDeactivation(NamedOrganization),
+    /// The organization of the user's domain has removed the user, so its single sign-on needs an invitation.
+    Removal(NamedOrganization),
     /// A connection of the user is failing.
     FailingConnection(NamedOrganization, ConnectionId, Failure),
 }
@@ -82,6 +84,11 @@ impl View<'_> {
             let organization = self.named_organization(member.organization)?;
             blockers.extend(organization.map(Blocker::GuestDeactivation));
         }
+        if let Some(organization) = manager
+            && self.needs_invitation(&user, organization, now)?
+        {
+            blockers.extend(self.named_organization(organization)?.map(Blocker::Removal));
+        }
         for connection in self.connections_of_user(&user)? {
             if let Some(fault) = connection.fault
                 && let Some(organization) = self.named_organization(connection.organization)?
@@ -102,6 +109,19 @@ impl View<'_> {
             found.extend(linked.filter(|one| one.is_enabled && Some(one.organization) != manager));
         }
         Ok(found)
+    }
+
+    /// True if the connections of an organization refuse a user because of a removal.
+    fn needs_invitation(
+        &self,
+        user: &User,
+        organization: OrganizationId,
+        now: Timestamp,
+    ) -> Result<bool, StorageError> {
+        Ok(self.has_removed(organization, user.profile.email())?
+            && !self.contains::<Member>((organization, user.profile.id))?
+            && self.invitation_for(user, organization, now)?.is_none()
+            && !self.enabled_connections(organization)?.is_empty())
     }
 
     /// The suspensions of an account by directories.

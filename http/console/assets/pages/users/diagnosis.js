@@ -24,6 +24,7 @@ const openConnection = (organizationId) => open(`organizations/${organizationId}
 function openCause({ code, organizationId, connectionId, directory }) {
   if (organizationId && connectionId) return openConnection(organizationId);
   if (organizationId && directory) return open(`organizations/${organizationId}/directory`, t('View directory'));
+  if (code === 'member_removed') return open(`organizations/${organizationId}`, t('View organization'));
   const page = organizationId ? `organizations/${organizationId}/settings` : RULES[code];
   return page && open(page, t('View rule'));
 }

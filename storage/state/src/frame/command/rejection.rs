@@ -227,6 +227,8 @@ pub enum Rejection {
     ProvisionedMember,
     /// A user who is no member would link a connection of the organization.
     MembershipRequired,
+    /// The organization has removed the email address, which would join again without an invitation.
+    AddressRemoved,
     /// A user has changed a field of an organization that only a server sets.
     ServerFields,
     /// The cluster would have no operator account.

@@ -15,7 +15,7 @@ use super::lifecycle::MAX_PER_USER;
 use super::{
     Admission, MEMBER_ADDED, MEMBER_REMOVED, Member, MemberCounts, Memberships, Organization,
     ROLE_CHANGED, RoleSources, authors, credential_withdrawal, demotions, earlier_memberships,
-    event, invitees, search, seats,
+    event, invitees, removed_addresses, search, seats,
 };
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
@@ -73,6 +73,7 @@ impl Member {
         search::add(context, self.organization, profile)?;
         if let Some(email) = profile.email() {
             invitees::revoke(context, email, self.organization)?;
+            removed_addresses::clear(context, self.organization, email)?;
         }
         if context.principal.is_server() {
             self.admission = Admission::ByServer;
@@ -165,6 +166,7 @@ impl Member {
         context: &mut ApplyContext<'_, '_>,
     ) -> Result<(), ApplyError> {
         let has_origin = !context.view().is_hidden(self)?;
+        removed_addresses::record(context, self)?;
         self.delete(context)?;
         self.retain_suspension(context)?;
         let removed = event(MEMBER_REMOVED, self.user, self.organization);

@@ -18,6 +18,7 @@ mod member_commands;
 mod members;
 mod membership_summary;
 pub(super) mod records;
+pub(crate) mod removed_addresses;
 mod role_sources;
 pub(crate) mod search;
 mod seats;
@@ -94,6 +95,8 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Invitation>(),
         RecordType::of::<Invitee>(),
         RecordType::of::<records::AuthoredInvitation>(),
+        RecordType::of::<removed_addresses::RemovedAddress>(),
+        RecordType::of::<removed_addresses::AddressHashKey>(),
         // Behind the records that it counts: the removal of an organization follows this order.
         RecordType::of::<MemberCounts>(),
         RecordType::of::<suspensions::RetainedSuspension>(),

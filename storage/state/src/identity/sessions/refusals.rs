@@ -94,6 +94,7 @@ fn connection_refusal(
         }
         Rejection::MemberLimitReached => ("member_limit_reached", "maxMembers"),
         Rejection::MembershipRequired => ("insufficient_permissions", "jitProvisioning"),
+        Rejection::AddressRemoved => ("insufficient_permissions", "removal"),
         Rejection::AddressNotManaged | Rejection::DomainNotAllowed => {
             ("email_domain_not_allowed", "connection")
         }

@@ -69,6 +69,9 @@ impl Connection {
             Rejection::MembershipRequired => {
                 "a member or an invited person, because jitProvisioning is off"
             }
+            Rejection::AddressRemoved => {
+                "an invitation for a person who was removed from the organization"
+            }
             Rejection::MemberLimitReached => "a free seat (member_limit_reached)",
             Rejection::QuotaExceeded => "free storage (quota_exceeded)",
             Rejection::AccountSuspended => "an account that is not suspended",

@@ -192,6 +192,7 @@ impl Connection {
         if let Some(invitation) = view.invitation_for(user, organization.id, context.now)? {
             return invitation.accept_at_login(context, profile, sources);
         }
+        view.require_not_removed(organization.id, profile.email())?;
         if !self.allows_jit_provisioning {
             return Err(Rejection::MembershipRequired.into());
         }

@@ -1,7 +1,7 @@
 //! Accounts of people who have left the organization of their identity provider.
 
 use super::*;
-use crate::identity::organizations::RemoveMember;
+use crate::identity::organizations::{Leave, RemoveMember};
 
 impl World {
     /// Alice signs in with the provider of her employer.
@@ -29,22 +29,25 @@ impl World {
 
 #[test]
 fn a_provider_does_not_sign_in_to_the_account_of_a_former_member_with_another_address() {
-    let orders: [[fn(&mut World); 2]; 2] = [
-        [World::move_employee, World::dismiss_employee],
-        [World::dismiss_employee, World::move_employee],
+    // The address has no account any more. The provider creates one, unless that address was removed.
+    let orders: [([fn(&mut World); 2], _); 2] = [
+        ([World::move_employee, World::dismiss_employee], Ok(user(6))),
+        ([World::dismiss_employee, World::move_employee], Err(Rejection::AddressRemoved)),
     ];
-    for steps in orders {
+    for (steps, expected) in orders {
         let mut world = World::with_employee();
         steps.into_iter().for_each(|step| step(&mut world));
         assert!(world.list::<Identity>(user(5)).is_empty());
-        assert_eq!(world.enter_again(), user(6), "the address has no account any more");
+        let entered = world.enter(6, employee(1, "alice"));
+        assert_eq!(entered.map(|session| session.profile.id), expected);
     }
 }
 
 #[test]
 fn a_provider_signs_in_the_addresses_of_its_domain() {
     let mut world = World::with_employee();
-    world.dismiss_employee();
+    let leave = Leave { organization: organization(ACME) };
+    world.propose_as(acting(ERIN), leave).expect("an end");
     assert_eq!(world.enter_again(), user(5));
 }
 

@@ -29,9 +29,8 @@ fn a_login_accepts_the_invitation_of_its_own_organization() {
     assert_eq!(world.count::<Invitation>(), 1);
 
     world.set_up(1, RemoveMember { user: user(5) });
-    world.enter(7, employee(1, "alice")).expect("a session");
-    assert_eq!(world.role_in(1, 5), Some(MEMBER));
-    let alice = Principal::User { user: user(5), session: session(7) };
+    assert_eq!(world.enter(7, employee(1, "alice")).err(), Some(Rejection::AddressRemoved));
+    let alice = Principal::User { user: user(5), session: session(6) };
     let again = world.propose_as(alice, AcceptInvitation { token: secret(5, 50) });
     assert_eq!(again.err(), Some(Rejection::TokenUsed));
 }

@@ -9,6 +9,7 @@ mod former_members;
 mod guests;
 mod invitations;
 mod people;
+mod removals;
 mod role_sources;
 mod saml;
 

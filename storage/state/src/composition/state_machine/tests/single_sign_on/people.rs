@@ -89,9 +89,8 @@ fn without_jit_provisioning_a_login_adds_nobody() {
     world.change_connection(off);
     world.enter(6, employee(1, "alice")).expect("a member");
     world.set_up(1, organizations::RemoveMember { user: user(5) });
-    for name in ["alice", "bob"] {
-        assert_eq!(world.enter(7, employee(1, name)).err(), Some(Rejection::MembershipRequired));
-    }
+    assert_eq!(world.enter(7, employee(1, "alice")).err(), Some(Rejection::AddressRemoved));
+    assert_eq!(world.enter(7, employee(1, "bob")).err(), Some(Rejection::MembershipRequired));
     assert!(world.get::<User>(user(7)).is_none() && world.role_in(1, 5).is_none());
 }
 

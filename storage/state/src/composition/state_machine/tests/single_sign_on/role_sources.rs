@@ -1,7 +1,7 @@
 //! Roles that are set by hand, and roles of SCIM groups and of the groups of logins.
 
 use super::*;
-use crate::identity::organizations::{Leave, RemoveMember};
+use crate::identity::organizations::Leave;
 use crate::testing::fixtures::single_sign_on::alice;
 
 #[test]
@@ -17,7 +17,5 @@ fn leaving_undoes_no_demotion_and_keeps_no_promotion() {
         let omitted = Account { has_more_groups: true, ..alice(&[]) };
         assert_eq!(world.role_after_login(omitted), Some(after));
         assert_eq!(world.role_after_login(alice(groups)), Some(after));
-        world.set_up(1, RemoveMember { user: user(5) });
-        assert_eq!(world.role_after_login(alice(&["IT"])), Some(ADMIN), "after a removal");
     }
 }
