@@ -310,12 +310,11 @@ async fn render(
     let current = session.as_ref().map(|caller| &caller.active.user.profile);
     let accepts = current.is_some_and(|profile| profile.has_email(&invitation.email));
     let connection = discover(page, &invitation.email).await?;
-    let requires_sso = *requires_sso || connection.is_some_and(|found| found.is_required);
     let is_admitted = *has_account || may_register(page, &invitation.email).await?;
     let registers = !has_account && is_admitted && !requires_sso;
     let mut providers = Vec::new();
     // A rule may reject the present login of the invited user.
-    if !accepts || (requires_sso && frame.has_errors()) {
+    if !accepts || (*requires_sso && frame.has_errors()) {
         providers.extend(connection.map(|found| connection_button(page, found, &invitation.email)));
         if is_admitted && connection.is_none_or(|found| !found.is_required) {
             providers.extend(provider_buttons(page).await?);
@@ -326,7 +325,7 @@ async fn render(
         Some(current) => fill(&t.invitation_other_account, "email", current.login_name()),
         None if *has_account => t.invitation_has_account.clone(),
         None if registers => t.invitation_register_lead.clone(),
-        None if requires_sso => t.invitation_sso.clone(),
+        None if *requires_sso => t.invitation_sso.clone(),
         None => frame.branded(&t.closed_lead),
     };
     let lead = fill(&t.invitation_lead, "role", role_title(t, invitation.role, role));
@@ -350,11 +349,14 @@ async fn render(
 }
 
 /// True if the page offers a new account. Its form explains a domain that the tenant rejects.
+/// Required single sign-on excludes only that form, because a provider of the tenant may count as single sign-on.
 async fn may_register(page: &Page, email: &str) -> Result<bool, Error> {
     match Users::of(&page.owner).require_admission(AccountSource::Invitation(None), email).await {
-        Ok(()) | Err(RequestError::Rejected(Rejection::RegistrationDomainNotAllowed, _)) => {
-            Ok(true)
-        }
+        Ok(())
+        | Err(RequestError::Rejected(
+            Rejection::RegistrationDomainNotAllowed | Rejection::SsoRequired,
+            _,
+        )) => Ok(true),
         Err(RequestError::Rejected(..)) => Ok(false),
         Err(error) => Err(error.into()),
     }

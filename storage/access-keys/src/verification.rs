@@ -107,7 +107,7 @@ impl AccessKey {
         {
             return Err(Rejection::RestrictedSession.into());
         }
-        access::require_methods(view, &organization, &member, login)?;
+        access::require_methods(view, &organization, login)?;
         permissions.retain(|permission| held.include(permission));
         Ok(permissions)
     }
@@ -134,7 +134,7 @@ impl AccessKey {
         if access::restriction(view, id, login.connection)?.is_some() {
             return Err(Rejection::RestrictedSession.into());
         }
-        // Most users have no managing organization, and this finds that with one read.
+        // Most addresses have no managing organization, and this finds that without reading the user again.
         if view.organization_by_address(user.profile.email.as_deref())?.is_some() {
             access::accept_login(view, login)?;
         }

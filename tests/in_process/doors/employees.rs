@@ -5,7 +5,7 @@ use janua_tests::users::{PASSWORD, User};
 use reqwest::Method;
 use serde_json::json;
 
-use super::{SIGN_IN, SIGN_UP, Scene, claims};
+use super::{INVITATION, SIGN_IN, SIGN_UP, Scene, claims};
 
 const BUTTON: &str = "Continue with single sign-on";
 const ANN: &str = "ann@acme.example";
@@ -86,17 +86,29 @@ async fn the_first_single_sign_on_warns_only_a_user_with_another_login_method() 
 }
 
 #[tokio::test]
-async fn only_a_member_moves_to_a_domain_that_requires_single_sign_on() {
+async fn an_account_that_moves_to_a_domain_that_requires_single_sign_on_is_bound_by_it() {
     let scene = Scene::start().await;
-    let acme = scene.organization("acme", true).await;
-    scene.connect(&acme, true).await;
+    let connection = scene.connect(&scene.organization("acme", true).await, true).await;
     let ann = User::register(scene.api.clone(), "ann").await;
     let change = json!({ "email": ANN, "currentPassword": PASSWORD });
-    ann.session.put("/users/me", change.clone()).await.expect_error(403, "sso_required");
-
-    let member = json!({ "userId": ann.id, "role": "member" });
-    scene.manage(Method::POST, &format!("{acme}/members"), member).await;
     ann.session.put("/users/me", change).await.expect_ok(200);
+    let token = scene.last_mail(ANN).await.unwrap().token();
+    ann.session.post("/auth/verify-email", json!({ "token": token })).await.expect_ok(200);
+
+    scene.api.login(ANN, PASSWORD).await.expect_error(403, "sso_required");
+    let login = scene.log_in_at(&connection, &claims(ANN)).await.expect_ok(200);
+    assert_eq!(login.text_of("user.id"), ann.id);
+}
+
+#[tokio::test]
+async fn without_a_connection_an_invited_employee_joins_by_a_provider_of_the_tenant() {
+    let scene = Scene::start().await;
+    scene.invite(&scene.organization("acme", true).await, ANN).await;
+    let mut tab = scene.open(scene.last_mail(ANN).await.unwrap().page()).await;
+    assert!(!tab.page.text.contains("new-password"));
+    scene.issuer.sign_in(&mut tab, &claims(ANN)).await;
+    tab.submit(INVITATION, &[("action", "accept")]).await;
+    tab.expect_text("You have joined the organization.");
 }
 
 #[tokio::test]

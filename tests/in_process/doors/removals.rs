@@ -1,11 +1,12 @@
 //! Employees who lose their membership: their next login, and the events that an application receives.
 
-use janua_tests::Response;
 use janua_tests::node::answer;
+use janua_tests::users::PASSWORD;
+use janua_tests::{Response, Session};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{SIGN_IN, Scene, claims};
+use super::{PROVIDER, SIGN_IN, Scene, claims};
 
 const ANN: &str = "ann@acme.example";
 
@@ -100,4 +101,42 @@ async fn a_directory_ends_its_deactivation_and_its_deletion_but_a_login_does_not
     acme.sign_in(ANN).await.expect_error(403, "insufficient_permissions");
     acme.provision(Method::POST, "", json!({ "userName": ANN })).await;
     assert_ne!(acme.join(ANN).await, ann, "the directory has deleted the first account");
+}
+
+#[tokio::test]
+async fn required_single_sign_on_binds_a_member_a_removed_employee_and_an_outsider_alike() {
+    let acme = Company::start().await;
+    let scene = &acme.scene;
+    let api = &scene.api;
+    let emails = ["member@acme.example", "removed@acme.example", "outsider@acme.example"];
+    let mut sessions = Vec::new();
+    for email in emails {
+        let new = json!({ "email": email, "emailVerified": true, "password": PASSWORD });
+        scene.manage(Method::POST, "/users", new).await;
+        sessions.push(Session::of(api, api.login(email, PASSWORD).await.expect_ok(200).data()));
+    }
+    acme.join(emails[0]).await;
+    let removed = acme.join(emails[1]).await;
+    scene.manage(Method::PATCH, &acme.path, json!({ "settings": { "ssoRequired": true } })).await;
+    acme.remove(&removed).await;
+
+    for (email, session) in emails.into_iter().zip(sessions) {
+        session.refresh().await.expect_error(403, "sso_required");
+        api.login(email, PASSWORD).await.expect_error(403, "sso_required");
+        scene.log_in_at(PROVIDER, &claims(email)).await.expect_error(403, "sso_required");
+        api.post("/auth/magic-link/send", json!({ "email": email })).await.expect_ok(200);
+        let link = json!({ "token": scene.last_mail(email).await.unwrap().token() });
+        api.post("/auth/magic-link/verify", link).await.expect_error(403, "sso_required");
+
+        let mut tab = scene.open(SIGN_IN).await;
+        tab.submit(SIGN_IN, &[("email", email), ("password", PASSWORD)]).await;
+        assert!(tab.redirect_target().starts_with(scene.issuer.base()), "{email}");
+    }
+
+    acme.join(emails[2]).await;
+    acme.sign_in(emails[1]).await.expect_error(403, "insufficient_permissions");
+    let private = "removed@example.com";
+    let change = json!({ "email": private, "emailVerified": true });
+    scene.manage(Method::PATCH, &format!("/users/{removed}"), change).await;
+    api.login(private, PASSWORD).await.expect_ok(200);
 }

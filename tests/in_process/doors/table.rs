@@ -57,9 +57,9 @@ impl Company {
     fn result(&self, door: Door, usual: char) -> char {
         let is_shut = match door {
             Door::Connection => !self.has_connection,
-            // A member needs single sign-on also while the organization has no connection.
-            Door::Invitation => self.requires_sso,
-            _ => self.requires_sso && self.has_connection,
+            // A provider of the tenant counts as single sign-on while the organization has no connection.
+            Door::Provider => self.requires_sso && self.has_connection,
+            _ => self.requires_sso,
         };
         if is_shut { '-' } else { usual }
     }

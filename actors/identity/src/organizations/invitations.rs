@@ -67,7 +67,7 @@ pub struct ReceivedInvitation {
     pub sender: Option<String>,
     /// True if the invited address has an account.
     pub has_account: bool,
-    /// True if the organization manages the address and accepts no other login than single sign-on.
+    /// True if the domain of the address accepts no other login than single sign-on.
     pub requires_sso: bool,
 }
 
@@ -139,8 +139,7 @@ impl ReceivedInvitation {
             (id, None) => id.to_string(),
         };
         let has_account = view.user_by_email(&invitation.email)?.is_some();
-        let requires_sso = organization.settings.sso_required
-            && view.manages(organization.id, Some(&invitation.email))?;
+        let requires_sso = view.organization_requiring_sso(Some(&invitation.email))?.is_some();
         let sender = sender(view, invitation.invited_by)?;
         Ok(Self { invitation, organization, role, sender, has_account, requires_sso })
     }

@@ -140,7 +140,7 @@ fn is_mailed(
     method: Method,
 ) -> Result<bool, ApplyError> {
     match AccountSource::Own(method).admit(&context.view(), email, false, context.now) {
-        // The use of the mail then names single sign-on, as it does for a member.
+        // The use of the mail then names single sign-on, as it does for an existing account.
         Ok(_) | Err(ApplyError::Rejected(Rejection::SsoRequired)) => Ok(true),
         Err(ApplyError::Rejected(_)) => Ok(false),
         Err(error) => Err(error),

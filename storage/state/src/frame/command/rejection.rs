@@ -143,7 +143,7 @@ pub enum Rejection {
     IdentifierTaken,
     /// The organization would have no owner.
     LastOwner,
-    /// Members of an organization of the user must sign in by single sign-on.
+    /// The organization of the request, or of the email address, requires single sign-on.
     SsoRequired,
     /// The organization does not allow the client's address.
     IpNotAllowed,

@@ -15,7 +15,7 @@ use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::frame::{outbox, subject_index};
 use crate::identity::groups::{GroupSource, Scope};
-use crate::identity::organizations::{Member, search};
+use crate::identity::organizations::search;
 use crate::identity::reset::{self, ResetCause};
 use crate::identity::users::{AccountField, EmailOwner, PendingEmail, Profile, User};
 use crate::identity::{decisions, organizations, users};
@@ -63,7 +63,6 @@ impl Command for RequestChange {
         context.view().require_no_directory(&user)?;
         require_no_waiting_directory(context, &user)?;
         context.view().require_domain_of(&self.email)?;
-        require_member_for_sso(context, user.profile.id, &self.email)?;
         context.require_protecting_passkey()?;
         self.limit.take(context, &self.email)?;
         decisions::admit_address(context, &user, &self.email)?;
@@ -84,22 +83,6 @@ impl Command for RequestChange {
         user.save(context)?;
         Ok(user.profile)
     }
-}
-
-/// Admits only members to a domain that requires single sign-on. The rule would not reach the logins of anybody else.
-fn require_member_for_sso(
-    context: &ApplyContext<'_, '_>,
-    user: UserId,
-    email: &str,
-) -> Result<(), ApplyError> {
-    let view = context.view();
-    if let Some(organization) = view.organization_by_address(Some(email))?
-        && !view.contains::<Member>((organization, user))?
-        && view.discover(email)?.is_some_and(|found| found.is_required)
-    {
-        return Err(Rejection::SsoRequired.into());
-    }
-    Ok(())
 }
 
 /// Replaces the address of a user by the one that its reader has confirmed. `undo` is sent to the old

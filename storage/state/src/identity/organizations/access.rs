@@ -4,7 +4,7 @@
 //! current records, so that a changed rule applies to the next request.
 //!
 //! Invariant: only a verified domain reaches an account. The rules for a managed member apply to logins and sessions.
-//! The rules for a guest apply to requests in the organization.
+//! The rules for a guest apply to requests in the organization. `ssoRequired` applies to every address of the domain.
 
 use std::net::IpAddr;
 
@@ -15,7 +15,7 @@ use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 
 use super::timeouts::Timeout;
-use super::{Member, Memberships, Organization};
+use super::{Member, Organization};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::permission::Permission;
 use crate::frame::view::View;
@@ -93,6 +93,19 @@ impl View<'_> {
     pub(super) fn manager_of(&self, user: UserId) -> Result<Option<OrganizationId>, StorageError> {
         let Some(user) = self.get::<User>(user)? else { return Ok(None) };
         self.organization_by_address(user.profile.email())
+    }
+
+    /// The organization that requires single sign-on for a normalized address.
+    ///
+    /// Invariant: only the domain decides. If the membership did, the removal of an employee would make the old password
+    /// and the refused refresh tokens work again.
+    pub fn organization_requiring_sso(
+        &self,
+        email: Option<&str>,
+    ) -> Result<Option<Organization<SkippedText>>, StorageError> {
+        let Some(id) = self.organization_by_address(email)? else { return Ok(None) };
+        let organization = self.get::<Organization<SkippedText>>(id)?;
+        Ok(organization.filter(|organization| organization.settings.sso_required))
     }
 }
 
@@ -174,7 +187,7 @@ pub fn require_rules(
     if !allows_address(&organization.settings.allowed_ip_ranges, address) {
         return Err(Rejection::IpNotAllowed.into());
     }
-    require_methods(view, organization, member, session.into())?;
+    require_methods(view, organization, session.into())?;
     match Timeout::of(view, organization, member)? {
         Some(timeout) => Ok(timeout.require_active(session, now)?),
         None => Ok(()),
@@ -185,10 +198,9 @@ pub fn require_rules(
 pub fn require_methods(
     view: &View<'_>,
     organization: &Organization,
-    member: &Member,
     login: Authentication<'_>,
 ) -> Result<(), ApplyError> {
-    require_single_sign_on(view, organization, member, login)?;
+    require_single_sign_on(view, organization, login)?;
     if organization.settings.mfa_required
         && !login.methods.contains(&Method::Impersonation)
         && !has_second_factor(organization.id, login)
@@ -240,19 +252,27 @@ pub fn accepted_member(
     }
 }
 
-/// Checks that the organization which manages a user accepts a login, or the refresh of a session.
+/// Checks that the organization of a user's domain accepts a login, or the refresh of a session.
 pub fn accept_login(view: &View<'_>, login: Authentication<'_>) -> Result<(), ApplyError> {
-    if !view.contains::<Memberships>(login.user)? {
-        return Ok(());
+    let Some(user) = view.get::<User>(login.user)? else { return Ok(()) };
+    match view.organization_requiring_sso(user.profile.email())? {
+        Some(organization) => require_single_sign_on(view, &organization, login),
+        None => Ok(()),
     }
-    let Some(id) = view.manager_of(login.user)? else { return Ok(()) };
-    if let Some(organization) = view.get::<Organization<SkippedText>>(id)?
-        && organization.settings.sso_required
-        && let Some(member) = view.get::<Member>((id, login.user))?
-    {
-        return require_single_sign_on(view, &organization, &member, login);
-    }
-    Ok(())
+}
+
+/// Rejects a registration without a connection if [`accept_login`] would refuse its first login. Otherwise it could leave
+/// an account that nobody can use. `is_by_provider` is true for a provider of the tenant.
+pub(crate) fn accept_registration(
+    view: &View<'_>,
+    email: &str,
+    is_by_provider: bool,
+) -> Result<(), ApplyError> {
+    let Some(organization) = view.organization_requiring_sso(Some(email))? else { return Ok(()) };
+    let is_accepted = is_by_provider
+        && !organization.settings.forbids_sso_fallback
+        && view.enabled_connections(organization.id)?.is_empty();
+    if is_accepted { Ok(()) } else { Err(Rejection::SsoRequired.into()) }
 }
 
 /// True if a list `allowedIpRanges` is empty, or contains an IP address.
@@ -271,14 +291,15 @@ pub fn allows_address(ranges: &[String], address: Option<IpAddr>) -> bool {
 fn require_single_sign_on<Text>(
     view: &View<'_>,
     organization: &Organization<Text>,
-    member: &Member,
     login: Authentication<'_>,
 ) -> Result<(), ApplyError> {
     if !organization.settings.sso_required || login.methods.contains(&Method::Impersonation) {
         return Ok(());
     }
-    let has_passkey = login.methods.contains(&Method::Passkey);
-    if member.is_owner() && has_passkey && view.manages_user(organization.id, member.user)? {
+    if login.methods.contains(&Method::Passkey)
+        && view.get::<Member>((organization.id, login.user))?.is_some_and(|one| one.is_owner())
+        && view.manages_user(organization.id, login.user)?
+    {
         return Ok(());
     }
     if let Some((_, used)) = login.connection

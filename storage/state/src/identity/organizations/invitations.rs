@@ -320,7 +320,7 @@ impl Command for AcceptInvitation {
         user.save(context)?;
         let member =
             invitation.accept(context, &organization, &user.profile, Default::default())?;
-        // Otherwise the membership of a managed user would end the session at its next refresh.
+        // A session that could not refresh joins no organization. This comes last, because an owner may use a passkey.
         access::accept_login(&context.view(), Authentication::from(&session))?;
         let profile = user.profile;
         let status = user.status;

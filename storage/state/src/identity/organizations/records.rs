@@ -62,7 +62,7 @@ pub struct Organization<Text = String> {
 pub struct Settings<Text = String> {
     /// The domains whose addresses may join. Any address may join if there are none.
     pub allowed_domains: Vec<Text>,
-    /// True if members sign in by single sign-on only.
+    /// True if the addresses of its verified domains sign in by single sign-on only. Guests need it to act here.
     pub sso_required: bool,
     /// True if members need a second factor.
     pub mfa_required: bool,

@@ -9,6 +9,7 @@ use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::login_policy::{LoginMethod, Registration};
+use crate::identity::organizations::access;
 use crate::identity::sessions::Method;
 
 /// The cause of a new account.
@@ -51,10 +52,9 @@ impl AccountSource {
         is_verified: bool,
         now: Timestamp,
     ) -> Result<Status, ApplyError> {
-        if !matches!(self, Self::Connection | Self::Server(_))
-            && view.discover(email)?.is_some_and(|found| found.is_required)
-        {
-            return Err(Rejection::SsoRequired.into());
+        if !matches!(self, Self::Connection | Self::Server(_)) {
+            let is_by_provider = matches!(self, Self::Own(Method::Federated) | Self::OpenProvider);
+            access::accept_registration(view, email, is_by_provider)?;
         }
         let is_admitted = match (self, view.login_policy()?.registration) {
             (Self::Server(_) | Self::OpenProvider, _) => true,

@@ -137,6 +137,25 @@ fn single_sign_on_replaces_other_logins() {
 }
 
 #[test]
+fn single_sign_on_binds_a_former_owner_who_may_no_longer_use_a_passkey() {
+    let mut world = World::with_organization(&[OWNER]);
+    verify_domain(&mut world);
+    configure(&mut world, |settings| settings.sso_required = Some(true));
+    let accepts = |world: &World, method: Method| {
+        let login =
+            access::Authentication { user: user(BOB), methods: &[method], connection: None };
+        access::accept_login(&world.view(), login).is_ok()
+    };
+    assert!(accepts(&world, Method::Passkey));
+
+    world.act(Principal::Operator, RemoveMember { user: user(BOB) }).expect("a removal");
+    assert!(!accepts(&world, Method::Passkey));
+    assert_eq!(world.refresh(BOB, UNUSED_TOKEN).err(), Some(Rejection::SsoRequired));
+    assert_eq!(world.log_in(BOB, 6, SESSION_LIMIT).err(), Some(Rejection::SsoRequired));
+    assert!(accepts(&world, Method::Federated), "Acme has no connection, so a provider counts");
+}
+
+#[test]
 fn a_managed_user_accepts_no_invitation_to_single_sign_on_with_a_password() {
     let mut world = World::with_organization(&[]);
     verify_domain(&mut world);
@@ -149,7 +168,7 @@ fn a_managed_user_accepts_no_invitation_to_single_sign_on_with_a_password() {
     assert_eq!(registration.err(), Some(Rejection::SsoRequired));
     assert_eq!(world.propose_as(acting(2), accept(2, 50)).err(), Some(Rejection::SsoRequired));
     assert_eq!(world.records_without_events(), records, "nothing else remains");
-    assert_eq!(world.count_events("user.login_failed"), 1);
+    assert_eq!(world.count_events("user.login_failed"), 0, "no login has begun");
 }
 
 #[test]
