@@ -72,8 +72,14 @@ pub enum EventKind {
     MemberAdded { organization_id: String, user_id: String },
     /// `organization.role_changed`
     MemberRoleChanged { organization_id: String, user_id: String },
-    /// `organization.member_removed`
+    /// `organization.member_removed`. A member also loses access with [`Self::MemberSuspended`] and
+    /// [`Self::UserSuspended`].
     MemberRemoved { organization_id: String, user_id: String },
+    /// `organization.member_suspended`: the directory of the organization has deactivated the member. Most directories
+    /// report a departing employee this way.
+    MemberSuspended { organization_id: String, user_id: String },
+    /// `organization.member_reactivated`
+    MemberReactivated { organization_id: String, user_id: String },
     /// Any other type; see [`Event::event_type`].
     Other,
 }
@@ -93,6 +99,12 @@ impl EventKind {
             "organization.member_added" => Self::MemberAdded { organization_id, user_id: id },
             "organization.role_changed" => Self::MemberRoleChanged { organization_id, user_id: id },
             "organization.member_removed" => Self::MemberRemoved { organization_id, user_id: id },
+            "organization.member_suspended" => {
+                Self::MemberSuspended { organization_id, user_id: id }
+            }
+            "organization.member_reactivated" => {
+                Self::MemberReactivated { organization_id, user_id: id }
+            }
             _ => Self::Other,
         }
     }

@@ -1,14 +1,18 @@
 //! Employees who lose their membership: their next login, and the events that an application receives.
 
+use janua::api::EventKind;
 use janua_tests::node::answer;
-use janua_tests::users::PASSWORD;
-use janua_tests::{Response, Session};
+use janua_tests::users::{PASSWORD, User};
+use janua_tests::{Response, Session, WebhookReceiver, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{PROVIDER, SIGN_IN, Scene, claims};
 
 const ANN: &str = "ann@acme.example";
+
+/// The configuration file of `docs/guides/b2b-application.md`. A test of the SDK compares it with the guide.
+const GUIDE: &str = include_str!("../../../sdk/typescript/examples/b2b/janua.yaml");
 
 /// Acme with a connection and a directory.
 struct Company {
@@ -139,4 +143,71 @@ async fn required_single_sign_on_binds_a_member_a_removed_employee_and_an_outsid
     let change = json!({ "email": private, "emailVerified": true });
     scene.manage(Method::PATCH, &format!("/users/{removed}"), change).await;
     api.login(private, PASSWORD).await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn the_webhook_of_the_guide_reports_each_way_in_which_a_member_loses_access() {
+    let acme = Company::start().await;
+    let scene = &acme.scene;
+    let receiver = WebhookReceiver::start().await;
+    let guide: Value = yaml_serde::from_str(GUIDE).unwrap();
+    let webhook =
+        json!({ "url": receiver.url(), "events": guide["webhooks"]["trellis"]["events"] });
+    scene.manage(Method::POST, "/webhooks", webhook).await;
+    let expect_event = async |name: &str, user: &str| {
+        let is_wanted =
+            |event: &Value| event["type"] == name && event["data"]["object"]["id"] == user;
+        let find = async || receiver.received().into_iter().find(|call| is_wanted(&call.body));
+        let event = wait::until(name, find).await.body;
+        assert_eq!(event["organizationId"].as_str(), acme.path.rsplit('/').next(), "{event}");
+    };
+
+    let removed = acme.join("removed@acme.example").await;
+    acme.remove(&removed).await;
+    expect_event("organization.member_removed", &removed).await;
+
+    let login = acme.sign_in("leaving@acme.example").await.expect_ok(200);
+    let leaving = Session::of(&scene.api, login.data());
+    leaving.post(&format!("{}/leave", acme.path), json!({})).await.expect_ok(200);
+    expect_event("organization.member_removed", &login.text_of("user.id")).await;
+
+    let deactivated = acme.join("deactivated@acme.example").await;
+    acme.set_active(&deactivated, false).await;
+    expect_event("organization.member_suspended", &deactivated).await;
+    acme.provision(Method::DELETE, &format!("/{deactivated}"), Value::Null).await;
+    expect_event("organization.member_removed", &deactivated).await;
+
+    // The deactivation of a guest leaves the account active, so `user.suspended` does not report it.
+    let guest = User::register(scene.api.clone(), "guest").await.id;
+    scene.manage(Method::POST, &format!("{}/members", acme.path), json!({ "userId": guest })).await;
+    acme.set_active(&guest, false).await;
+    expect_event("organization.member_suspended", &guest).await;
+
+    let suspended = acme.join("suspended@acme.example").await;
+    scene.manage(Method::POST, &format!("/users/{suspended}/suspend"), json!({})).await;
+    expect_event("user.suspended", &suspended).await;
+
+    let deleted = acme.join("deleted@acme.example").await;
+    scene.manage(Method::DELETE, &format!("/users/{deleted}"), Value::Null).await;
+    expect_event("organization.member_removed", &deleted).await;
+}
+
+#[tokio::test]
+async fn an_embedding_application_receives_a_deactivation_and_its_end() {
+    let acme = Company::start().await;
+    let ann = acme.join(ANN).await;
+    let names = ["organization.member_suspended", "organization.member_reactivated"];
+    let mut events =
+        acme.scene.node.tenant("default").events().types(&names).start().await.unwrap();
+    let organization_id = acme.path.replace("/organizations/", "");
+
+    acme.set_active(&ann, false).await;
+    let suspended = EventKind::MemberSuspended {
+        organization_id: organization_id.clone(),
+        user_id: ann.clone(),
+    };
+    assert_eq!(events.next().await.unwrap().unwrap().kind, suspended);
+    acme.set_active(&ann, true).await;
+    let reactivated = EventKind::MemberReactivated { organization_id, user_id: ann };
+    assert_eq!(events.next().await.unwrap().unwrap().kind, reactivated);
 }

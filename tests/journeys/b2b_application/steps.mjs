@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { JanuaClient } from '../../../sdk/typescript/dist/esm/index.js';
 import { newPage, newSecret, startExample, until } from '../../../sdk/typescript/test/support/applications.js';
-import { password, server } from '../../../sdk/typescript/test/support/node.js';
+import { baseUrl, password, server } from '../../../sdk/typescript/test/support/node.js';
 import * as deployment from '../deployment/index.mjs';
 import { browser, OFFICES, Person } from '../deployment/person.mjs';
 
@@ -132,7 +132,7 @@ async function inviteFromMembersPage(context, url) {
   const accountant = await Person.create(context, 'Bea Lund', 'acme');
   const { email, firstName, lastName } = owner;
   const { id } = await server.users.create({ email, firstName, lastName, password, emailVerified: true });
-  await server.organizations.create({ name: 'Acme', ownerId: id });
+  const acme = await server.organizations.create({ name: 'Acme', ownerId: id });
   await owner.signIn(`${url}/members`, password);
   await owner.sees('Acme Members');
   await owner.fill({ email: accountant.email });
@@ -142,6 +142,21 @@ async function inviteFromMembersPage(context, url) {
   assert.equal(await accountant.statusOf(`${url}/billing`), 200);
   await accountant.click('link', 'Members');
   await accountant.sees('Acme Members');
+
+  // The company's directory deactivates the owner. The webhook then removes her from her project.
+  await owner.page.goto(`${url}/projects`);
+  await owner.addProject('Annual audit');
+  const { token } = await server.organizations.scimTokens.create(acme.id);
+  const deactivation = await fetch(`${baseUrl}/scim/v2/Users/${id}`, {
+    method: 'PATCH',
+    headers: { Authorization: `Bearer ${token}`, 'Content-Type': 'application/scim+json' },
+    body: JSON.stringify({ Operations: [{ op: 'replace', path: 'active', value: false }] }),
+  });
+  assert.equal(deactivation.status, 200);
+  await until(async () => {
+    await accountant.page.goto(`${url}/projects`);
+    return accountant.item('Annual audit').getByText('No lead').isVisible();
+  });
 }
 
 /** The backend invites an admin to the billing page of an application. */

@@ -104,7 +104,7 @@ async fn create_project(
     if !(1..=80).contains(&form.name.trim().chars().count()) {
         return Err(Problem(StatusCode::BAD_REQUEST, "A name has 1 to 80 characters.".into()));
     }
-    let project = Project { name: form.name, lead: session.user.email.clone() };
+    let project = Project { name: form.name, lead: Some(session.user.clone()) };
     all.with(&organization.id, |projects| projects.push(project));
     Ok(Redirect::to("/projects"))
 }

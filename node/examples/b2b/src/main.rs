@@ -12,9 +12,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         println!("Admin console: {link}");
     }
     let projects = trellis::Projects::default();
-    let events = janua.tenant("default").events().types(&["organization.*"]).start().await?;
-    let app = trellis::router(&janua, projects.clone());
-    let app = app.into_make_service_with_connect_info::<SocketAddr>();
+    let events = janua.tenant("default").events().types(&["organization.*", "user.suspended"]).start().await?;
+    let app = trellis::router(&janua, projects.clone()).into_make_service_with_connect_info::<SocketAddr>();
     let listener = tokio::net::TcpListener::bind(janua.http_address()).await?;
     println!("Trellis listens on {}", listener.local_addr()?);
     tokio::select! {

@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
-use janua::api::{EventKind, Events};
+use janua::api::EventKind::{MemberRemoved, MemberSuspended, OrganizationDeleted, UserSuspended};
 
 #[derive(Clone)]
 pub struct Project {
     pub name: String,
-    pub lead: Option<String>,
+    pub lead: Option<janua::SessionUser>,
 }
 
 #[derive(Clone, Default)]
@@ -19,13 +19,23 @@ impl Projects {
         work(self.0.lock().expect("a lock").entry(organization.into()).or_default())
     }
 
-    /// Deletes the projects of each deleted organization.
-    pub async fn follow(&self, mut events: Events) -> Result<(), janua::ApiError> {
+    /// Deletes the projects of a deleted organization, and frees those of a lead who loses access.
+    pub async fn follow(&self, mut events: janua::api::Events) -> Result<(), janua::ApiError> {
         while let Some(event) = events.next().await? {
-            if let EventKind::OrganizationDeleted { organization_id } = event.kind {
-                self.with(&organization_id, Vec::clear);
+            let mut all = self.0.lock().expect("a lock");
+            match event.kind {
+                OrganizationDeleted { organization_id } => drop(all.remove(&organization_id)),
+                MemberRemoved { organization_id, user_id } | MemberSuspended { organization_id, user_id } => {
+                    remove_lead(all.entry(organization_id).or_default(), &user_id);
+                }
+                UserSuspended { user_id } => all.values_mut().for_each(|projects| remove_lead(projects, &user_id)),
+                _ => {}
             }
         }
         Ok(())
     }
+}
+
+fn remove_lead(projects: &mut [Project], user: &str) {
+    projects.iter_mut().for_each(|project| drop(project.lead.take_if(|lead| lead.id == user)));
 }

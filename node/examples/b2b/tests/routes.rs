@@ -1,10 +1,13 @@
 //! Tests of Trellis's routes. Each has a node of its own, and needs no socket.
 
+use std::time::Duration;
+
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
 use janua::api::NewOrganization;
 use janua::{TemporaryNode, TestUser};
+use tokio::time::{sleep, timeout};
 use tower::ServiceExt;
 
 type Outcome<T = ()> = Result<T, Box<dyn std::error::Error>>;
@@ -13,6 +16,7 @@ type Outcome<T = ()> = Result<T, Box<dyn std::error::Error>>;
 struct Trellis {
     janua: TemporaryNode,
     app: Router,
+    projects: trellis::Projects,
     ada: TestUser,
     acme: String,
 }
@@ -22,7 +26,8 @@ impl Trellis {
         let janua = trellis::janua().temporary().await?;
         let ada = janua.sign_in("ada@example.com").await?;
         let acme = ada.client().organizations().create(NewOrganization::named("Acme")).await?.id;
-        Ok(Self { app: trellis::router(&janua, Default::default()), janua, ada, acme })
+        let projects = trellis::Projects::default();
+        Ok(Self { app: trellis::router(&janua, projects.clone()), projects, janua, ada, acme })
     }
 
     async fn member(&self, role: &str) -> Outcome<TestUser> {
@@ -80,6 +85,31 @@ async fn an_invited_member_has_access_until_the_removal() -> Outcome {
     assert_eq!(trellis.post(&trellis.ada, &format!("/members/{}/remove", bob.id), "").await?, 303);
     assert_eq!(trellis.get(&bob, "/projects").await?.0, 403);
     Ok(())
+}
+
+#[tokio::test]
+async fn a_project_loses_a_lead_who_is_removed_or_suspended() -> Outcome {
+    let trellis = Trellis::start().await?;
+    let tenant = trellis.janua.tenant("default");
+    let events = tenant.events().start().await?;
+    let admin = trellis.member("admin").await?;
+    let member = trellis.member("member").await?;
+    for lead in [&trellis.ada, &admin, &member] {
+        assert_eq!(trellis.post(lead, "/projects", "name=Apollo").await?, 303);
+    }
+    tenant.members(&trellis.acme).remove(&admin.id).await?;
+    tenant.users().suspend(&member.id).await?;
+
+    let two_without_lead = async {
+        while trellis.get(&trellis.ada, "/projects").await?.1.matches("No lead").count() != 2 {
+            sleep(Duration::from_millis(20)).await;
+        }
+        Outcome::Ok(())
+    };
+    tokio::select! {
+        ended = trellis.projects.follow(events) => panic!("the events have ended: {ended:?}"),
+        shown = timeout(Duration::from_secs(60), two_without_lead) => shown?,
+    }
 }
 
 #[tokio::test]

@@ -22,5 +22,5 @@ roles:
 webhooks:
   trellis:
     url: http://localhost:4000/webhooks
-    events: [organization.member_removed, organization.deleted]
+    events: [organization.member_removed, organization.member_suspended, user.suspended, organization.deleted]
     secret: {env: JANUA_WEBHOOK_SECRET}

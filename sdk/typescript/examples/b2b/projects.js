@@ -23,6 +23,10 @@ export function removeLead(organizationId, userId) {
   }
 }
 
+export function removeLeadEverywhere(userId) {
+  for (const organizationId of byOrganization.keys()) removeLead(organizationId, userId);
+}
+
 export function removeAll(organizationId) {
   byOrganization.delete(organizationId);
 }

@@ -78,6 +78,8 @@ app.post('/members/:id/remove', requireAuth('members:write'), sameOrganization, 
 app.post('/webhooks', express.raw({ type: 'application/json' }), async ({ body, headers }, response) => {
   const { type, organizationId, data } = await verifyWebhook(body, headers, JANUA_WEBHOOK_SECRET);
   if (type === 'organization.member_removed') projects.removeLead(organizationId, data.object.id);
+  if (type === 'organization.member_suspended') projects.removeLead(organizationId, data.object.id);
+  if (type === 'user.suspended') projects.removeLeadEverywhere(data.object.id);
   if (type === 'organization.deleted') projects.removeAll(organizationId);
   response.sendStatus(204);
 });
