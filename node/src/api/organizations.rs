@@ -59,7 +59,7 @@ pub struct Membership {
 pub struct OrganizationSettings {
     /// True if members need a second factor.
     pub mfa_required: bool,
-    /// True if members must sign in through the organization's identity provider.
+    /// True if members, and all email addresses of its verified domains, need the organization's identity provider.
     pub sso_required: bool,
     /// The networks from which members may act, as CIDRs; empty for all.
     pub allowed_ip_ranges: Vec<String>,

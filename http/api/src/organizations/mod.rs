@@ -376,7 +376,7 @@ pub struct OrganizationSettings {
     /// The domains whose addresses may join. Any address may join if there are none.
     #[schema(example = json!(["acme.example"]))]
     allowed_domains: Vec<String>,
-    /// True if members sign in by single sign-on only.
+    /// True if members, and all email addresses of its verified domains, need single sign-on.
     sso_required: bool,
     /// False if the tenant's providers never count as single sign-on. Absent if they do while no connection is enabled.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -138,7 +138,8 @@ pub struct SettingsRequest {
     #[serde(deserialize_with = "json::clearable")]
     #[garde(dive)]
     allowed_domains: Option<Domains>,
-    /// True if members sign in by single sign-on only. Only an owner or a server changes it.
+    /// True if members, and all email addresses of its verified domains, need single sign-on.
+    /// Only an owner or a server changes it.
     #[serde(deserialize_with = "json::clearable")]
     #[garde(skip)]
     sso_required: Option<bool>,
