@@ -35,6 +35,23 @@ fn lists(permissions: &Value, permission: &str) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_permission_for_no_role_is_refused_because_each_owner_would_have_it() {
+    let product = Product::new().await;
+    let for_nobody = json!({ "name": "Back office", "roles": [] });
+    let document = json!({ "permissions": { "backoffice:access": for_nobody } });
+    let request = json!({ "id": "backoffice:access", "name": "Back office", "roles": [] });
+    for (line, body) in [("POST /permissions", request), ("PUT /tenant/configuration", document)] {
+        let refused = product.call(line, body).await;
+        refused.expect_error(400, "validation_error");
+        assert!(refused.json().to_string().contains("requireAuth({group"), "{refused:?}");
+    }
+    assert_ne!(product.check(&product.alice, "backoffice:access", None).await, "role_owner");
+
+    let usual = json!({ "id": READ, "name": "Read projects" });
+    assert_eq!(product.must("POST /permissions", usual).await["roles"], json!(["admin"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_permission_of_a_system_role_is_in_checks_tokens_and_lists() {
     let product = Product::new().await;
     let alice = &product.alice;
@@ -52,11 +69,12 @@ async fn a_permission_of_a_system_role_is_in_checks_tokens_and_lists() {
 
     let patch = async |body| product.must("PATCH /permissions/projects:read", body).await;
     assert_eq!(patch(json!({ "name": "View" })).await["roles"], json!(["member"]));
-    assert_eq!(patch(json!({ "roles": [] })).await["name"], "View");
+    assert_eq!(patch(json!({ "roles": ["admin"] })).await["name"], "View");
     assert_eq!(product.check(bob, READ, None).await, DENIED);
     assert_eq!(product.check(alice, READ, None).await, "role_owner");
     for (line, body, status) in [
         ("PATCH /permissions/projects:read", json!({ "roles": ["root"] }), 400),
+        ("PATCH /permissions/projects:read", json!({ "roles": [] }), 400),
         ("PATCH /permissions/users:read", json!({ "roles": ["viewer"] }), 403),
         ("DELETE /permissions/users:read", Value::Null, 403),
         ("DELETE /permissions/projects:write", Value::Null, 404),

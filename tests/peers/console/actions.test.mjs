@@ -450,7 +450,7 @@ test('permissions', async () => {
   await act('Create permission', { Identifier: 'projects:read', Name: 'Read projects' });
   await act('Edit', { Viewer: true }, visitor.row('projects:read'));
   const { permissions } = await api('GET /permissions');
-  assert.deepEqual([permissions.at(-1).roles, permissions.some(({ id }) => id === 'campaigns:read')], [['viewer'], false]);
+  assert.deepEqual([permissions.at(-1).roles, permissions.some(({ id }) => id === 'campaigns:read')], [['admin', 'viewer'], false]);
 });
 
 test('a tenant role is found, defined, given and deleted', async () => {

@@ -13,7 +13,7 @@ use janua_http::types::fields::{FieldValue, Name, RequiredName, SinglePermission
 use janua_identity::roles::Roles;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::{
-    DefinePermission, DeletePermission, PermissionDefinition, UpdatePermission,
+    DefinePermission, DeletePermission, PermissionDefinition, SystemRole, UpdatePermission,
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -142,7 +142,7 @@ impl DefinePermissionRequest {
                 .category
                 .value()?
                 .unwrap_or_else(|| PermissionDefinition::DEFAULT_CATEGORY.into()),
-            roles: self.roles.value()?.unwrap_or_default(),
+            roles: self.roles.value()?.unwrap_or_else(|| vec![SystemRole::Admin]),
         })
     }
 }
@@ -163,8 +163,7 @@ pub struct UpdatePermissionRequest {
     /// New group in which the permission is listed.
     #[garde(dive)]
     category: Option<Name>,
-    /// System roles that have the permission, with the higher ones. An empty list restores the default.
-    #[serde(deserialize_with = "json::clearable")]
+    /// System roles that have the permission, with the higher ones; at least one.
     #[garde(dive)]
     roles: Option<SystemRoles>,
 }
@@ -195,7 +194,7 @@ pub struct DefinedPermission {
     /// True if a secret key with this scope can obtain the login of a user. Absent otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     privileged: bool,
-    /// The system roles that the tenant has named. Absent for the permissions of every tenant.
+    /// The system roles that have it, with the higher ones. Absent for the permissions of every tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = json!(["member"]))]
     roles: Option<Vec<&'static str>>,

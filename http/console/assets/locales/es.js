@@ -670,7 +670,7 @@ export default {
   'Help users to sign in': 'Ayudar a los usuarios a iniciar sesión',
   'Hide': 'Ocultar',
   'Hide whether an address has an account': 'Ocultar si una dirección tiene cuenta',
-  'Higher roles have it too. Without a choice, administrators and owners have it.': 'Los roles superiores también lo tienen. Si no eliges ninguno, lo tienen administradores y propietarios.',
+  'Higher roles have it too, and owners have every permission. For your own staff, use a group.': 'Los roles superiores también lo tienen, y los propietarios tienen todos los permisos. Para tu propio personal, usa un grupo.',
   'History': 'Historial',
   'Home URL': 'URL de inicio',
   'Hook': 'Hook',

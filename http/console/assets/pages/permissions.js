@@ -28,7 +28,7 @@ const FIELDS = [
     label: t('Roles'),
     type: 'checks',
     choices: roleChoices(),
-    hint: t('Higher roles have it too. Without a choice, administrators and owners have it.'),
+    hint: t('Higher roles have it too, and owners have every permission. For your own staff, use a group.'),
   },
 ];
 
@@ -38,6 +38,7 @@ const create = action({
   label: t('Create permission'),
   icon: 'plus',
   fields: [{ name: 'id', label: t('Identifier'), placeholder: 'projects:read', isRequired: true }, ...FIELDS],
+  initial: { roles: ['admin'] },
   success: ({ name }) => t('Created {name}.', { name }),
 });
 
@@ -47,8 +48,7 @@ const COLUMNS = [
   { label: t('Identifier'), cell: ({ id }) => html`<code>${id}</code>` },
   {
     label: t('Roles'),
-    cell: ({ roles }) =>
-      roles ? tags((roles.length ? roles : ['admin']).map((role) => roleName(role))) : none(t('Built in')),
+    cell: ({ roles }) => (roles ? tags(roles.map((role) => roleName(role))) : none(t('Built in'))),
   },
   { label: t('Actions'), isActions: true, cell: permissionActions },
 ];

@@ -50,7 +50,10 @@ impl Rule for TenantRoleKeyRule {
     }
 }
 
-/// A list of system roles, by their names or ids.
+/// The system roles that have a permission, by their names or ids.
+///
+/// Decision: an empty list is refused. Its author means "nobody but my staff", but owners have every permission, and
+/// anybody becomes an owner by creating an organization.
 pub type SystemRoles = Field<SystemRolesRule>;
 
 /// Rule of [`SystemRoles`].
@@ -61,6 +64,12 @@ impl Rule for SystemRolesRule {
     type Value = Vec<SystemRole>;
 
     fn parse(texts: &Vec<String>) -> Result<Vec<SystemRole>, Violation> {
+        if texts.is_empty() {
+            return Err(Violation::new(
+                "must name a role, because the owner of each organization has every permission. \
+                 For your own staff, guard the route with a group: requireAuth({group: \"staff\"})",
+            ));
+        }
         let mut roles = Vec::new();
         for (index, text) in texts.iter().enumerate() {
             let Ok(RoleId::System(role)) = text.parse() else {
@@ -75,7 +84,7 @@ impl Rule for SystemRolesRule {
 
     fn schema() -> impl Into<Schema> {
         let pattern = "^(role_)?(owner|admin|member|viewer)$";
-        ArrayBuilder::new().items(string("member").pattern(Some(pattern)))
+        ArrayBuilder::new().items(string("member").pattern(Some(pattern))).min_items(Some(1))
     }
 }
 

@@ -208,7 +208,7 @@ struct PermissionLine {
     /// Group in which the permission is listed; `Application` by default.
     #[garde(dive)]
     category: Option<Name>,
-    /// System roles that have the permission, with the higher ones; `owner` by default. An empty list means `admin`.
+    /// System roles that have the permission, with the higher ones; `owner` by default.
     #[garde(dive)]
     roles: Option<SystemRoles>,
 }

@@ -330,7 +330,7 @@ pub struct PermissionDefinition {
     pub description: String,
     /// The group in which it is listed.
     pub category: String,
-    /// The system roles that have it, with the higher ones. Without any, administrators and owners have it.
+    /// The system roles that have it, with the higher ones. Owners have every permission.
     pub roles: Vec<SystemRole>,
 }
 
@@ -382,7 +382,7 @@ impl Record for Definitions {
 impl Definitions {
     /// Adds or changes a permission.
     pub(super) fn set(&mut self, definition: &PermissionDefinition) -> Result<(), Rejection> {
-        let lowest = definition.roles.iter().copied().min().unwrap_or(SystemRole::Admin);
+        let lowest = definition.roles.iter().copied().min().unwrap_or(SystemRole::Owner);
         let entry = Entry { since: self.revision, lowest };
         self.entries.entry(definition.permission.clone()).or_insert(entry).lowest = lowest;
         if self.entries.len() > MAX_DEFINITIONS { Err(Rejection::TooMany) } else { Ok(()) }
