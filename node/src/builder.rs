@@ -147,8 +147,8 @@ impl Builder {
     }
 
     /// Sets `bootstrap.configuration`: the YAML file with a tenant's permissions, roles, settings and clients.
-    /// [`start`](Self::start) applies it. After a fault of the file, the node starts but is not ready, and
-    /// [`Node::unready`] names the fault.
+    /// [`start`](Self::start) applies it, and fails if the node's first file has a fault. After a fault of a later
+    /// file, the earlier rules still apply: the node starts but is not ready, and [`Node::unready`] names the fault.
     ///
     /// ```yaml
     /// source: my-app
@@ -230,7 +230,7 @@ impl Builder {
         // A second process must fail at the ports, before it touches the data directory.
         let ports = Ports::open(&config, self.listens)?;
         let node = self.open(config, ports).await?;
-        node.admit_requests().await;
+        node.admit_requests().await?;
         Ok(node)
     }
 

@@ -3,7 +3,6 @@
 use std::fmt;
 use std::net::SocketAddr;
 use std::ops::Deref;
-use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 
 use futures::FutureExt;
@@ -20,8 +19,9 @@ use crate::api::{Client, Cluster, Tenant};
 use crate::builder::Builder;
 use crate::config::{self, Input};
 use crate::error::{Error, failed};
+use crate::serve::Running;
+use crate::serve::bootstrap::DocumentFile;
 use crate::serve::membership::known_secrets;
-use crate::serve::{Running, bootstrap};
 use crate::service::Service;
 use crate::sessions::Sessions;
 use crate::temporary::TemporaryNode;
@@ -39,7 +39,7 @@ pub struct Node {
     pub(crate) sessions: Sessions,
     keys: Option<Keys>,
     addresses: (SocketAddr, Option<SocketAddr>),
-    document: Option<PathBuf>,
+    document: Option<DocumentFile>,
     inputs: Vec<Input>,
     wrapping: WrappingKeys,
     stop: CancellationToken,
@@ -77,7 +77,7 @@ impl Node {
             mount,
             keys: keys.map(Keys),
             addresses: running.addresses,
-            document: running.config.bootstrap.configuration.clone(),
+            document: DocumentFile::of(&running.config),
             inputs,
             wrapping,
             stop: stop.clone(),
@@ -242,15 +242,23 @@ impl Node {
     }
 
     /// Last step of [`Builder::start`]: applies `bootstrap.configuration`. Requests then no longer wait.
+    /// After an error, the node has stopped.
     #[doc(hidden)]
-    pub async fn admit_requests(&self) {
-        let Some(app) = self.app.upgrade() else { return };
-        if let Some(file) = &self.document {
-            app.open_to_nodes(self.runtime.clone());
-            bootstrap::start(file.clone(), self.app.clone(), self.mount.clone(), self.stop.clone())
-                .await;
+    pub async fn admit_requests(&self) -> Result<(), Error> {
+        if let Some(file) = self.document.clone() {
+            if let Some(app) = self.app.upgrade() {
+                app.open_to_nodes(self.runtime.clone());
+            }
+            let applied = file.apply(self.app.clone(), self.mount.clone(), self.stop.clone()).await;
+            if applied.is_err() {
+                self.shutdown().await?;
+                return applied;
+            }
         }
-        app.open(self.runtime.clone());
+        if let Some(app) = self.app.upgrade() {
+            app.open(self.runtime.clone());
+        }
+        Ok(())
     }
 
     /// Returns the first fault of `bootstrap.configuration` that keeps the node unready.

@@ -140,9 +140,6 @@ impl Builder {
         let builder = isolating.into_iter().fold(builder, |builder, key| builder.set(key, ""));
         builder.init_cluster()?;
         let mut node = builder.start().await?;
-        if let Some(fault) = node.document_fault() {
-            return Err(failed(fault));
-        }
         Arc::make_mut(&mut node.sessions.0).peer_of =
             |extensions| requests::peer(extensions).or(Some(Ipv4Addr::LOCALHOST.into()));
         Ok(TemporaryNode { node, _directory: directory })

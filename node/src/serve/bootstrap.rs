@@ -3,9 +3,14 @@
 //! Decision: the node calls the endpoints that `janua apply` calls. Rules, events and forwarding to the leader are
 //! therefore the same.
 //!
-//! Decision: a fault of the file keeps the node unready, because its tenant may lack every rule. A conflict with stored
-//! state is only a warning. It can arise without a change of the file, and would then affect all nodes at their restart.
+//! Invariant: a node serves no client until it has applied a file once. Otherwise a typo beside `registration: closed`
+//! would leave the default, and strangers could register.
+//!
+//! Decision: at later starts, a fault of the file only keeps the node unready. The tenant has the rules of the last good
+//! file, and the node still counts for the quorum. A conflict with stored state is only a warning. It can arise without
+//! a change of the file, and would then affect all nodes at their restart.
 
+use std::fs;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Weak;
@@ -24,9 +29,16 @@ use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use crate::config::Config;
 use crate::document::{Document, Fault, PATH};
+use crate::error::{Error, failed};
 
-/// Maximum time for which clients wait for the document. One tenant without a quorum must not keep out the others.
+/// Empty file in the data directory that records that this node has once applied a document.
+///
+/// Decision: the node cannot ask the tenant instead, because a file that cannot be read names no tenant.
+const APPLIED_ONCE: &str = "configuration-applied";
+
+/// Maximum time for which clients wait for a later document. One tenant without a quorum must not keep out the others.
 const WAIT: Duration = Duration::from_secs(10);
 
 /// Pause between attempts.
@@ -35,21 +47,83 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// Number of attempts for which another node may be creating the tenant.
 const MAX_CREATIONS: usize = 20;
 
-/// Applies a file and reports the result. Without a quorum, the attempts continue in the background until `stop`.
-pub(crate) async fn start(file: PathBuf, app: Weak<App>, mount: Mount, stop: CancellationToken) {
-    let applying = stop.run_until_cancelled_owned(async move {
-        let problems = match apply(&file, &mount).await {
-            Ok(warnings) => DocumentProblems { faults: Vec::new(), warnings },
-            Err(faults) => refuse(&faults),
-        };
-        if let Some(app) = app.upgrade() {
-            app.document_problems.set(problems).ok();
-        }
-    });
-    let applying = task::named("bootstrap configuration").spawn(applying).continue_on_drop();
-    if timeout(WAIT, applying).await.is_err() {
-        tracing::warn!("bootstrap.configuration is not applied yet; the node keeps trying");
+/// The file of `bootstrap.configuration` at one node.
+#[derive(Clone)]
+pub(crate) struct DocumentFile {
+    path: PathBuf,
+    applied_once: PathBuf,
+}
+
+impl DocumentFile {
+    /// Returns the file that a configuration names.
+    pub fn of(config: &Config) -> Option<Self> {
+        let path = config.bootstrap.configuration.clone()?;
+        Some(Self { path, applied_once: config.node.data_dir.join(APPLIED_ONCE) })
     }
+
+    /// Refuses a first file with a fault that shows without a tenant, before the node creates or joins a cluster.
+    pub fn check_if_first(&self) -> Result<(), Error> {
+        if self.applied_once.exists() {
+            return Ok(());
+        }
+        let checked = Document::read(&self.path).and_then(|document| document.check_form());
+        checked.map_err(|faults| refuse_first(&faults))
+    }
+
+    /// Applies the file, and reports its problems to `app`.
+    ///
+    /// # Errors
+    ///
+    /// The first file has a fault, or the node stops before it has applied that file.
+    pub async fn apply(
+        self,
+        app: Weak<App>,
+        mount: Mount,
+        stop: CancellationToken,
+    ) -> Result<(), Error> {
+        let is_first = !self.applied_once.exists();
+        let applying = stop.run_until_cancelled_owned(async move {
+            let problems = match apply(&self.path, &mount).await {
+                Ok(warnings) => DocumentProblems { faults: Vec::new(), warnings },
+                Err(faults) if is_first && faults.iter().any(Fault::is_of_file) => {
+                    return Err(refuse_first(&faults));
+                }
+                Err(faults) => refuse(&faults),
+            };
+            // Without this file the next start is only stricter, so a full disk need not end this one.
+            if is_first && let Err(error) = fs::write(&self.applied_once, "") {
+                tracing::warn!(%error, file = %self.applied_once.display(), "the file cannot be written");
+            }
+            if let Some(app) = app.upgrade() {
+                app.document_problems.set(problems).ok();
+            }
+            Ok(())
+        });
+        let mut applying =
+            task::named("bootstrap configuration").spawn(applying).continue_on_drop();
+        let ended = match timeout(WAIT, &mut applying).await {
+            Ok(ended) => ended,
+            Err(_) => {
+                tracing::warn!("bootstrap.configuration is not applied yet; the node keeps trying");
+                if !is_first {
+                    return Ok(());
+                }
+                applying.await
+            }
+        };
+        ended
+            .map_err(failed)?
+            .unwrap_or_else(|| Err(failed("the node has stopped during its start")))
+    }
+}
+
+/// Creates the error that ends a start.
+fn refuse_first(faults: &[Fault]) -> Error {
+    let faults: Vec<_> = faults.iter().map(Fault::to_string).collect();
+    failed(format!(
+        "bootstrap.configuration is refused: {}. The node does not start without the rules of this file",
+        faults.join("; ")
+    ))
 }
 
 /// Logs the faults of a refused file, and sorts them by their effect.

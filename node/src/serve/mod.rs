@@ -58,6 +58,9 @@ const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Starts a node. Its requests wait until `Node::admit_requests` is called.
 pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Result<Node, Error> {
+    if let Some(file) = bootstrap::DocumentFile::of(&config) {
+        file.check_if_first()?;
+    }
     install_crypto_providers();
     let mut settings = wiring::http_settings(&config)?;
     settings.host_application = Url::parse(&settings.public_url)
@@ -65,6 +68,10 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
         .ok()
         .filter(|_| ports.public.is_none());
     settings.dev_server_token = builder.dev_server_token;
+    if builder.dev_server_token.is_some() {
+        let defaults = crate::config::load(&[]).map_err(Error::Configuration)?;
+        settings.production_rates = Some(wiring::rates(&defaults));
+    }
     settings.has_sample_figures = builder.has_sample_figures;
     let http_address = ports.public.as_ref().map_or(config.http.listen, |port| port.address);
     let admin_address = ports.admin.as_ref().map(|port| port.address);

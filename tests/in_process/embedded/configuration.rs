@@ -5,15 +5,41 @@ use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
 use janua_tests::wait;
 
-use super::Application;
+use super::{Application, builder};
 
 #[tokio::test]
-async fn only_a_fault_of_the_file_itself_keeps_a_starting_node_unready() {
+async fn a_node_does_not_start_until_it_has_applied_a_file() {
+    let files = tempfile::tempdir().unwrap();
+    let file = files.path().join("janua.yaml");
+    let directory = tempfile::tempdir().unwrap();
+    builder(directory.path()).init_cluster().unwrap();
+    for (text, reason) in [
+        (None, "cannot be read"),
+        (Some("{settings: {registration: closed, colour: red}}"), "settings.colour"),
+        (Some("{settings: {registration: closed, login: {mfaGroups: [typo]}}}"), "mfaGroups"),
+        (
+            Some("{settings: {registration: closed}, permissions: {'users:read': {name: A}}}"),
+            "yaml",
+        ),
+    ] {
+        if let Some(text) = text {
+            std::fs::write(&file, text).unwrap();
+        }
+        let refused = builder(directory.path()).configuration(&file).start().await.unwrap_err();
+        assert!(refused.to_string().contains(reason), "{refused}");
+    }
+
+    std::fs::write(&file, "{settings: {registration: closed}}").unwrap();
+    let application = Application::in_directory(directory, |it| it.configuration(&file)).await;
+    application.api.registration("stranger@example.com", PASSWORD).await.expect_http(403);
+}
+
+#[tokio::test]
+async fn only_a_fault_of_a_later_file_itself_keeps_a_starting_node_unready() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let mut directory = tempfile::tempdir().unwrap();
     // Each start: the file, the list of `/health/ready` that names it, and the status of a registration.
     for (number, (text, list, status)) in [
-        ("{settings: {login: {mfaGroups: [typo]}}}", Some("reasons"), 201),
         ("{settings: {registration: closed}, groups: {staff: {}}}", None, 403),
         ("{settings: [", Some("reasons"), 403),
         ("{settings: {registration: {env: JANUA_TEST_UNSET}}}", Some("reasons"), 403),

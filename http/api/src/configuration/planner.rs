@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use http::StatusCode;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{IdempotencyCheck, PreparedCommand};
 use janua_actors::request::context::Context;
@@ -58,22 +59,27 @@ pub(super) async fn apply(
 
 /// Gives a conflict with stored records another code than a fault of the document, for a starting node.
 ///
-/// Decision: a tenant without an applied document still has its defaults. There, an unknown name is a fault too.
+/// Decision: a tenant without an applied document still has its defaults, which admit everybody. There, each conflict
+/// is a fault too, such as an unknown or reserved name.
 async fn classify(tenant: &TenantRef, error: Error) -> Result<Error, Error> {
+    let status = error.code().status();
+    if !status.is_client_error() || status == StatusCode::TOO_MANY_REQUESTS {
+        return Ok(error);
+    }
     let is_conflict = error.code() == Code::PayloadTooLarge
         || error.is(&Rejection::TooMany)
         || error.is(&Rejection::TooManyGroups)
         || error.is(&Rejection::KeyTaken)
         || error.details().iter().any(|detail| detail.problem == Problem::Conflict);
-    if !is_conflict {
-        return Ok(error);
-    }
     let records = tenant.read().await?;
-    if !tenant.view(&records).contains::<DocumentCount>(())? {
+    let code = if !tenant.view(&records).contains::<DocumentCount>(())? {
+        Code::ValidationError
+    } else if is_conflict {
+        Code::PreconditionFailed
+    } else {
         return Ok(error);
-    }
-    let conflict = Error::new(Code::PreconditionFailed, error.in_one_line());
-    Ok(conflict.with_details(error.details().to_vec()))
+    };
+    Ok(Error::new(code, error.in_one_line()).with_details(error.details().to_vec()))
 }
 
 /// Checks what depends on no tenant: the head of a document, and the names of its fields.

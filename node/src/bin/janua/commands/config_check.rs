@@ -71,7 +71,7 @@ fn check_document(config: &Config) -> Vec<String> {
     faults
         .iter()
         .flatten()
-        .map(|fault| format!("bootstrap.configuration will keep the node unready: {fault}"))
+        .map(|fault| format!("bootstrap.configuration will be refused: {fault}"))
         .collect()
 }
 

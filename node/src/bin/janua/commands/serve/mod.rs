@@ -21,6 +21,7 @@ use self::collector::Collector;
 use self::dev_server::DevServer;
 use crate::cli::Serve;
 use crate::failure::{Failure, failed};
+use crate::location::remember_dev_server;
 use crate::output::{GeneratedKeys, Output};
 use crate::ownership::become_owner;
 use crate::{shutdown, systemd};
@@ -44,6 +45,11 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
         let listen = ports.public.as_ref().map_or(config.http.listen, |port| port.address);
         builder = dev_server.configure(builder, listen);
         config = builder.load()?;
+        // Scripts and tests start theirs with `--json`, and must not take the place of the one that a developer uses.
+        if !command.json {
+            // Without the link, a command names the flag that finds this server.
+            drop(remember_dev_server(&config.node.data_dir));
+        }
     }
     let output = Output::of(command, file);
     if command.attached {
@@ -98,7 +104,7 @@ async fn serve(
     }
     tokio::select! {
         biased;
-        () = node.admit_requests() => {}
+        admitted = node.admit_requests() => admitted?,
         () = shutdown::requested(stop.clone()) => return Ok(node.shutdown().await?),
     }
     // Nothing checks the readiness of a development server.
