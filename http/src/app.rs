@@ -154,7 +154,8 @@ impl App {
             capabilities.into_iter().flat_map(|capability| capability.endpoints).collect();
         let protocols = Protocols::of(&endpoints);
         let declared = endpoints.iter().map(|endpoint| endpoint.limit);
-        let limits = Limits::new(&settings.rates, declared, services.clock.clone());
+        let limits = Limits::new(&settings.rates, declared, services.clock.clone())
+            .with_production_rates(settings.production_rates.clone());
         let apart = |endpoint: &Endpoint| settings.separate_admin && endpoint.is_administrative();
         let (internal, external): (_, Vec<_>) =
             endpoints.into_iter().partition(|endpoint| endpoint.is_internal);

@@ -46,6 +46,8 @@ pub struct Settings {
     pub check_cache_bytes: usize,
     /// Hash of the token in a development server's sign-in link to the console. `None` on other nodes.
     pub dev_server_token: Option<SecretHash>,
+    /// On a development server, the rate limits that would apply in production.
+    pub production_rates: Option<Rates>,
     /// True on a development server with sample data: the statistics of the default tenant have sample figures.
     pub has_sample_figures: bool,
     /// Hash of the further operator token that the local listener accepts.
@@ -75,6 +77,7 @@ impl Default for Settings {
             connections: Connections::default(),
             check_cache_bytes: 160 << 20,
             dev_server_token: None,
+            production_rates: None,
             has_sample_figures: false,
             local_token: None,
             advice: Vec::new(),

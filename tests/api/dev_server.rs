@@ -9,12 +9,12 @@ use janua_tests::node::{Api, answer};
 use janua_tests::process::Process;
 use janua_tests::response::Response;
 use janua_tests::visitor::Visitor;
-use janua_tests::{Node, User};
+use janua_tests::{Node, User, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
 
 struct DevServer {
-    _process: Process,
+    process: Process,
     api: Api,
     ready: Value,
 }
@@ -26,7 +26,7 @@ impl DevServer {
         let ready = process.wait_for_event("ready").await;
         let listening = process.wait_for_event("listening").await;
         let api = Api::new(listening["publicUrl"].as_str().expect("a URL"));
-        Self { _process: process, api, ready }
+        Self { process, api, ready }
     }
 
     fn printed(&self, name: &str) -> &str {
@@ -235,6 +235,34 @@ async fn a_fault_of_the_configuration_document_ends_a_dev_server_with_its_reason
         dev_server.get("secretKey", "/tenant").await.text_of("settings.registration"),
         "closed"
     );
+}
+
+#[tokio::test]
+async fn a_command_in_the_directory_of_a_project_finds_the_dev_server() {
+    let [server, project, state] = [(); 3].map(|()| tempfile::tempdir().unwrap());
+    let janua = |line: &str| Janua::command(line.split(' ')).with("XDG_STATE_HOME", state.path());
+    let create = "client create Shop --sdk http://localhost:4100";
+    let in_project = async |line: &str| janua(line).within(project.path()).run().await;
+    in_project(create).await.expect_failure(2, "add --data-dir");
+
+    let running = janua("serve --dev --empty --port 0").start(server.path());
+    running.output.wait_for("Open the console").await;
+    assert!(in_project(create).await.expect_success().stdout.contains("jsk_"));
+    // A command for another node must not change the development server.
+    in_project(&format!("{create} --data-dir data")).await.expect_failure(2, "no node runs");
+}
+
+#[tokio::test]
+async fn a_dev_server_warns_once_of_a_key_that_would_exceed_its_limit_in_production() {
+    let directory = tempfile::tempdir().unwrap();
+    let dev_server = DevServer::start(directory.path(), &["--empty"]).await;
+    let warnings = || dev_server.process.log.text().matches("limits.api").count();
+    for (requests, expected) in [(990, 0), (50, 1)] {
+        for _ in 0..requests {
+            dev_server.get("secretKey", "/groups").await.expect_ok(200);
+        }
+        wait::until("the log is complete", async || (warnings() == expected).then_some(())).await;
+    }
 }
 
 #[tokio::test]

@@ -32,6 +32,8 @@ impl Janua {
                 command.env_remove(name);
             }
         }
+        // Otherwise a command could find the development server of whoever runs the tests.
+        command.env("XDG_STATE_HOME", "/dev/null");
         command.args(arguments).stdin(Stdio::null());
         Self(command)
     }

@@ -31,6 +31,10 @@ use rate::Rate;
 /// Rate of the log's warnings about one secret key that has exhausted its limit.
 const WARNINGS: Meter = Meter { bucket: "warnings", rate: Rate::new(1, Duration::from_secs(600)) };
 
+/// Rate of a development server's warnings about one secret key that would have exhausted its limit in production.
+const ADVICE: Meter =
+    Meter { bucket: "advice", rate: Rate::new(1, Duration::from_secs(24 * 3600)) };
+
 /// Subject of the rate limits: the client that a request is counted for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RateLimitSubject {
@@ -90,6 +94,8 @@ struct Meter {
 pub struct Limits {
     clock: SharedClock,
     rates: Rates,
+    /// On a development server, the rates that would apply in production.
+    production_rates: Option<Rates>,
     bucket_names: Vec<&'static str>,
     /// The limits of the endpoints, by name.
     declared: BTreeMap<&'static str, Limit>,
@@ -110,11 +116,17 @@ impl Limits {
         Self {
             clock,
             rates: rates.clone(),
+            production_rates: None,
             bucket_names,
             declared,
             counters: Counters::new("rate_limits"),
             callback_queues: DashMap::new(),
         }
+    }
+
+    /// Also counts secret keys against the rates of production, and logs a warning for one that exceeds them.
+    pub fn with_production_rates(self, production_rates: Option<Rates>) -> Self {
+        Self { production_rates, ..self }
     }
 
     /// Returns the names of the buckets in which the pipeline counts requests.
@@ -169,12 +181,30 @@ impl Limits {
                 taken,
             );
         }
+        if usual.rate.count() == 0 {
+            self.warn_of_production(usual.bucket, subject.api);
+        }
         let counted = self.charge(usual, subject.api);
         // Further logins bring a user no further allowance.
         let all_sessions = Meter { rate: self.rates.api.times(self.rates.api_per_user), ..usual };
         let of_user =
             subject.user.filter(|_| counted.1.is_ok()).map(|user| self.charge(all_sessions, user));
         of_user.filter(|(_, taken)| taken.is_err()).unwrap_or(counted)
+    }
+
+    /// Counts a secret key's request as production would. A developer otherwise learns of the limit from customers.
+    fn warn_of_production(&self, bucket: &'static str, key: Key) {
+        let (Some(rates), Key::SecretKey(id)) = (&self.production_rates, key) else { return };
+        let rate = *rates.clients.get(bucket).unwrap_or(&rates.api);
+        let now = self.clock.now();
+        let take = |meter: Meter| self.counters.update((meter, key), |it| it.take(meter.rate, now));
+        if rate.count() > 0 && take(Meter { bucket, rate }).is_err() && take(ADVICE).is_ok() {
+            tracing::warn!(
+                api_key = %id,
+                "in production, this secret key would now receive 429, because it has exceeded {rate}. \
+                 Raise its rateLimit with PATCH /api-keys/{id}, or limits.{bucket} for all keys"
+            );
+        }
     }
 
     /// Counts a request with a credential check. A request that the tenant's limit rejects costs

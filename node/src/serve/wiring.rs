@@ -345,6 +345,24 @@ fn providers(config: &Config) -> Result<BTreeMap<String, DeploymentProvider>, Er
     configured.collect()
 }
 
+/// Returns the rate limits that the HTTP server counts.
+pub fn rates(config: &Config) -> Rates {
+    let limits = &config.limits;
+    Rates {
+        authentication: limits.authentication,
+        sso_factor: saturate(limits.sso_factor),
+        api_per_user: saturate(limits.api_per_user),
+        tenants_per_address: saturate(limits.tenants_per_address),
+        api: limits.api,
+        clients: [
+            (janua_access_keys_api::BUCKET.name, limits.access_keys),
+            (janua_provisioning_api::scim::BUCKET.name, limits.scim),
+            (janua_openid_api::BUCKET.name, limits.oauth),
+        ]
+        .into(),
+    }
+}
+
 /// Returns the settings of the HTTP server.
 pub fn http_settings(config: &Config) -> Result<Http, Error> {
     let http = &config.http;
@@ -365,19 +383,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
         trusted_proxies: http.trusted_proxies.clone(),
         tls,
         uses_acme: config.acme.enabled,
-        rates: Rates {
-            authentication: config.limits.authentication,
-            sso_factor: saturate(config.limits.sso_factor),
-            api_per_user: saturate(config.limits.api_per_user),
-            tenants_per_address: saturate(config.limits.tenants_per_address),
-            api: config.limits.api,
-            clients: [
-                (janua_access_keys_api::BUCKET.name, config.limits.access_keys),
-                (janua_provisioning_api::scim::BUCKET.name, config.limits.scim),
-                (janua_openid_api::BUCKET.name, config.limits.oauth),
-            ]
-            .into(),
-        },
+        rates: rates(config),
         sizes: Sizes {
             body: saturate(http.max_body_bytes),
             import: http.max_import_bytes.0,
@@ -397,6 +403,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
             .unwrap_or(usize::MAX)
             .min(saturate(config.storage.check_cache_bytes)),
         dev_server_token: None,
+        production_rates: None,
         has_sample_figures: false,
         local_token: None,
         advice: config::advice(config).into_iter().chain(config::root_advice(config)).collect(),

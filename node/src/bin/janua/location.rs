@@ -1,7 +1,9 @@
 //! The search for the configuration file and the data directory of a node on this machine.
 
-use std::fs::File;
+use std::fs::{self, File};
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
+use std::{env, io};
 
 use clap::Args;
 use janua::config::{self, Config, Input, Source};
@@ -17,6 +19,28 @@ pub const LOCAL_CONFIG: &str = "./janua.toml";
 pub const INSTALLED_CONFIG: &str = "/etc/janua/janua.toml";
 /// Default data directory of a development server.
 pub const DEV_SERVER_DIRECTORY: &str = "data-dev";
+
+/// Returns the path of the link to the data directory of the development server that this user has started last.
+fn dev_server_link() -> Option<PathBuf> {
+    let variable = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
+    let state = variable("XDG_STATE_HOME").or_else(|| Some(variable("HOME")?.join(".local/state")));
+    Some(state?.join("janua/dev-server"))
+}
+
+/// Lets the commands of this user find a development server from any directory.
+pub fn remember_dev_server(directory: &Path) -> io::Result<()> {
+    let Some(link) = dev_server_link() else { return Ok(()) };
+    link.parent().map_or(Ok(()), fs::create_dir_all)?;
+    drop(fs::remove_file(&link));
+    symlink(directory.canonicalize()?, link)
+}
+
+/// Returns the access to the development server that this user has started last, if it still runs.
+pub fn last_dev_server() -> Option<(PathBuf, LocalAccess)> {
+    let link = dev_server_link().filter(|link| is_of_caller(link))?;
+    let directory = fs::read_link(link).ok().filter(|path| data_dir::is_dev_server(path))?;
+    LocalAccess::read(&directory).map(|access| (directory, access))
+}
 
 /// The flags that name a node on this machine.
 #[derive(Debug, Clone, Args)]

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use janua::serve::data_dir;
 use janua_base::ids::TenantId;
 use janua_engine::reject_obsolete;
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
@@ -14,7 +15,7 @@ use serde_json::{Map, Value};
 use url::form_urlencoded::Serializer;
 
 use crate::failure::{Failure, failed};
-use crate::location::Location;
+use crate::location::{Location, last_dev_server};
 use crate::offline::block_on;
 use crate::output::{print_error, print_result, printable, shell_word};
 use crate::reply::{self, Envelope};
@@ -202,7 +203,10 @@ impl Remote {
     /// Finds the node. `help` is the message if it needs a token, and none is given.
     fn connect(&self, token: Option<String>, help: &str) -> Result<OperatorClient, Failure> {
         if let Some(url) = &self.address.url {
-            return self.client(url, token.ok_or(Failure::Usage(help.into()))?);
+            let help = format!(
+                "{help}. A development server prints it at each start, and needs none without --url and JANUA_URL"
+            );
+            return self.client(url, token.ok_or(Failure::Usage(help))?);
         }
         let (config, access) = self.location.find()?;
         reject_obsolete(&config.node.data_dir).map_err(failed)?;
@@ -210,8 +214,20 @@ impl Remote {
             let token = token.unwrap_or_else(|| access.token.expose().into());
             return self.client(&format!("http://127.0.0.1:{}", access.port), token);
         }
+        // A command for a node that is named, or has data here, must fail, and not change a development server.
+        let names_node = token.is_some()
+            || self.location.is_given()
+            || self.location.file()?.is_some()
+            || config.node.data_dir.is_absolute()
+            || data_dir::has_data(&config.node.data_dir);
+        if !names_node && let Some((directory, access)) = last_dev_server() {
+            print_error(&format!("Using the development server in {}", directory.display()));
+            let token = access.token.expose().into();
+            return self.client(&format!("http://127.0.0.1:{}", access.port), token);
+        }
         let token = token.ok_or(Failure::Usage(format!(
-            "no node runs in the data directory {}, it is embedded in another program, or you may not open it: start it, use sudo or --config, or {help}",
+            "no node runs in the data directory {}, it is embedded in another program, or you may not open it: start it, use sudo or --config, or {help}. \
+             For a development server elsewhere, add --data-dir with the path of its data-dev",
             config.node.data_dir.display()
         )))?;
         let scheme = if config.has_tls() { "https" } else { "http" };
