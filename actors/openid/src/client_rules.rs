@@ -4,7 +4,7 @@ use janua_actors::error::{Detail, REQUIRED, RequestError};
 use janua_base::payer::Payer;
 use janua_base::url_source::UrlSource;
 use janua_expressions::Expression;
-use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType, scopes};
+use janua_openid_state::{AuthMethod, ClientSettings, GrantType, scopes};
 use janua_services::outbound::{is_loopback, is_web_url};
 use janua_services::upstream::jws::ProviderKeys;
 use janua_state::frame::command::Rejection;

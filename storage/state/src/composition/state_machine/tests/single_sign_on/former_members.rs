@@ -30,7 +30,8 @@ impl World {
 #[test]
 fn a_provider_does_not_sign_in_to_the_account_of_a_former_member_with_another_address() {
     // The address has no account any more. The provider creates one, unless that address was removed.
-    let orders: [([fn(&mut World); 2], _); 2] = [
+    type Steps = [fn(&mut World); 2];
+    let orders: [(Steps, _); 2] = [
         ([World::move_employee, World::dismiss_employee], Ok(user(6))),
         ([World::dismiss_employee, World::move_employee], Err(Rejection::AddressRemoved)),
     ];
