@@ -96,6 +96,7 @@ impl Call {
             authorization: self.authorization.clone(),
             request: self.request_id.to_str().ok().and_then(|id| id.parse().ok()),
             ip: Some(self.client),
+            has_backend_address: self.is_from_backend || self.caller.lacks_visitor_address,
             user_agent: self.headers.get(USER_AGENT).map(text),
             languages: crate::browser::language::accepted(&self.headers)
                 .into_iter()

@@ -73,6 +73,7 @@ impl TestServer {
             proof_of_work: None,
             decisions: Decisions::default(),
             origin: Origin::default(),
+            has_backend_address: false,
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),
             secrets: None,

@@ -351,6 +351,7 @@ impl LocalNode {
             proof_of_work: None,
             decisions: self.initial_decisions(tenant),
             origin: context.origin(),
+            has_backend_address: context.has_backend_address,
             authorization: context.authorization.clone(),
             idempotency_keys: Vec::new(),
             secrets: None,

@@ -23,6 +23,8 @@ pub struct Context {
     pub request: Option<RequestId>,
     /// The client's address, determined behind trusted proxies.
     pub ip: Option<IpAddr>,
+    /// True if that address is the backend's own, because it has stated none for a visitor.
+    pub has_backend_address: bool,
     /// The client's `User-Agent`.
     pub user_agent: Option<String>,
     /// Tags of the languages that the client accepts, the preferred one first.
@@ -113,6 +115,7 @@ impl Context {
             authorization: Principal::System.into(),
             request: None,
             ip: None,
+            has_backend_address: false,
             user_agent: None,
             languages: Vec::new(),
             idempotency: None,

@@ -61,6 +61,8 @@ pub struct Caller {
     pub credential: Credential,
     /// True for a starting node that applies its configuration document.
     pub is_bootstrap: bool,
+    /// True if the backend sends the request with its application key, and states no address for the visitor.
+    pub(crate) lacks_visitor_address: bool,
 }
 
 /// Reason why the default tenant cannot serve a request.
@@ -94,6 +96,7 @@ impl Caller {
             api_key: None,
             credential,
             is_bootstrap: false,
+            lacks_visitor_address: false,
         }
     }
 
@@ -419,6 +422,7 @@ async fn session(
         api_key,
         credential,
         is_bootstrap: false,
+        lacks_visitor_address: false,
     })
 }
 
@@ -443,7 +447,14 @@ async fn anonymous(app: &App, claims: &Claims<'_>, admitted: bool) -> Result<Cal
         require_same_tenant(tenant, [by_token.as_ref(), claims.tenant.as_ref()]).await?;
     }
     let credential = Credential::Anonymous;
-    Ok(Caller { tenant, obstacle, named_tenant, api_key, credential, is_bootstrap: false })
+    Ok(Caller {
+        tenant,
+        obstacle,
+        named_tenant,
+        api_key,
+        credential,
+        ..Caller::without_credentials()
+    })
 }
 
 async fn api_key(app: &App, claims: &Claims<'_>) -> Result<Option<ApiKeyCaller>, Error> {

@@ -59,6 +59,7 @@ fn for_visitor(
     let is_server = caller.is_server();
     if headers.contains_key(APPLICATION_KEY) {
         caller.api_key = None;
+        caller.lacks_visitor_address = is_server && !headers.contains_key(VISITOR_ADDRESS);
     }
     // An endpoint without a tenant verifies no key, and has no rule for addresses.
     let stated =

@@ -127,6 +127,7 @@ fn export() -> String {
                 user_agent: Some(agent.into()),
                 locale: None,
             },
+            has_backend_address: false,
             authorization: Principal::Anonymous.into(),
             idempotency_keys: Vec::new(),
             secrets: None,

@@ -1,6 +1,7 @@
 //! The requests of a product's back end: lookups, its own fields of organizations, and its permissions.
 
 mod audit_names;
+mod audit_origins;
 mod audit_page;
 mod configuration;
 mod document_keys;

@@ -42,6 +42,8 @@ pub struct ApplyContext<'c, 't> {
     pub(crate) decisions: Decisions,
     /// IP address of the client.
     pub(crate) address: Option<IpAddr>,
+    /// True if that address is the backend's own.
+    pub(crate) has_backend_address: bool,
     /// The way of the mails that the command writes itself.
     pub(crate) mail_channel: Channel,
     /// True if the command has written a message into the outbox.
@@ -92,6 +94,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
             quota: SpaceState::Normal,
             decisions: Decisions::default(),
             address: None,
+            has_backend_address: false,
             mail_channel: Channel::Mail,
             has_sent_message: false,
             is_import: false,

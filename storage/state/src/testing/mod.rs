@@ -145,6 +145,7 @@ impl World {
             proof_of_work: None,
             decisions: self.decisions.clone(),
             origin: self.origin.clone(),
+            has_backend_address: false,
             authorization,
             idempotency_keys: self.idempotency_keys.clone(),
             secrets: (!self.idempotency_keys.is_empty()).then(|| encrypted(b"secrets")),

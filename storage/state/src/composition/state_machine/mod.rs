@@ -55,6 +55,7 @@ fn stage(transaction: &mut Transaction<'_>, proposal: Proposal) -> Result<Outcom
         mail_channel,
         default_self_service,
         origin,
+        has_backend_address,
         authorization,
         idempotency_keys,
         disk,
@@ -67,6 +68,7 @@ fn stage(transaction: &mut Transaction<'_>, proposal: Proposal) -> Result<Outcom
     let mut context = ApplyContext::new(transaction, tenant, now, &authorization);
     context.mail_channel = mail_channel;
     context.default_self_service = default_self_service;
+    context.has_backend_address = has_backend_address;
     context.seed = seed;
     context.decisions = decisions;
     let residence = context.residence(tenant)?;

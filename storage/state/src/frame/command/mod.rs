@@ -133,6 +133,9 @@ pub struct Proposal {
     pub decisions: Decisions,
     /// Address and program of the client, for events.
     pub origin: Origin,
+    /// True if that address is the backend's own, because it has stated none for a visitor. The principal does not show
+    /// this: it is anonymous for a login, and a user for a request with an access token.
+    pub has_backend_address: bool,
     /// The principal, and the permission that it needs.
     pub authorization: Authorization,
     /// The keys under which the outcome is recorded, so that a repeated request changes nothing.

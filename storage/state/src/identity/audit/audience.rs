@@ -49,7 +49,33 @@ fn manager_of(
 }
 
 /// The organizations that may read an event. The first one that is no host of a guest is the organization of the event.
+///
+/// Invariant: no organization reads the IP address or the user agent of the tenant's backend or staff. Otherwise each
+/// customer would learn where the product's servers are, and from where its support works.
 pub(super) fn of(
+    context: &ApplyContext<'_, '_>,
+    event: &PendingEvent,
+) -> Result<Vec<(OrganizationId, Visibility)>, StorageError> {
+    let mut audience = by_relation(context, event)?;
+    for (_, visibility) in &mut audience {
+        if *visibility == Visibility::Full && is_from_backend_or_staff(context) {
+            *visibility = Visibility::WithoutOrigin;
+        }
+    }
+    Ok(audience)
+}
+
+/// True if the request comes from the backend, an administrator or the operator, also in the name of a user.
+fn is_from_backend_or_staff(context: &ApplyContext<'_, '_>) -> bool {
+    let is_principal = matches!(
+        context.principal,
+        Principal::ApiKey { .. } | Principal::Administrator { .. } | Principal::Operator
+    );
+    is_principal || context.impersonator.is_some() || context.has_backend_address
+}
+
+/// The readers of an event by their relation to its organization or its user.
+fn by_relation(
     context: &ApplyContext<'_, '_>,
     event: &PendingEvent,
 ) -> Result<Vec<(OrganizationId, Visibility)>, StorageError> {

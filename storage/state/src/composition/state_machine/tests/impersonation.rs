@@ -6,11 +6,13 @@ use crate::features::password_login;
 use crate::frame::capability::registry;
 use crate::identity::api_keys;
 use crate::identity::login_policy::LoginPolicy;
+use crate::identity::organizations::Create;
 use crate::identity::sessions::impersonation::{
     ImpersonationLink, MAX_OPEN, RequestImpersonation, StartImpersonation,
 };
 use crate::identity::sessions::{Impersonation, RecordVisit, Session};
 use crate::testing::fixtures::key_management::id;
+use crate::testing::fixtures::organizations::{has_origin, names};
 
 fn link(number: u8) -> RequestImpersonation {
     let link = ImpersonationLink {
@@ -41,6 +43,22 @@ fn impersonated() -> (World, Principal) {
     world.open_application(2, NewSession { max: 1, ..new_session(3) });
     assert_eq!(world.live_sessions(), [1, 2, 3]);
     (world, key)
+}
+
+#[test]
+fn an_organization_reads_no_origin_of_an_impersonator() {
+    let (mut world, key) = impersonated();
+    let organization = new_organization(org(ACME), ACME);
+    let create = Create { organization, has_derived_slug: false, owner: None };
+    world.propose_as(acting(ALICE), create).expect("an organization");
+    world.set_domain(true);
+    world.move_to("192.0.2.7");
+    let seen = world.seen_by(ACME, |world| {
+        world.must_all([request(key, &link(4)), request(Principal::Anonymous, &start(4, 9))]);
+    });
+    assert!(names(&seen).contains(&"user.impersonation_started"), "{seen:?}");
+    assert!(!seen.iter().any(has_origin), "{seen:?}");
+    assert!(world.all_events().last().is_some_and(has_origin), "the tenant reads everything");
 }
 
 #[test]

@@ -78,6 +78,7 @@ impl World {
             proof_of_work: None,
             decisions: Decisions::default(),
             origin: Origin::default(),
+            has_backend_address: false,
             authorization: request.principal.into(),
             idempotency_keys: Vec::new(),
             secrets: None,

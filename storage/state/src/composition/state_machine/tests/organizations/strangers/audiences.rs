@@ -83,3 +83,19 @@ fn a_removed_domain_and_an_ended_membership_stop_later_events() {
     });
     assert_eq!(seen, []);
 }
+
+#[test]
+fn an_organization_reads_no_origin_of_the_backend_or_the_operator() {
+    let mut world = with_member();
+    world.set_domain(true);
+    let key = world.secret_key(&["*"]);
+    let seen = world.seen_by(ACME, |world| {
+        world.must(request(key, &Manage { user: user(BOB), action: Action::Suspend }));
+        world.act(Principal::Operator, RemoveMember { user: user(BOB) }).expect("a removal");
+    });
+    for name in ["user.suspended", "organization.member_removed"] {
+        let is_named = |event: &&Event| event.name == name;
+        assert_eq!(seen.iter().find(is_named).map(has_origin), Some(false), "{name}");
+        assert_eq!(world.all_events().iter().find(is_named).map(has_origin), Some(true), "{name}");
+    }
+}
