@@ -1,4 +1,5 @@
-//! The single scope of each endpoint. `scopes.txt` states it, and these tests send its requests.
+//! The single scope of each endpoint, and the event of each one that writes. `scopes.txt` has a request for every
+//! endpoint that a secret key can call, and these tests send them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -22,6 +23,19 @@ use serde_json::json;
 
 use crate::support::{TestResponse, complete};
 use crate::test_server::TestServer;
+
+/// The endpoints that need a scope for writing and record no event, each with the reason.
+const WITHOUT_EVENT: [(&str, &str); 9] = [
+    ("POST /hooks/x/test", "a test changes nothing"),
+    ("POST /ldap-connections/x/test", "a test changes nothing"),
+    ("POST /tenant/mail/test", "a test changes nothing"),
+    ("POST /webhooks/x/test", "a test changes nothing"),
+    ("POST /ldap-connections/x/sync", "each change that the run makes has its own event"),
+    ("POST /webhooks/x/replay", "it only sends recorded events again"),
+    ("POST /webhooks/x/deliveries/x/redeliver", "it only sends a recorded event again"),
+    ("POST /organizations/x/domains/x/verify", "it has an event, but a row cannot set up DNS"),
+    ("POST /users/x/unlock", "it has an event, but a row cannot lock an account"),
+];
 
 /// The state machine, with the names of the commands that it has accepted from secret keys.
 #[derive(Clone, Default)]
@@ -152,6 +166,22 @@ impl Scene {
         found.unwrap().as_str().unwrap().into()
     }
 
+    /// Sends the request of a row. Returns whether it has recorded an event; `None` if it has failed.
+    async fn records_event(&mut self, line: &str) -> Option<bool> {
+        let line = self.fill(line).await;
+        self.values.clear();
+        let before = self.last_sequence().await;
+        let response = self.send(&self.server.secret, &line).await;
+        let after = self.last_sequence().await;
+        (response.status < 300).then_some(after > before)
+    }
+
+    /// Returns the sequence number of the tenant's last event.
+    async fn last_sequence(&self) -> u64 {
+        let head = self.send(&self.server.secret, "GET /audit/head").await;
+        head.json()["data"]["sequence"].as_u64().unwrap()
+    }
+
     /// Sends the request of a row with each key that must be refused, and then with the key that must succeed.
     async fn check(&mut self, line: &str, expected: &str) -> Result<(), String> {
         let (scope, rest) = expected.split_once(' ').unwrap_or((expected, ""));
@@ -237,4 +267,28 @@ async fn every_endpoint_of_secret_keys_has_a_row() {
         }
     }
     assert!(missing.is_empty(), "add rows to scopes.txt for {missing:#?}");
+}
+
+/// The tests of the state machine check the same for each command, and thereby for the endpoints of users and pages.
+#[tokio::test(flavor = "multi_thread")]
+async fn every_endpoint_that_writes_records_an_event() {
+    let mut scene = Scene::new().await;
+    let endpoints = janua_tests::endpoints::all();
+    let exceptions = WITHOUT_EVENT.map(|(line, _)| endpoint_of(&endpoints, line));
+    let mut has_event = BTreeMap::new();
+    for (line, expected) in lines_with(" => ") {
+        let index = endpoint_of(&endpoints, &line);
+        let only_reads = expected.split(' ').next().unwrap().ends_with(":read");
+        if only_reads || !endpoints[index].changes() || exceptions.contains(&index) {
+            continue;
+        }
+        if let Some(has_recorded) = scene.records_event(&line).await {
+            *has_event.entry(index).or_insert(false) |= has_recorded;
+        }
+    }
+    assert!(has_event.len() > 90, "only {} endpoints were checked", has_event.len());
+    let silent = has_event.into_iter().filter(|(_, has_event)| !has_event);
+    let silent = silent.map(|(index, _)| &endpoints[index]);
+    let silent: Vec<_> = silent.map(|one| format!("{} {}", one.method, one.path)).collect();
+    assert!(silent.is_empty(), "these endpoints record no event: {silent:#?}");
 }

@@ -1317,6 +1317,7 @@ export default {
   'The group gives no other group.': 'El grupo no concede ningún otro grupo.',
   'The group has no direct members.': 'El grupo no tiene miembros directos.',
   'The invitation of {email} to {organization} was revoked': 'Se revocó la invitación de {email} a {organization}',
+  'The invitation of {email} to {organization} was sent again': 'Se reenvió la invitación de {email} a {organization}',
   'The invitations and setup links have ended. These still work; rotate or review them:': 'Las invitaciones y los enlaces de configuración ya no son válidos. Estos siguen funcionando; conviene rotarlos o revisarlos:',
   'The last backup has failed: {reason}': 'La última copia ha fallado: {reason}',
   'The API has no scopes.': 'La API no tiene ámbitos.',

@@ -38,13 +38,11 @@ const LINK_SCOPE: Permission = Permission::new("settings:write");
 pub const SETUP_LINK_CREATED: EventType =
     EventType::new("organization.setup_link_created", "Setup link created").about("organizationId");
 
-/// A setup link has ended with the authority of its author.
-pub const SETUP_LINK_REVOKED: EventType = EventType::new(
-    "organization.setup_link_revoked",
-    "Setup link ended with its author's authority",
-)
-.about("organizationId")
-.with(&[AUTHOR_ID]);
+/// A setup link was revoked, or has ended with the authority of its author.
+pub const SETUP_LINK_REVOKED: EventType =
+    EventType::new("organization.setup_link_revoked", "Setup link revoked")
+        .about("organizationId")
+        .with(&[AUTHOR_ID]);
 
 /// The setup by a link was completed.
 pub const SETUP_COMPLETED: EventType =
@@ -228,6 +226,7 @@ impl Command for RevokeSetupLinks {
         let organization = context.organization()?.id;
         for link in context.list::<SetupLink>(organization)? {
             link.revoke(context);
+            context.record(organizations::event(SETUP_LINK_REVOKED, None, organization));
         }
         Ok(())
     }

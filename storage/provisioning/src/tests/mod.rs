@@ -22,13 +22,11 @@ use janua_state::testing::*;
 
 use crate::CAPABILITY;
 use crate::scim::{RecordRequest, ScimToken};
-use crate::setup_links::{RevokeSetupLinks, SetupLink};
+use crate::setup_links::SetupLink;
 
 /// Commands that need no event.
-const SILENT: &[(&str, &str)] = &[
-    (RecordRequest::NAME, "time of the last request, and requests during a setup"),
-    (RevokeSetupLinks::NAME, "the links were not used"),
-];
+const SILENT: &[(&str, &str)] =
+    &[(RecordRequest::NAME, "time of the last request, and requests during a setup")];
 
 /// Adds the extension to the state machine of a fixture of the core.
 fn extended(fixture: impl FnOnce() -> World) -> World {

@@ -47,7 +47,6 @@ const SILENT: &[(&str, &str)] = &[
     ("moves.copy_records", "the move has the events"),
     ("moves.erase_copy", "the move has the events"),
     ("moves.prepare_copy", "the move has the events"),
-    ("organizations.resend_invitation", "the invitation stays the same"),
     ("restores.clear_copy", "the restore has the event"),
     ("restores.end_access", "the restore has the event"),
     ("sessions.expire", "the end was known at the beginning"),

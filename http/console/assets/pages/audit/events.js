@@ -54,6 +54,7 @@ export const TENANT_EVENTS = {
   'organization.member_reactivated': t('{user} was reactivated in {organization}'),
   'organization.role_changed': t('{user} received the role {role} in {organization}'),
   'organization.invite_created': t('{email} was invited to {organization}'),
+  'organization.invite_resent': t('The invitation of {email} to {organization} was sent again'),
   'organization.invite_accepted': t('{user} accepted the invitation to {organization}'),
   'organization.invite_revoked': t('The invitation of {email} to {organization} was revoked'),
   'organization.resource_granted': t('{user} received access to a resource of {organization}'),

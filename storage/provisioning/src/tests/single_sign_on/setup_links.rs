@@ -98,6 +98,7 @@ fn a_successful_test_enables_the_connection() {
 fn a_setup_link_ends_when_it_is_revoked_or_expires() {
     let mut world = World::with_setup_link();
     world.set_up(1, RevokeSetupLinks);
+    assert_eq!(world.count_events("organization.setup_link_revoked"), 1);
     let holder = SetupLink::holder(SETUP);
     assert_eq!(world.act_in(holder, 1, draft()).err(), Some(Rejection::InvalidToken));
     let mut world = World::with_setup_link();

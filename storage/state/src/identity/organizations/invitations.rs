@@ -10,9 +10,9 @@ use serde::{Deserialize, Serialize};
 use super::access::{self, Authentication};
 use super::records::AuthoredInvitation;
 use super::{
-    INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, Invitation, InvitationId, InvitationLimits,
-    Invitee, Member, MemberCounts, Organization, RoleSources, authors, credential_withdrawal,
-    event, find, invitees, seats,
+    INVITE_ACCEPTED, INVITE_CREATED, INVITE_RESENT, INVITE_REVOKED, Invitation, InvitationId,
+    InvitationLimits, Invitee, Member, MemberCounts, Organization, RoleSources, authors,
+    credential_withdrawal, event, find, invitees, seats,
 };
 use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -277,6 +277,7 @@ impl Command for ResendInvitation {
         roles::require_grantable(context, organization, [role], &invitation.permissions)?;
         context.delete::<OneTimeToken>(invitation.token);
         invitation.send(context, self.mail, self.limit)?;
+        context.record(invitation.event(INVITE_RESENT, None));
         Ok(context.view().shown_invitation(invitation)?.ok_or(Rejection::NotFound)?)
     }
 }

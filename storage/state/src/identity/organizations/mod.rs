@@ -121,6 +121,7 @@ pub const CAPABILITY: Capability = Capability {
         MEMBER_REACTIVATED,
         ROLE_CHANGED,
         INVITE_CREATED,
+        INVITE_RESENT,
         INVITE_ACCEPTED,
         INVITE_REVOKED,
     ],
@@ -198,6 +199,11 @@ pub const INVITE_CREATED: EventType =
         .about("inviteId")
         .with(&[INVITE_ID, EMAIL])
         .showing(resources::INVITATION);
+/// An invitation was sent again, with another link and a new expiry.
+pub const INVITE_RESENT: EventType =
+    EventType::new("organization.invite_resent", "Invitation sent again")
+        .about("inviteId")
+        .with(&[INVITE_ID, EMAIL]);
 /// An invitation was accepted.
 pub const INVITE_ACCEPTED: EventType =
     EventType::new("organization.invite_accepted", "Invitation accepted")

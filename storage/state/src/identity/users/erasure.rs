@@ -19,7 +19,7 @@ use crate::frame::snapshot::Snapshot;
 use crate::frame::subject_index::Subject;
 use crate::frame::{idempotency, subject_index};
 use crate::identity::audit::index::Criterion;
-use crate::identity::organizations::{INVITE_CREATED, INVITE_REVOKED};
+use crate::identity::organizations::{INVITE_CREATED, INVITE_RESENT, INVITE_REVOKED};
 use crate::identity::pictures::{self, Avatar};
 use crate::identity::sessions::EndReason;
 use crate::identity::{audit, passwords, sessions};
@@ -75,9 +75,10 @@ impl Record for FormerAddress {
 impl FormerAddress {
     /// True if an event with the address concerns the deleted user. Other accounts may have had the address too.
     fn concerns(&self, user: UserId, event: &Event) -> bool {
-        let is_invitation =
-            [INVITE_CREATED, INVITE_REVOKED].iter().any(|one| one.audit_name == event.name)
-                || (MAIL_FAILED.audit_name == event.name && event.organization.is_some());
+        let is_invitation = [INVITE_CREATED, INVITE_RESENT, INVITE_REVOKED]
+            .iter()
+            .any(|one| one.audit_name == event.name)
+            || (MAIL_FAILED.audit_name == event.name && event.organization.is_some());
         event.user.is_none_or(|subject| subject == user) && (self.was_verified || !is_invitation)
     }
 }

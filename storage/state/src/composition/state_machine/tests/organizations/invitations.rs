@@ -82,6 +82,7 @@ fn an_invitation_that_is_sent_again_has_another_token() {
     let Invite { mail, limit, .. } = invite(2, MEMBER, 51);
     let resend = ResendInvitation { id: InvitationId::new(1, 50), mail, limit };
     world.act(acting(1), resend).expect("an invitation");
+    assert_eq!(world.count_events("organization.invite_resent"), 1);
     let earlier = world.propose_as(acting(2), accept(2, 50));
     assert_eq!(earlier.err(), Some(Rejection::InvalidToken));
     assert!(world.propose_as(acting(2), accept(2, 51)).is_ok());
