@@ -68,7 +68,7 @@ async fn the_pages_have_no_accessibility_violations() {
     browser.press("Sign in now").await;
     browser.expect_text("Have you never set this up?").await;
     has_no_barriers(&browser, "/ui/mfa with an app that may be a stranger's").await;
-    browser.press("Remove it and sign in").await;
+    browser.confirm("Remove it and sign in").await;
     browser.expect_heading("Choose a new password").await;
     has_no_barriers(&browser, "/ui/password").await;
     let new = json!({ "email": "new@example.com", "password": PASSWORD, "requiredActions": ["set_password"] });

@@ -282,7 +282,7 @@ async fn the_account_pages_work_in_a_browser_and_have_no_accessibility_violation
     browser.expect_text("The passkey was added.").await;
     browser.run_script("document.querySelector('details').open = true").await;
     has_no_barriers(&browser, PASSKEYS).await;
-    browser.press("Remove").await;
+    browser.confirm("Remove").await;
     browser.expect_text("You have no passkeys yet.").await;
 
     browser.open(AUTHENTICATOR).await;

@@ -53,7 +53,7 @@ async fn a_real_provider_is_connected_by_a_link_and_signs_an_employee_in() {
         browser.expect_text(result).await;
     }
     browser.expect_text("urn:oid:2.5.4.42").await;
-    browser.press("Finish setup").await;
+    browser.confirm("Finish setup").await;
     browser.expect_heading("Single sign-on is on").await;
 
     let first_certificates = connection().await.0["certificates"].clone();

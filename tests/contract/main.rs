@@ -7,6 +7,7 @@ mod bodies;
 mod ci;
 mod command_line;
 mod configuration_examples;
+mod confirmations;
 mod crates;
 mod documents;
 mod errors;

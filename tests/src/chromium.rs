@@ -175,6 +175,18 @@ impl Browser {
         .await;
     }
 
+    /// Opens the confirmation of a button that cannot be undone, and confirms it.
+    pub async fn confirm(&self, label: &str) {
+        let summary = format!("//summary[normalize-space()='{label}'][not(ancestor::*[@hidden])]");
+        for path in [summary.as_str(), "//details[@open]/form/button"] {
+            wait::until(&format!("{label} can be confirmed"), async || {
+                let found = self.client.find(Locator::XPath(path)).await.ok()?;
+                found.click().await.ok()
+            })
+            .await;
+        }
+    }
+
     /// Returns true if there is a button or a link with this label.
     pub async fn has_control(&self, label: &str) -> bool {
         self.client.find(Locator::XPath(&labelled(label))).await.is_ok()

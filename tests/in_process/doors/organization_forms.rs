@@ -1,11 +1,13 @@
-//! The forms for several invitations and for a role.
+//! The forms for several invitations, for a role and for a member.
 
+use janua_tests::node::answer;
 use janua_tests::visitor::Visitor;
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::Scene;
 
+const MEMBER: &str = "/ui/organization/member";
 const MEMBERS: &str = "/ui/organization/members";
 const ROLES: &str = "/ui/organization/roles";
 
@@ -124,4 +126,36 @@ async fn permissions_without_a_page_are_in_a_closed_section_unless_the_role_has_
     owner.go_to(&edit).await;
     assert!(is_open(&owner, "users:read") && is_open(&owner, "access_keys:read"));
     assert!(!is_open(&owner, "api_keys:read"));
+}
+
+/// True if the button of an action is in a closed confirmation.
+fn needs_confirmation(visitor: &Visitor, action: &str) -> bool {
+    let button = format!(r#"name="action" value="{action}""#);
+    let (before, _) = visitor.page.text.split_once(&button).unwrap();
+    before.rfind(r#"<details class="menu" name="menu">"#) > before.rfind("</details>")
+}
+
+#[tokio::test]
+async fn the_page_of_a_member_explains_a_removal_and_asks_for_a_confirmation() {
+    let scene = Scene::start().await;
+    let (acme, mut owner) = open_members(&scene).await;
+    scene.manage(Method::PATCH, &acme, json!({ "features": ["scim"] })).await;
+    let issued = scene.manage(Method::POST, &format!("{acme}/scim/token"), json!({})).await;
+    let push = scene.api.request(Method::POST, "/scim/v2/Users");
+    let push = push.bearer_auth(issued.text_of("token"));
+    let ann = answer(push.json(&json!({ "userName": "ann@acme.example" }))).await;
+    let ann: Value = serde_json::from_str(&ann.text).unwrap();
+    let bob = json!({ "email": "bob@acme.example" });
+    let bob = scene.manage(Method::POST, "/users", bob).await.text_of("id");
+    scene.manage(Method::POST, &format!("{acme}/members"), json!({ "userId": bob })).await;
+
+    for (user, is_provisioned) in [(ann["id"].as_str().unwrap(), true), (bob.as_str(), false)] {
+        owner.go_to(&format!("{MEMBER}?user={user}")).await;
+        owner.expect_text("cannot join again by single sign-on until they are invited");
+        assert_eq!(owner.page.text.contains("can add them again"), is_provisioned);
+        assert!(needs_confirmation(&owner, "transfer") && needs_confirmation(&owner, "remove"));
+        assert!(!needs_confirmation(&owner, "save"));
+        owner.submit(MEMBER, &[("action", "remove")]).await;
+        owner.expect_text("Member removed from the organization.");
+    }
 }

@@ -66,7 +66,8 @@ async function testAndFinish(technician) {
   await technician.click('button', 'Start a test login');
   await enterCompanyPassword(technician);
   await technician.reads(`${technician.email} can sign in`);
-  await technician.click('button', 'Finish setup');
+  await technician.page.locator('summary:visible', { hasText: 'Finish setup' }).click();
+  await technician.click('button', 'Finish setup', technician.page.locator('details[open] form'));
   await technician.sees('Single sign-on is on');
 }
 

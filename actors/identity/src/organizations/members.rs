@@ -85,6 +85,12 @@ impl<'a> Members<'a> {
         Ok(self.tenant.view(&records).credentials_of(member)?)
     }
 
+    /// True if the directory of the organization manages a member. It can add the member again after a removal.
+    pub async fn is_provisioned(self, member: &Member) -> Result<bool, RequestError> {
+        let records = self.tenant.read().await?;
+        Ok(self.tenant.view(&records).is_provisioned(member.organization, member.user)?)
+    }
+
     /// Adds a user to the organization of the request, which a server selects.
     pub async fn add(
         self,

@@ -47,6 +47,8 @@ struct MemberPage<'a> {
     can_transfer: bool,
     /// Names of the credentials that end with the member.
     credentials: Vec<String>,
+    /// True if the directory can add the member again.
+    is_provisioned: bool,
 }
 
 /// Fields of the forms on the page.
@@ -120,6 +122,7 @@ impl OrganizationForm for MemberForm {
             Members::of(&page.owner).get(id, user_id(self)?).await?;
         let roles = Roles::of(&page.owner).list(id).await?;
         let credentials = Members::of(&page.owner).credentials(&member).await?;
+        let is_provisioned = Members::of(&page.owner).is_provisioned(&member).await?;
         let is_further = |role: &Choice| role.id != member.role && !role.id.is_system();
         let further = choices(&roles, &frame.t).into_iter().filter(is_further);
         let further_roles = further.filter(|_| selected.allows(WRITE_ROLES)).collect();
@@ -148,6 +151,7 @@ impl OrganizationForm for MemberForm {
             member,
             further_roles,
             credentials,
+            is_provisioned,
             can_transfer: selected.is_owner,
             roles: choices(&roles, &frame.t),
         };

@@ -380,7 +380,8 @@ impl View<'_> {
         callback.map_or(Ok(false), |callback| callback(self, id, user, now))
     }
 
-    pub(crate) fn is_provisioned(
+    /// True if the directory of an organization has a resource for the user.
+    pub fn is_provisioned(
         &self,
         organization: OrganizationId,
         user: UserId,
