@@ -195,36 +195,54 @@ test('OIDC connection', async () => {
   const saved = async () => (await api(`GET /${path}/connections`)).connections.find((one) => one.clientId === 'console');
   assert.ok(shown.includes((await saved()).redirectUri), shown);
   const row = page.getByRole('row').filter({ hasText: 'OIDC' }).last();
-  await act('Edit', { 'Groups claim': 'teams' }, row);
+  await act('Edit', { 'Groups claim': 'teams', 'Add new members': false }, row);
   assert.equal((await saved()).groupsClaim, 'teams');
+  assert.equal((await saved()).jitProvisioning, false);
   await act('Delete', {}, row);
 });
 
-test('a connection gives roles to the groups of a directory', async () => {
-  const path = `organizations/${organization.id}`;
+test('the role mapping warns before its first entry, and groups then decide', async () => {
+  const { id } = await api('POST /organizations', { name: 'Hooli' });
+  const path = `organizations/${id}`;
+  const inHooli = { 'X-Organization-ID': id };
+  await api(`POST /${path}/domains`, { domain: 'hooli.example', verified: true });
+  await api('POST /scim/v2/Users', { userName: 'gavin@hooli.example' }, inHooli);
+  const [gavin] = (await api(`GET /${path}/members?search=gavin`)).members;
+  await api('POST /scim/v2/Groups', { displayName: 'Sales', members: [{ value: gavin.id }] }, inHooli);
+  await api(`POST /${path}/members/${gavin.id}/role`, { role: 'admin' });
   await open(`${path}/directory`);
-  await visitor.card('Groups').getByText('sales-7', { exact: true }).waitFor();
-  await open(`${path}/single-sign-on`);
-  await visitor.button('Roles', visitor.row('OIDC')).click();
+  await visitor.card('Groups').getByText('Sales', { exact: true }).waitFor();
+  await open(path);
+  await visitor.row('gavin@').getByText('Manual').waitFor();
+
+  await open(`${path}/role-mapping`);
+  const card = visitor.card('Role mapping');
   for (const _ of [1, 2, 3]) await visitor.button('Add rule').click();
-  await visitor.fill(dialog, {
-    'Add new members': false,
-    'Default role': { option: 'Billing' },
+  await visitor.fill(card, {
+    'Default role': { option: 'Viewer' },
     'Group at the provider 1': 'Sales',
-    'Role by group 1': { option: 'Viewer' },
+    'Role by group 1': { option: 'Member' },
     'Group at the provider 2': 'Mistake',
     'Group at the provider 3': 'IT',
     'Role by group 3': { option: 'Administrator' },
   });
-  await visitor.check('roles');
+  await visitor.see('May lose the role Administrator: gavin@hooli.example');
+  await visitor.check('role mapping');
   await visitor.button('Remove Mistake').click();
-  await visitor.button('Save', dialog).click();
-  await outcome();
-  await visitor.row('OIDC').getByText('Billing').waitFor();
-  const saved = (await api(`GET /${path}/connections`)).connections.find(({ type }) => type === 'oidc');
-  assert.equal(saved.jitProvisioning, false);
-  assert.equal(JSON.stringify(saved.roleMapping), '{"Sales":"viewer","IT":"admin"}');
-  await act('Roles', { 'Default role': { option: 'Member' } }, visitor.row('OIDC'));
+  await save('Role mapping', {});
+  const groups = { IT: 'admin', Sales: 'member' };
+  assert.deepEqual(await api(`GET /${path}/role-mapping`), { defaultRole: 'viewer', groups });
+  assert.equal(await card.getByText('With the first group').count(), 0);
+  await save('Role mapping', { 'Default role': { option: 'Member' } });
+  assert.deepEqual(await api(`GET /${path}/role-mapping`), { defaultRole: 'member', groups });
+
+  await open(path);
+  const row = visitor.row('gavin@');
+  await row.getByText('Groups', { exact: true }).waitFor();
+  assert.equal(await row.getByRole('button', { name: 'Change role' }).count(), 0);
+  await act('Make owner', {}, row);
+  await row.getByText('Manual').waitFor();
+  await api(`DELETE /${path}`);
 });
 
 test('organization', async () => {

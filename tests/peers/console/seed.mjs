@@ -193,6 +193,7 @@ export function tenantPages({ user, group, organization, connection, client, sho
       'members',
       'invitations',
       'roles',
+      'role-mapping',
       `single-sign-on?row=${connection.id}`,
       'directory',
       'access-keys',

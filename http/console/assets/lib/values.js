@@ -40,7 +40,7 @@ export const FIELD_TYPES = {
   groups: list,
   users: list,
   organizations: list,
-  /** An object whose keys are typed, and whose values are `choices`. The order of its entries is kept. */
+  /** An object whose keys are typed, and whose values are `choices`. */
   mapping: {
     format: (value) => Object.entries(value ?? {}),
     parse: (/** @type {[string, string][]} */ input) =>

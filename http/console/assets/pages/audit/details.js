@@ -17,6 +17,7 @@ const LABELS = {
   username: t('Username'),
   expiresAt: t('Expires'),
   fields: t('Changed'),
+  group: t('Group'),
   groupId: t('Group'),
   id: t('Event'),
   memberCount: t('Members'),

@@ -53,6 +53,7 @@ export const TENANT_EVENTS = {
   'organization.member_suspended': t('{user} was suspended in {organization}'),
   'organization.member_reactivated': t('{user} was reactivated in {organization}'),
   'organization.role_changed': t('{user} received the role {role} in {organization}'),
+  'organization.role_mapping_changed': t('The role mapping of {organization} was changed'),
   'organization.invite_created': t('{email} was invited to {organization}'),
   'organization.invite_resent': t('The invitation of {email} to {organization} was sent again'),
   'organization.invite_accepted': t('{user} accepted the invitation to {organization}'),

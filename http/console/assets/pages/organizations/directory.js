@@ -86,7 +86,7 @@ function DirectoryGroups({ orgId, cursor }) {
   const query = useQuery(request('GET /scim/v2/Groups', { organization: orgId, query: page }));
   const { Resources: rows, totalResults: totalCount } = query.data ?? {};
   const next = startIndex + PAGE_SIZE;
-  const description = t('To give a group a role, select “Roles” of a connection under Single sign-on.');
+  const description = t('To give a group a role, open the tab “Role mapping”.');
   return html`
     <${Card} title=${t('Groups')} description=${description}>
       ${table({

@@ -34,6 +34,7 @@ import {
 } from '../../lib/index.js';
 import { EndingKeys, OrganizationKeys } from '../access-keys.js';
 import { Directory } from './directory.js';
+import { RoleMapping } from './role-mapping.js';
 import { roleChoices, roleFilter, roleName, Roles, useRoles } from './roles.js';
 import { Settings } from './settings.js';
 import { SingleSignOn } from './single-sign-on.js';
@@ -99,6 +100,7 @@ const TABS = [
   { name: 'members', label: t('Members'), component: Members },
   { name: 'invitations', label: t('Invitations'), component: Invitations },
   { name: 'roles', label: t('Roles'), component: Roles },
+  { name: 'role-mapping', label: t('Role mapping'), component: RoleMapping },
   { name: 'single-sign-on', label: t('Single sign-on'), component: SingleSignOn },
   { name: 'directory', label: t('Directory sync'), component: Directory },
   { name: 'access-keys', label: t('Access keys'), component: OrganizationKeys },
@@ -146,6 +148,10 @@ function Members({ organization: { id: orgId }, params: { search, role, cursor }
           {
             label: t('Role'),
             cell: (member) => member.roles.map((role) => html`<div>${roleName(role, roles)}</div>`),
+          },
+          {
+            label: t('Role source'),
+            cell: ({ roleSource }) => (roleSource === 'groups' ? t('Groups') : t('Manual')),
           },
           {
             label: t('Status'),
@@ -265,17 +271,32 @@ function addMember(orgId, roles) {
  */
 function memberActions(orgId, member, roles) {
   const path = { orgId, userId: member.id };
+  const name = loginName(member);
+  const changeRole = action({
+    operation: 'POST /organizations/{orgId}/members/{userId}/role',
+    path,
+    role: 'admin',
+    label: t('Change role'),
+    description: t('The new role replaces all roles and direct permissions of {name}.', { name }),
+    current: member,
+    fields: [{ name: 'role', label: t('Role'), type: 'select', choices: roleChoices(roles) }],
+    success: t('Changed the role of {name}.', { name }),
+  });
+  // Where groups decide, the API refuses every other role.
+  const makeOwner = action({
+    operation: 'POST /organizations/{orgId}/members/{userId}/role',
+    path,
+    role: 'admin',
+    label: t('Make owner'),
+    description: t(
+      'Groups decide the roles of {name}, unless you make them an owner. For any other role, change the group or the role mapping.',
+      { name },
+    ),
+    body: () => ({ role: 'owner' }),
+    success: t('Changed the role of {name}.', { name }),
+  });
   return rowActions(
-    action({
-      operation: 'POST /organizations/{orgId}/members/{userId}/role',
-      path,
-      role: 'admin',
-      label: t('Change role'),
-      description: loginName(member),
-      current: member,
-      fields: [{ name: 'role', label: t('Role'), type: 'select', choices: roleChoices(roles) }],
-      success: t('Changed the role of {name}.', { name: loginName(member) }),
-    }),
+    member.roleSource === 'groups' ? makeOwner : changeRole,
     action({
       operation: 'DELETE /organizations/{orgId}/members/{userId}',
       path,
@@ -284,10 +305,13 @@ function memberActions(orgId, member, roles) {
       title: t('Remove member'),
       isDestructive: true,
       description: [
-        t('{name} loses access to this organization. The account remains.', { name: loginName(member) }),
+        t(
+          '{name} loses access to this organization and keeps the account. They cannot join again by single sign-on until they are invited. A directory that manages them can add them again.',
+          { name },
+        ),
         html`<${EndingKeys} ...${path} />`,
       ],
-      success: t('Removed {name}.', { name: loginName(member) }),
+      success: t('Removed {name}.', { name }),
     }),
   );
 }

@@ -16,7 +16,6 @@ import {
 } from '../../components/index.js';
 import { action, fill, html, request, t, useQuery } from '../../lib/index.js';
 import { TRUST_MFA } from '../settings/policy.js';
-import { roleChoices, roleName, useRoles } from './roles.js';
 
 /** @param {import('./organizations.js').TabProps} props */
 export function SingleSignOn({ organization: { id: orgId }, tenant, params }) {
@@ -59,10 +58,6 @@ export function SingleSignOn({ organization: { id: orgId }, tenant, params }) {
               if (warnings.some(isFault)) return status('bad', t('Failing'));
               return warnings.length > 0 ? status('warn', t('Warning'), 'alert') : status('good', t('Enabled'));
             },
-          },
-          {
-            label: t('Default role'),
-            cell: ({ defaultRole }) => html`<${RoleName} orgId=${orgId} role=${defaultRole} />`,
           },
           { label: t('Actions'), isActions: true, cell: (connection) => connectionActions(orgId, connection, fields) },
         ],
@@ -112,13 +107,6 @@ function faultNotice({ message }) {
  */
 export function failureText(message) {
   return message.replace(/, received (.*)/s, (_, value) => `, received "${value.replaceAll('"', "'").slice(0, 120)}"`);
-}
-
-/** @param {{ orgId: string, role: string }} props */
-function RoleName({ orgId, role }) {
-  const isCustom = roleName(role) === role;
-  const query = useQuery(isCustom ? request('GET /roles', { organization: orgId }) : undefined);
-  return roleName(role, query.data?.roles);
 }
 
 /** @param {Api.Connection} connection */
@@ -342,7 +330,16 @@ function connectionActions(orgId, connection, fields) {
       submitLabel: t('Save'),
       title: connection.idpEntityId ?? connection.issuer ?? connection.type.toUpperCase(),
       current: connection,
-      fields: [...(connection.type === 'saml' ? fields : OIDC_FIELDS), { name: 'trustMfa', ...TRUST_MFA }],
+      fields: [
+        ...(connection.type === 'saml' ? fields : OIDC_FIELDS),
+        {
+          name: 'jitProvisioning',
+          label: t('Add new members at their first login'),
+          type: 'checkbox',
+          hint: t('Otherwise, only members and invited people can sign in.'),
+        },
+        { name: 'trustMfa', ...TRUST_MFA },
+      ],
       body: (values) => ({
         ...values,
         // The API ignores `null` for these two.
@@ -354,7 +351,6 @@ function connectionActions(orgId, connection, fields) {
       }),
       success: t('Connection saved.'),
     }),
-    editRoles(orgId, connection),
     action({
       operation: 'PATCH /organizations/{orgId}/connections/{connectionId}',
       path: { orgId, connectionId },
@@ -377,39 +373,4 @@ function connectionActions(orgId, connection, fields) {
       success: t('Connection deleted.'),
     }),
   );
-}
-
-/**
- * @param {string} orgId
- * @param {Api.Connection} connection
- */
-function editRoles(orgId, connection) {
-  const useChoices = () => roleChoices(useRoles(orgId).data?.roles).filter(({ value }) => value !== 'owner');
-  return action({
-    operation: 'PATCH /organizations/{orgId}/connections/{connectionId}',
-    path: { orgId, connectionId: connection.id },
-    role: 'admin',
-    label: t('Roles'),
-    submitLabel: t('Save'),
-    title: t('Members and their roles'),
-    current: connection,
-    fields: [
-      {
-        name: 'jitProvisioning',
-        label: t('Add new members at their first login'),
-        type: 'checkbox',
-        hint: t('Otherwise, only members and invited people can sign in.'),
-      },
-      { name: 'defaultRole', label: t('Default role'), type: 'select', useChoices },
-      {
-        name: 'roleMapping',
-        label: t('Role by group'),
-        keyLabel: t('Group at the provider'),
-        type: 'mapping',
-        useChoices,
-        hint: t('The first rule that matches counts. The rules also apply to the groups of directory sync.'),
-      },
-    ],
-    success: t('Connection saved.'),
-  });
 }
