@@ -38,6 +38,18 @@ def test_a_server_finds_an_organization_by_its_external_id_and_by_a_member(serve
         new_member(server, acme.id)
 
 
+def test_a_role_mapping_keeps_the_names_of_groups_and_leaves_other_members_alone(server: JanuaClient) -> None:
+    acme = server.organizations.create(name="Acme").id
+    user_id, role_mapping = new_member(server, acme), server.organizations.role_mapping
+    initial = role_mapping.get(acme)
+    assert (initial.default_role, initial.groups) == ("member", {})
+    saved = role_mapping.set(acme, default_role="viewer", groups={"it_admins": "admin"})
+    assert (saved.default_role, saved.groups) == ("viewer", {"it_admins": "admin"})
+    assert role_mapping.get(acme) == saved
+    member = server.organizations.members.get(acme, user_id)
+    assert (member.role, member.role_source) == ("member", "manual")
+
+
 def test_a_permission_is_granted_for_one_resource_and_to_a_role_and_deleted(server: JanuaClient) -> None:
     acme = server.organizations.create(name="Acme").id
     user_id, resources = new_member(server, acme), server.organizations.members.resources

@@ -36,11 +36,12 @@ export interface EventObjects {
   'organization.member_suspended': Member;
   'organization.member_reactivated': Member;
   'organization.role_changed': Member & { previousRole?: string };
+  'organization.role_mapping_changed': { group?: string; role?: string; previousRole?: string };
   'organization.invite_created': types.Invitation;
   'organization.domain_added': Omit<types.Domain, 'txtName'>;
   'organization.domain_verified': Omit<types.Domain, 'txtName'>;
   'organization.connection_created': Omit<types.Connection, 'redirectUri'>;
-  'organization.connection_updated': Omit<types.Connection, 'redirectUri'> & { roleMappingChanged?: boolean };
+  'organization.connection_updated': Omit<types.Connection, 'redirectUri'>;
   'role.created': types.Role;
   'role.updated': types.Role;
   'permission.created': types.DefinedPermission;

@@ -71,6 +71,21 @@ test('a SAML connection has the values for its identity provider, and reports it
   await assert.rejects(organizations.connections.update(orgId, id, { clientId: 'oidc' }), { code: 'validation_error' });
 });
 
+test('the groups decide the role of a provisioned member once the organization maps one', async () => {
+  const { backEnd, orgId, userId } = await createMember();
+  const { domains, members, roleMapping } = backEnd.organizations;
+  assert.deepEqual(await roleMapping.get(orgId), { defaultRole: 'member', groups: {} });
+  const mapping = { defaultRole: 'viewer', groups: { 'IT admins': 'admin' } };
+  assert.deepEqual(await roleMapping.set(orgId, mapping), mapping);
+
+  await domains.add(orgId, { domain: 'acme.example', verified: true });
+  const ann = await backEnd.scim.users.create({ userName: 'ann@acme.example' }, { organizationId: orgId });
+  const { role, roleSource } = await members.get(orgId, ann.id);
+  assert.deepEqual([role, roleSource], ['viewer', 'groups']);
+  await assert.rejects(members.updateRole(orgId, ann.id, { role: 'admin' }), { code: 'managed_by_directory' });
+  assert.equal((await members.updateRole(orgId, userId, { role: 'admin' })).roleSource, 'manual');
+});
+
 test('a user lists invitations, and only a server resets the second factor', async () => {
   const { janua, user } = await signUp();
   assert.deepEqual((await janua.users.me.invitations({ limit: 1 })).invites, []);

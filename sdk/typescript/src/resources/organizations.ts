@@ -8,6 +8,7 @@ export class Organizations extends Resource {
   readonly invites = new Invites(this.client);
   readonly connections = new Connections(this.client);
   readonly domains = new Domains(this.client);
+  readonly roleMapping = new RoleMappings(this.client);
   readonly setupLinks = new SetupLinks(this.client);
   readonly scimTokens = new ScimTokens(this.client);
 
@@ -172,7 +173,7 @@ export class Members extends Resource {
   }
 
   /**
-   * Replaces role and permissions of a member.
+   * Replaces all roles and direct permissions of a member. If `roleSource` is `groups`, it can only make an owner.
    *
    * `POST /organizations/{orgId}/members/{userId}/role` needs the permission `members:write` in the organization.
    * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
@@ -440,6 +441,32 @@ export class Domains extends Resource {
    */
   remove(orgId: string, domain: string, options?: CallOptions) {
     return this.request('DELETE /organizations/{orgId}/domains/{domain}', { path: { orgId, domain } }, options);
+  }
+}
+
+/** The roles that an organization gives through single sign-on and its directory. */
+export class RoleMappings extends Resource {
+  /**
+   * Returns the default role, and the role of each mapped group.
+   *
+   * `GET /organizations/{orgId}/role-mapping` needs the permission `settings:read` in the organization.
+   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   */
+  get(orgId: string, options?: CallOptions) {
+    return this.request('GET /organizations/{orgId}/role-mapping', { path: { orgId } }, options);
+  }
+
+  /**
+   * Replaces the mapping. With an entry in `groups`, the groups decide the roles of members who use single sign-on or
+   * come from the directory. These members lose their other roles and direct permissions, unless they are owners.
+   *
+   * `PUT /organizations/{orgId}/role-mapping` needs the permission `settings:write` in the organization.
+   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   */
+  set(orgId: string, mapping: Body<'PUT /organizations/{orgId}/role-mapping'>, options?: CallOptions) {
+    return this.request('PUT /organizations/{orgId}/role-mapping', { path: { orgId }, body: mapping }, options);
   }
 }
 

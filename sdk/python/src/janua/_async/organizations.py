@@ -5,7 +5,7 @@ from typing_extensions import Unpack
 from .. import models, params
 from .._wire import encode, segment
 from .resource import AsyncList, AsyncResource
-from .single_sign_on import AsyncConnections, AsyncDomains, AsyncScimTokens, AsyncSetupLinks
+from .single_sign_on import AsyncConnections, AsyncDomains, AsyncRoleMappings, AsyncScimTokens, AsyncSetupLinks
 from .transport import AsyncTransport
 
 
@@ -18,6 +18,7 @@ class AsyncOrganizations(AsyncResource):
         self.invites = AsyncInvites(transport)
         self.connections = AsyncConnections(transport)
         self.domains = AsyncDomains(transport)
+        self.role_mapping = AsyncRoleMappings(transport)
         self.setup_links = AsyncSetupLinks(transport)
         self.scim_tokens = AsyncScimTokens(transport)
 
@@ -197,7 +198,7 @@ class AsyncMembers(AsyncResource):
     async def update_role(
         self, organization_id: str, user_id: str, **fields: Unpack[params.MemberRoleRequest]
     ) -> models.Member:
-        """Change the role and the permissions of a member.
+        """Replace all roles and direct permissions of a member. If groups decide them, it can only make an owner.
 
         `POST /organizations/{orgId}/members/{userId}/role` needs the permission `members:write` in the organization.
         Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
