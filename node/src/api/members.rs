@@ -38,6 +38,8 @@ pub struct Member {
     pub role: String,
     /// Keys of all roles, the main one first.
     pub roles: Vec<String>,
+    /// The party that decides the roles.
+    pub role_source: RoleSource,
     /// The permissions that the member holds.
     pub permissions: Vec<String>,
     /// State of the membership.
@@ -45,6 +47,17 @@ pub struct Member {
     /// Time at which the user joined.
     #[serde(deserialize_with = "time")]
     pub joined_at: SystemTime,
+}
+
+/// The party that decides the roles of a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum RoleSource {
+    /// People give the roles, for example with [`Members::set_role`].
+    Manual,
+    /// The roles follow from the member's groups and the role mapping of the organization.
+    Groups,
 }
 
 impl Members {
@@ -74,12 +87,13 @@ impl Members {
             .await
     }
 
-    /// Sets the main role of a member.
+    /// Gives a member one role, which replaces all other roles and the direct permissions.
     ///
     /// # Errors
     ///
     /// The organization would lose its only owner (`last_owner`). A user gives a role with more permissions than their
-    /// own (`insufficient_permissions`).
+    /// own (`insufficient_permissions`). Groups decide the member's roles, and the role is not `owner`
+    /// (`managed_by_directory`).
     pub async fn set_role(&self, user_id: &str, role: &str) -> Result<Member, ApiError> {
         self.call(Method::POST, "/{}/role", &[user_id]).json(&json!({ "role": role })).send().await
     }
@@ -90,7 +104,7 @@ impl Members {
     ///
     /// The role is `owner`, `admin`, `member` or `viewer` (`validation_error`): use [`set_role`](Self::set_role).
     /// The role or the member does not exist (`resource_not_found`). A user gives a role with more permissions than
-    /// their own (`insufficient_permissions`).
+    /// their own (`insufficient_permissions`). Groups decide the member's roles (`managed_by_directory`).
     pub async fn add_role(&self, user_id: &str, role: &str) -> Result<Member, ApiError> {
         let call = self.client.at(Method::POST, "/roles/{}/members", &[&custom_role_id(role)?]);
         let call = call.header("x-organization-id", &self.organization);

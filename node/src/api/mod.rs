@@ -51,7 +51,7 @@ pub use self::cluster::{Backup, Cluster, ClusterStatus, Health, NodeStatus};
 pub use self::error::{ApiError, Detail};
 pub use self::events::{Event, EventCursor, EventKind, Events, InvalidEventCursor, Subscription};
 pub use self::list::List;
-pub use self::members::{Invitation, Invitations, Member, Members, NewInvitation};
+pub use self::members::{Invitation, Invitations, Member, Members, NewInvitation, RoleSource};
 pub use self::organizations::{
     Membership, NewOrganization, Organization, OrganizationChanges, OrganizationSettings,
     Organizations, SetupLink, SetupLinks,

@@ -32,3 +32,8 @@ export async function offerSingleSignOn(organizationId) {
   const { url } = await server.organizations.setupLinks.create(organizationId);
   return url;
 }
+
+export function mapGroups(organizationId) {
+  const groups = { Engineering: 'member', 'IT admins': 'admin' };
+  return server.organizations.roleMapping.set(organizationId, { defaultRole: 'viewer', groups });
+}

@@ -118,6 +118,7 @@ test('the steps of the guide about organizations work', async () => {
   await member.janua.organizations.switch(id);
   assert.deepEqual(await guide.projectActions(member.janua), { canRead: true, canDelete: true });
   assert.match(await guide.offerSingleSignOn(id), /\/ui\/setup/);
+  assert.equal((await guide.mapGroups(id)).groups['IT admins'], 'admin');
 });
 
 test('the steps of the guide about seats and plans work', async () => {

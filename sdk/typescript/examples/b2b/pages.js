@@ -97,17 +97,20 @@ const roleSelect = (roles, selected) => html`
     ${roles.map((role) => html`<option value="${keyOf(role)}" ${keyOf(role) === selected && 'selected'}>${role.name}</option>`)}
   </select>`;
 
+const roleTag = ({ role, roleSource }, roles) => html`
+  <span class="tag">${roles.find((one) => keyOf(one) === role)?.name}${roleSource === 'groups' && ' (from groups)'}</span>`;
+
+/** Janua refuses a new role for a member whose groups decide it, so that row has no menu. */
 const memberRow = (organization, member, roles, isEditable) => html`
   <li class="row">
     ${person(member, member.email)}
     ${isEditable
       ? html`<form method="post" action="/members/${member.id}/role">
           ${shownIn(organization)}
-          ${roleSelect(roles, member.role)}
-          <button>Save</button>
+          ${member.roleSource === 'groups' ? roleTag(member, roles) : html`${roleSelect(roles, member.role)} <button>Save</button>`}
           <button class="danger" formaction="/members/${member.id}/remove">Remove</button>
         </form>`
-      : html`<span class="tag">${roles.find((role) => keyOf(role) === member.role)?.name}</span>`}
+      : roleTag(member, roles)}
   </li>`;
 
 export const members = ({ organization, user, members, roles, may, done }) => layout('Members', html`
