@@ -190,16 +190,19 @@ def start_dev_server(
     app_url: str = _APP_URL,
     base_path: str = "/auth",
     configuration: str | Path | None = None,
+    webhook_url: str | None = None,
     env: Mapping[str, str] | None = None,
     program: str | Path | None = None,
 ) -> DevServer:
     """Starts an empty development server at a free port, and registers the application in it.
 
-    Give the `env` of the result to the application.
+    Give the `env` of the result to the application. Its middleware then checks the session at each request, so a test
+    sees a removal at once.
 
-    `configuration` is a file with your permissions, roles and settings. `env` has further variables for Janua, that
-    file and the application. `program` is `JANUA_PROGRAM` or `janua` by default.
-    Raises `DevServerError` with the reason if Janua does not start.
+    `configuration` is a file with your permissions, roles and settings. `webhook_url` replaces the URL of each of its
+    webhooks, and may be a path of the application. `env` has further variables for Janua, that file and the
+    application. `program` is `JANUA_PROGRAM` or `janua` by default.
+    Raises `DevServerError` with the reason if Janua does not start, or if `webhook_url` finds no webhook.
     """
     app_url = app_url.rstrip("/")
     variables = {**(env or {}), "JANUA_APP_URL": app_url, "JANUA_APP_KEY": f"jsk_{uuid4()}"}
@@ -209,7 +212,11 @@ def start_dev_server(
             # A configuration file may have created its own tenant.
             tenant_id = next((one.id for one in operator.admin.tenants.list() if one.id != "default"), "default")
         dev_server = DevServer(url=url, operator_token=token, tenant_id=tenant_id, app_url=app_url, base_path=base_path)
-        dev_server.env = variables | {
+        if webhook_url is not None:
+            _redirect_webhooks(dev_server.client, str(httpx.URL(app_url).join(webhook_url)))
+        dev_server.env = {
+            "JANUA_CHECK_INTERVAL": "0",
+            **variables,
             "JANUA_URL": url,
             "JANUA_TENANT_ID": tenant_id,
             "JANUA_APP_KEY": _register_application(dev_server.client, app_url, f"{base_path}/callback"),
@@ -310,6 +317,18 @@ def _wait_until_ready(process: subprocess.Popen[bytes]) -> dict[str, str] | None
         return None
     finally:
         timer.cancel()
+
+
+def _redirect_webhooks(janua: JanuaClient, url: str) -> None:
+    """Applies the configuration again with another URL. Only its document can change a managed webhook."""
+    source = next((one.managed_by for one in janua.webhooks.list() if one.managed_by), None)
+    if source is None:
+        raise DevServerError("webhook_url needs a configuration file with an entry in webhooks")
+    # The export has no secrets, so Janua keeps the stored ones.
+    document = janua.tenant.get_configuration()
+    for webhook in document["webhooks"].values():
+        webhook["url"] = url
+    janua.tenant.apply_configuration(document | {"source": source})
 
 
 def _register_application(janua: JanuaClient, origin: str, callback_path: str) -> str:
