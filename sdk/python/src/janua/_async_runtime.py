@@ -10,6 +10,7 @@ from typing import Any, NoReturn, ParamSpec, TypeVar
 import httpx
 
 from ._processes import PerProcess, for_one_process, new_http_client
+from ._slips import is_result_discarded, unawaited_checks
 from .models import SessionTokens
 
 __all__ = [
@@ -49,10 +50,12 @@ async def run_in_background(work: Callable[[], Coroutine[Any, Any, None]], max_w
 
 
 def must_be_awaited(method: Callable[P, Coroutine[Any, Any, T]]) -> Callable[P, Coroutine[Any, Any, T]]:
-    """Makes a check raise in a condition without `await`. A plain coroutine is true, and would admit everybody."""
+    """Makes a check without `await` raise. A plain coroutine is true and never runs, so it would admit everybody."""
 
     @wraps(method)
     def start(*arguments: P.args, **named: P.kwargs) -> Coroutine[Any, Any, T]:
+        if is_result_discarded():
+            raise TypeError(f"{method.__name__}() needs await")
         return _PendingCheck(method(*arguments, **named), method.__name__)
 
     return start
@@ -64,21 +67,27 @@ class _PendingCheck(Coroutine[Any, Any, T]):
     def __init__(self, check: Coroutine[Any, Any, T], name: str) -> None:
         self._check = check
         self._name = name
+        self._unawaited = unawaited_checks.get({})
+        self._unawaited[self] = name
 
     def __bool__(self) -> NoReturn:
         raise TypeError(f"{self._name}() needs await")
 
     def __await__(self) -> Generator[Any, None, T]:
-        return self._check.__await__()
+        return self._take().__await__()
 
     def send(self, value: Any) -> Any:
-        return self._check.send(value)
+        return self._take().send(value)
 
     def throw(self, *error: Any) -> Any:
-        return self._check.throw(*error)
+        return self._take().throw(*error)
 
     def close(self) -> None:
-        self._check.close()
+        self._take().close()
+
+    def _take(self) -> Coroutine[Any, Any, T]:
+        self._unawaited.pop(self, None)
+        return self._check
 
 
 class Lock:
