@@ -10,14 +10,16 @@ from django.core.exceptions import ImproperlyConfigured
 from django.http import HttpRequest, HttpResponse
 from django.http.response import ResponseHeaders
 from django.middleware.cache import UpdateCacheMiddleware
+from django.views import View as ClassBasedView
 
+from ._slips import is_result_discarded
 from ._sync.visitor import Visitor
 from ._sync.web import WebAuth
 from ._web.caching import is_cache_header
 from ._web.cookies import Cookie
-from ._web.messages import Reply, RequestHead
+from ._web.messages import RejectionError, Reply, RequestHead, reject_cross_origin
+from ._web.requirement import NOT_REQUIRED, Requirement
 from ._web.values import SessionUser
-from .permissions import require_text
 
 __all__ = ["JanuaMiddleware", "SessionUser", "Visitor", "require_auth"]
 
@@ -39,27 +41,52 @@ class JanuaMiddleware:
         if reply := self._auth.handle(head):
             return _response(reply)
         visitor = request.visitor = self._auth.authenticate(head)
+        if self._is_safe_from_csrf(request, head):
+            request.csrf_processing_done = True
         response = self._get_response(request)
+        if rejection := visitor._rejection_in_place_of(response.status_code):
+            response = _response(rejection)
         _set_cookies(response, visitor.prepare_response(response.headers))
-        if head.access_key:
+        if head.bearer is not None:
             response.headers = _LockedHeaders(response.headers)
         return response
 
+    def process_exception(self, request: HttpRequest, error: Exception) -> HttpResponse | None:
+        """Returns the response for a view in which `visitor.guard` has rejected the request."""
+        return _response(error.reply) if isinstance(error, RejectionError) else None
 
-def require_auth(*permissions: str) -> Callable[[View], View]:
-    """Returns a decorator of views. It admits users or, with permissions, the users and access keys that have all.
+    def _is_safe_from_csrf(self, request: HttpRequest, head: RequestHead) -> bool:
+        """True for a request with a bearer token. A browser adds none by itself, and an API client has no CSRF token.
 
-    Other requests receive the response of `Visitor.guard`. Raises `ValueError` for `None` or an empty permission.
+        Another origin that also sends Django's own session stays subject to the check. With CORS, it could otherwise
+        add any token, and act as `request.user` in Django's admin.
+        """
+        is_foreign = reject_cross_origin(head, self._auth._settings.origin) is not None
+        return head.bearer is not None and not (is_foreign and settings.SESSION_COOKIE_NAME in request.COOKIES)
+
+
+def require_auth(*permissions: str, group: str = NOT_REQUIRED, feature: str = NOT_REQUIRED) -> Callable[[View], View]:
+    """Returns a decorator of views. It admits users, and also access keys if it names a permission.
+
+    The visitor needs all permissions, the tenant's group and the feature. Other requests receive the response of
+    `Visitor.guard`. Raises `ValueError` for `None`, an empty argument, or a name that no feature can have.
     """
     if any(callable(one) for one in permissions):
         raise TypeError("write @require_auth() with parentheses")
-    require_text("permission", *permissions)
+    required = Requirement.of(permissions, group, feature)
+    if is_result_discarded():
+        raise TypeError("write @require_auth(…) above the view, or request.visitor.guard(…) inside it")
 
     def guard(request: HttpRequest) -> HttpResponse | None:
+        if isinstance(request, ClassBasedView):
+            raise TypeError("for a class-based view, write require_auth(…)(MyView.as_view())")
         if not hasattr(request, "visitor"):
             raise ImproperlyConfigured('the login needs "janua.django.JanuaMiddleware" in MIDDLEWARE')
-        reply = request.visitor.guard(*permissions)
-        return _response(reply) if reply else None
+        try:
+            request.visitor._enforce(required)
+        except RejectionError as rejection:
+            return _response(rejection.reply)
+        return None
 
     def decorate(view: View) -> View:
         if isinstance(view, type) or not callable(view):
@@ -85,7 +112,7 @@ def _keep_private(response: HttpResponse, visitor: Visitor) -> HttpResponse:
 
 @cache
 def _exclude_visitors_from_page_cache() -> None:
-    """Keeps Django from storing a page that was rendered for a user or an access key.
+    """Keeps Django from storing a page that was rendered for a user or an access key, or after a rejection.
 
     Decision: it wraps a method of Django, once. `cache_page` stores a page before an outer decorator or a middleware
     can set a header, and has no hook.
@@ -95,7 +122,7 @@ def _exclude_visitors_from_page_cache() -> None:
     @wraps(store)
     def store_if_anonymous(self: UpdateCacheMiddleware, request: HttpRequest, response: HttpResponse) -> HttpResponse:
         visitor = getattr(request, "visitor", None)
-        if isinstance(visitor, Visitor) and (visitor.user or visitor.access_key):
+        if isinstance(visitor, Visitor) and (visitor.user or visitor.access_key or visitor._rejection):
             return response
         return store(self, request, response)
 

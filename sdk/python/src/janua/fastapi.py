@@ -1,8 +1,10 @@
 """Login for FastAPI. It needs the extra: `pip install "janua[fastapi]"`."""
 
+from dataclasses import dataclass
 from typing import Annotated, NoReturn
 
 from fastapi import Depends, HTTPException, Response, WebSocketException, params, status
+from fastapi.security import SecurityScopes
 from starlette.datastructures import MutableHeaders
 from starlette.requests import HTTPConnection
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
@@ -10,15 +12,17 @@ from typing_extensions import Unpack
 
 from ._async.visitor import AsyncVisitor as Visitor
 from ._async.web import AsyncWebAuth
-from ._web.messages import HTML, Reply, RequestHead
+from ._slips import is_result_discarded, track_checks
+from ._web.messages import Reply, RequestHead
+from ._web.requirement import NOT_REQUIRED, Requirement
 from ._web.settings import AuthOptions
 from ._web.values import SessionUser
 from .models import ValidAccessKey
-from .permissions import require_text
 
 __all__ = ["AuthOptions", "JanuaMiddleware", "SessionUser", "Visitor", "current_visitor", "require_auth"]
 
 _RESPONSE_STARTS = ("http.response.start", "websocket.accept", "websocket.http.response.start")
+_NO_SCOPES = SecurityScopes()
 
 
 class JanuaMiddleware:
@@ -35,27 +39,75 @@ class JanuaMiddleware:
         if scope["type"] == "http" and (reply := await self._auth.handle(head)):
             return await _response(reply)(scope, receive, send)
         visitor = scope["janua.visitor"] = await self._auth.authenticate(head)
-
-        async def send_with_cookies(message: Message) -> None:
-            if message["type"] in _RESPONSE_STARTS:
-                # A copy of the headers: an application may send one response object to all visitors.
-                headers = MutableHeaders(raw=[(name.lower(), value) for name, value in message.get("headers") or []])
-                for cookie in visitor.prepare_response(headers):
-                    headers.append("Set-Cookie", cookie.header())
-                message = {**message, "headers": headers.raw}
-            await send(message)
-
-        await self._app(scope, receive, send_with_cookies)
+        visitor._rejection_class = _HttpRejection if scope["type"] == "http" else _websocket_rejection
+        with track_checks() as unawaited:
+            responder = _Responder(visitor, unawaited, scope, receive, send)
+            try:
+                await self._app(scope, receive, responder.send)
+            except _HttpRejection as rejection:
+                # The guard has run in another middleware, which FastAPI's exception handlers do not cover.
+                await responder.reject(rejection.reply)
 
 
-async def current_visitor(request: HTTPConnection) -> Visitor:
+@dataclass
+class _Responder:
+    """The sender of the application's response to one request.
+
+    Invariant: it sends no success after a guard that has rejected the request, or that has not run.
+    """
+
+    visitor: Visitor
+    unawaited: dict[object, str]
+    scope: Scope
+    receive: Receive
+    send_to_server: Send
+    is_replaced: bool = False
+
+    async def send(self, message: Message) -> None:
+        """Passes a message of the application on, unless a rejection replaces its response."""
+        if self.is_replaced:
+            return
+        if message["type"] in _RESPONSE_STARTS and self.unawaited:
+            raise TypeError(f"{next(iter(self.unawaited.values()))}() needs await")
+        if message["type"] in (*_RESPONSE_STARTS, "websocket.send"):
+            status_code = message.get("status", status.HTTP_101_SWITCHING_PROTOCOLS)
+            if rejection := self.visitor._rejection_in_place_of(status_code):
+                return await self.reject(rejection)
+        await self._send_with_cookies(message)
+
+    async def reject(self, reply: Reply) -> None:
+        """Sends the response of a guard, and discards the application's."""
+        self.is_replaced = True
+        if self.scope["type"] == "http":
+            await _response(reply)(self.scope, self.receive, self._send_with_cookies)
+        else:
+            await self.send_to_server({"type": "websocket.close", "code": status.WS_1008_POLICY_VIOLATION})
+
+    async def _send_with_cookies(self, message: Message) -> None:
+        if message["type"] in _RESPONSE_STARTS:
+            # A copy of the headers: an application may send one response object to all visitors.
+            headers = MutableHeaders(raw=[(name.lower(), value) for name, value in message.get("headers") or []])
+            for cookie in self.visitor.prepare_response(headers):
+                headers.append("Set-Cookie", cookie.header())
+            message = {**message, "headers": headers.raw}
+        await self.send_to_server(message)
+
+
+async def current_visitor(request: HTTPConnection, scopes: SecurityScopes = _NO_SCOPES) -> Visitor:
     """Dependency that returns the sender of a request or WebSocket, also if nobody is signed in.
 
+    With `Security(current_visitor, scopes=[…])`, it requires those permissions.
     Raises `RuntimeError` without `JanuaMiddleware`.
     """
     visitor: Visitor | None = request.scope.get("janua.visitor")
     if visitor is None:
         raise RuntimeError("the login needs app.add_middleware(JanuaMiddleware)")
+    # A middleware has no other way to add a handler. With it, a rejection passes the application's other middleware,
+    # and gets its headers for CORS.
+    handlers, _ = request.scope.get("starlette.exception_handlers", ({}, {}))
+    handlers.setdefault(_HttpRejection, _respond_to_rejection)
+    if scopes.scopes:
+        await visitor.guard(*scopes.scopes)
     return visitor
 
 
@@ -71,22 +123,15 @@ class _Guard(params.Depends):
     positional argument, so the use as a decorator raises at once.
     """
 
-    def __init__(self, permissions: tuple[str, ...]) -> None:
+    def __init__(self, required: Requirement) -> None:
         super().__init__(_reject_misuse)
-        self._permissions = permissions
+        self._required = required
 
-    async def __call__(self, *, request: HTTPConnection) -> SessionUser | ValidAccessKey:
+    async def __call__(
+        self, *, request: HTTPConnection, scopes: SecurityScopes = _NO_SCOPES
+    ) -> SessionUser | ValidAccessKey:
         visitor = await current_visitor(request)
-        if reply := await visitor.guard(*self._permissions):
-            if request.scope["type"] == "websocket":
-                raise WebSocketException(status.WS_1008_POLICY_VIOLATION, reply.message)
-            if reply.media_type == HTML:
-                # A dependency cannot return a response, and a middleware has no other way to add a handler.
-                handlers, _ = request.scope.get("starlette.exception_handlers", ({}, {}))
-                handlers.setdefault(_ForbiddenPage, lambda _, error: _response(error.reply))
-                raise _ForbiddenPage(reply)
-            # FastAPI renders the body.
-            raise HTTPException(reply.status, reply.message or None, reply.headers)
+        await visitor._enforce(self._required.with_permissions(*scopes.scopes))
         sender = visitor.user or visitor.access_key
         assert sender
         return sender
@@ -97,23 +142,35 @@ class _Guard(params.Depends):
 
 
 def require_auth(
-    *permissions: Annotated[str, Depends(_reject_misuse)],
+    *permissions: Annotated[str, Depends(_reject_misuse)], group: str = NOT_REQUIRED, feature: str = NOT_REQUIRED
 ) -> _Guard:
-    """Returns a dependency that returns the user. With permissions, it returns the user or access key that has all.
+    """Returns a dependency that returns the user, or the access key if the guard names a permission.
 
-    Other requests receive the response of `Visitor.guard`. A WebSocket is checked once, and its rejection is 403.
-    Raises `ValueError` for `None` or an empty permission.
+    The visitor needs all permissions, including the `scopes` of `Security`, the tenant's group and the feature. Other
+    requests receive the response of `Visitor.guard`. A WebSocket is checked once, and its rejection is 403.
+    Raises `ValueError` for `None`, an empty argument, or a name that no feature can have.
     """
-    require_text("permission", *permissions)
-    return _Guard(permissions)
+    required = Requirement.of(permissions, group, feature)
+    if is_result_discarded():
+        raise TypeError("write Depends(require_auth(…)), or await visitor.guard(…) inside a route")
+    return _Guard(required)
 
 
-class _ForbiddenPage(HTTPException):
-    """A guard's 403 for a page. The application's handler for that status takes precedence."""
+class _HttpRejection(HTTPException):
+    """A guard's rejection of a request. The application's handler for its status takes precedence."""
 
     def __init__(self, reply: Reply) -> None:
-        super().__init__(reply.status, reply.message, reply.headers)
+        super().__init__(reply.status, reply.message or None, reply.headers)
         self.reply = reply
+
+
+async def _respond_to_rejection(_: HTTPConnection, rejection: _HttpRejection) -> Response:
+    return _response(rejection.reply)
+
+
+def _websocket_rejection(reply: Reply) -> WebSocketException:
+    # The reason has at most 123 bytes (RFC 6455 §5.5), which a message can exceed.
+    return WebSocketException(status.WS_1008_POLICY_VIOLATION, reply.code)
 
 
 def _head(request: HTTPConnection) -> RequestHead:

@@ -290,17 +290,19 @@ class AsyncSessions(AsyncResource):
         """
         return self._list(models.OwnSessions, "sessions", "/sessions")
 
-    async def current(self) -> models.CurrentSession:
+    async def current(self, **query: Unpack[params.CurrentQuery]) -> models.CurrentSession:
         """Get the user and organization of the session, and a new access token if its claims have changed.
 
         `GET /sessions/current` needs the access token of a session.
         Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required` or a common
         code.
         """
-        return await self._call(models.CurrentSession, "GET", "/sessions/current")
+        return await self._call(
+            models.CurrentSession, "GET", "/sessions/current", query=encode(params.CurrentQuery, query)
+        )
 
     async def check(self, **fields: Unpack[params.CheckSessionRequest]) -> models.SessionCheck:
-        """With a secret key, get the current rights of a refresh token's session; the token stays valid.
+        """With a secret key, get the rights of the session of a refresh token or an access token, which stays valid.
 
         `POST /sessions/check` needs no key where there is a default tenant.
         Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,

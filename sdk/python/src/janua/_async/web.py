@@ -47,17 +47,7 @@ class AsyncWebAuth:
 
     async def authenticate(self, request: RequestHead) -> AsyncVisitor:
         """Returns the visitor of a request, after a check or refresh that is due. A failure sets `visitor.error`."""
-        sessions, cookies = self._sessions, self._cookies_of(request)
-        try:
-            if key := request.access_key:
-                verified = await sessions.verify_access_key(key, request.ip_address)
-                return AsyncVisitor(sessions, request, cookies, access_key=verified)
-            # Invariant: a change that another origin requests has no user, also on a route without a guard.
-            if reject_cross_origin(request, self._settings.origin):
-                return AsyncVisitor(sessions, request, cookies)
-            return AsyncVisitor(sessions, request, cookies, await self._renew(request, cookies))
-        except JanuaError as error:
-            return AsyncVisitor(sessions, request, cookies, error=error)
+        return await self._authenticate(request, overview=False)
 
     async def handle(self, request: RequestHead) -> Reply | None:
         """Serves the routes below `base_path`, and returns `None` for other requests.
@@ -109,16 +99,38 @@ class AsyncWebAuth:
         reply.cookies = cookies.changes(reply.headers.items())
         return reply
 
+    async def _authenticate(self, request: RequestHead, *, overview: bool) -> AsyncVisitor:
+        sessions, address = self._sessions, request.ip_address
+        # Invariant: beside a bearer token, no cookie is read or written. An invalid token never falls back to one.
+        cookies = self._cookies_of(request) if request.bearer is None else SessionCookies(self._settings, "")
+        try:
+            if key := request.access_key:
+                verified = await sessions.verify_access_key(key, address)
+                return AsyncVisitor(sessions, request, cookies, access_key=verified)
+            if request.bearer is not None:
+                session = await sessions.verify_access_token(request.bearer, address, overview=overview)
+                return AsyncVisitor(sessions, request, cookies, session)
+            # Invariant: a change that another origin requests has no user, also on a route without a guard.
+            if reject_cross_origin(request, self._settings.origin):
+                return AsyncVisitor(sessions, request, cookies)
+            return AsyncVisitor(sessions, request, cookies, await self._renew(request, cookies, overview=overview))
+        except InvalidTokenError as error:
+            return AsyncVisitor(sessions, request, cookies, token_fault=str(error))
+        except JanuaError as error:
+            return AsyncVisitor(sessions, request, cookies, error=error)
+
     def _cookies_of(self, request: RequestHead) -> SessionCookies:
         return SessionCookies(self._settings, request.headers.get("cookie", ""))
 
-    async def _renew(self, request: RequestHead, cookies: SessionCookies) -> CookieSession | None:
+    async def _renew(
+        self, request: RequestHead, cookies: SessionCookies, *, overview: bool = False
+    ) -> CookieSession | None:
         """Returns the session with its rights, or `None` if nobody is signed in."""
         stored = cookies.read()
         if stored is None:
             return None
         try:
-            session = await self._sessions.renew(stored, request.ip_address)
+            session = await self._sessions.renew(stored, request.ip_address, overview=overview)
         except UnconfirmedEndError as error:
             logging.getLogger("janua").error("Janua cannot check a session: %s", error)
             cookies.update(replace(stored, rights=None))
@@ -131,11 +143,12 @@ class AsyncWebAuth:
         return f"{self._settings.origin}{self._settings.base_path}/callback"
 
     async def _session(self, request: RequestHead) -> Reply:
-        visitor = await self.authenticate(request)
+        visitor = await self._authenticate(request, overview=True)
         if visitor.error:
             return failure(request, visitor.error)
-        view = await visitor._view(visitor.client.auth.page_url("account", application=self._callback_url))
-        if colors := await self._sessions.colors():
+        view = visitor._view(visitor.client.auth.page_url("account", application=self._callback_url))
+        branding = await self._sessions.branding()
+        if colors := branding and branding.colors:
             view["colors"] = {"accent": colors.accent, "onAccent": colors.on_accent, "link": colors.link}
         return Reply(200, {}, "", json.dumps(view), "application/json", visitor._cookies.changes())
 
@@ -192,6 +205,8 @@ class AsyncWebAuth:
         organization_id = request.parameter("organizationId")
         if not re.fullmatch(r"\w+", organization_id, re.ASCII):
             return reject(request, 400, "validation_error", "The parameter organizationId must be an id")
+        if request.bearer is not None:
+            return reject_anonymous(request)
         stored, session = cookies.read(), await self._renew(request, cookies)
         if stored is None or session is None:
             return reject_anonymous(request)

@@ -147,7 +147,7 @@ class Auth(Resource):
         self._run("POST", "/auth/verify-email/send", encode(params.SendVerificationRequest, fields))
 
     def tenant(self) -> models.SelectedTenant:
-        """Get the id of the tenant that the API key selects. Without `tenant_id`, pass it to `page_url` as `tenant`.
+        """Get id and branding of the API key's tenant. Without `tenant_id`, pass the id to `page_url` as `tenant`.
 
         `GET /auth/tenant` needs no key where there is a default tenant.
         Raises `APIError` with a common code.

@@ -7,7 +7,6 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cache
-from html import escape
 from importlib.resources import files
 from urllib.parse import parse_qsl, quote, unquote
 
@@ -42,7 +41,12 @@ class RequestHead:
 
     @property
     def may_start_login(self) -> bool:
-        """False for an image, frame, script or prefetch. Any page can cause many of those, each with a cookie."""
+        """False for an image, frame, script or prefetch. Any page can cause many of those, each with a cookie.
+
+        It is also false with a bearer token, because the cookies of a login would not count.
+        """
+        if self.bearer is not None:
+            return False
         purposes = (self.headers.get(name, "") for name in ("sec-purpose", "purpose", "x-moz"))
         if any("prefetch" in purpose for purpose in purposes) or "next-router-prefetch" in self.headers:
             return False
@@ -68,10 +72,18 @@ class RequestHead:
             return "0.0.0.0"
 
     @property
+    def bearer(self) -> str | None:
+        """The access key or access token in `Authorization`, even an invalid or empty one.
+
+        The cookies then do not count. With another scheme, such as the `Basic` of a staging proxy, they do.
+        """
+        found = re.fullmatch(r"Bearer\b(.*)", self.headers.get("authorization", "").strip(), re.IGNORECASE | re.DOTALL)
+        return found[1].strip() if found else None
+
+    @property
     def access_key(self) -> str | None:
-        """The access key in `Authorization`, valid or not. The cookies then do not count."""
-        found = re.match("Bearer +(jak_.*)", self.headers.get("authorization", ""), re.IGNORECASE)
-        return found[1] if found else None
+        """`bearer`, if it has the prefix of an access key."""
+        return self.bearer if self.bearer and self.bearer.startswith("jak_") else None
 
     @property
     def target(self) -> str:
@@ -96,9 +108,22 @@ class Reply:
     body: str = ""
     media_type: str = "text/plain; charset=utf-8"
     cookies: list[Cookie] = field(default_factory=list)
+    code: str = ""
+    """Error code of a rejection, such as `feature_not_enabled`."""
 
     def __post_init__(self) -> None:
         self.headers = {"Cache-Control": NO_STORE, "X-Content-Type-Options": "nosniff", **self.headers}
+
+
+class RejectionError(Exception):
+    """A guard has rejected the request. The middleware sends the response, so let the exception pass.
+
+    Decision: it is no `JanuaError`, because applications catch those around their calls to Janua.
+    """
+
+    def __init__(self, reply: Reply) -> None:
+        super().__init__(f"a guard has rejected the request with {reply.status} {reply.message}")
+        self.reply = reply
 
 
 def elements() -> Reply:
@@ -118,21 +143,19 @@ def redirect(location: str) -> Reply:
 def reject(request: RequestHead, status: int, code: str, message: str) -> Reply:
     """Returns a text for a page that a browser opens, and else the error form of the API."""
     if request.accepts_page:
-        return Reply(status, {}, message, message)
+        return Reply(status, {}, message, message, code=code)
     body = json.dumps({"success": False, "error": {"code": code, "message": message}})
-    return Reply(status, {}, message, body, "application/json")
+    return Reply(status, {}, message, body, "application/json", code=code)
 
 
-def forbidden_page(message: str) -> str:
-    """Returns the default page for a guard's 403."""
-    return f"""<!doctype html>
-<html lang="en">
-<meta name="viewport" content="width=device-width">
-<meta name="color-scheme" content="light dark">
-<title>No access</title>
-<main style="max-width: 30rem; margin: 20vh auto; padding: 1rem; font: 1rem/1.5 system-ui, sans-serif">
-<h1>No access</h1><p>{escape(message)}</p><p><a href="/">Back to the home page</a></p>
-</main>"""
+def add_challenge(request: RequestHead, reply: Reply) -> None:
+    """Adds `WWW-Authenticate` to the rejection of a guard (RFC 6750 §3)."""
+    if request.bearer is None:
+        challenges = {401: "Bearer"}
+    else:
+        challenges = {401: 'Bearer error="invalid_token"', 403: 'Bearer error="insufficient_scope"'}
+    if challenge := challenges.get(reply.status):
+        reply.headers["WWW-Authenticate"] = challenge
 
 
 def reject_anonymous(request: RequestHead) -> Reply:

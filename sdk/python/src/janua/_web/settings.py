@@ -8,6 +8,10 @@ from typing import Any
 import httpx
 from typing_extensions import TypedDict
 
+from ..permissions import require_text
+
+MAX_ACCEPTED_CLIENTS = 20
+
 
 class AuthOptions(TypedDict, total=False):
     """Options of the login of an application. An absent one comes from the environment variable in its description."""
@@ -28,7 +32,12 @@ class AuthOptions(TypedDict, total=False):
     base_path: str
     """Path of the routes; `/auth` by default."""
     check_interval: float
-    """Seconds after which Janua checks a session and its rights again; 60 by default. With 0, each request does."""
+    """Seconds after which Janua checks a session and its rights again; 60 by default. With 0, each request does.
+    `JANUA_CHECK_INTERVAL`"""
+    accept_clients: Sequence[str]
+    """Client IDs of up to 20 other applications whose access tokens the guards accept too."""
+    allow_tokens_without_client: bool
+    """Accepts access tokens from a login through the REST API. No access rule of an application has judged it."""
     allow_restricted: bool
     """Accepts sessions with `claims.restricted`. Serve them only data of their organization, and nothing personal."""
     allow_access_keys: bool
@@ -69,9 +78,11 @@ class Settings:
         self.cookie_name = options.get("cookie_name", f"janua-app-{port}" if port else "janua-app")
         if not re.fullmatch(r"[\w-]+", self.cookie_name, re.ASCII):
             raise ValueError("cookie_name may contain letters, digits, - and _")
-        self.check_interval = options.get("check_interval", 60)
-        self.allow_restricted = options.get("allow_restricted", False)
-        self.allow_access_keys = options.get("allow_access_keys", False)
+        self.check_interval = options["check_interval"] if "check_interval" in options else _default_check_interval()
+        self.accept_clients = _client_ids(options.get("accept_clients", []))
+        self.allow_tokens_without_client = _switch(options, "allow_tokens_without_client")
+        self.allow_restricted = _switch(options, "allow_restricted")
+        self.allow_access_keys = _switch(options, "allow_access_keys")
         self.forbidden_page = options.get("forbidden_page")
         self.timeout = options.get("timeout", 5)
         self.max_retries = options.get("max_retries", 2)
@@ -81,6 +92,28 @@ def _required(options: AuthOptions, name: str, variable: str, fallback: str | No
     value = options.get(name) or os.environ.get(variable) or fallback
     if not value:
         raise ValueError(f"set the option {name} or the environment variable {variable}")
+    return value
+
+
+def _default_check_interval() -> float:
+    seconds = os.environ.get("JANUA_CHECK_INTERVAL") or "60"
+    if not re.fullmatch(r"[0-9]+(\.[0-9]+)?", seconds):
+        raise ValueError("JANUA_CHECK_INTERVAL must be a number of seconds, such as 60")
+    return float(seconds)
+
+
+def _client_ids(given: Sequence[str]) -> list[str]:
+    if isinstance(given, str) or not isinstance(given, Sequence) or len(given) > MAX_ACCEPTED_CLIENTS:
+        raise ValueError(f"accept_clients must be a list of at most {MAX_ACCEPTED_CLIENTS} client IDs")
+    require_text("each client ID in accept_clients", *given)
+    return list(given)
+
+
+def _switch(options: AuthOptions, name: str) -> bool:
+    """Accepts only a boolean. The text `false` from an environment variable would turn the option on."""
+    value = options.get(name, False)
+    if not isinstance(value, bool):
+        raise ValueError(f"{name} must be True or False, not {value!r}")
     return value
 
 

@@ -1,18 +1,19 @@
-"""Contents of the cookies."""
+"""Contents of the cookies, and the sessions of visitors."""
 
 import base64
 import hashlib
 import re
 import secrets
 import time
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from pydantic import AliasGenerator, ConfigDict, Field, field_serializer, field_validator
 from pydantic.alias_generators import to_camel
 
 from .._model import Model
-from ..models import Profile, SessionOrganization
+from ..access_tokens import claims_of
+from ..models import Profile, SessionCheck, SessionOrganization
 
 LOGIN_LIFETIME = 3600
 """Seconds within which a login must return to the application. It may include a mailed link."""
@@ -100,7 +101,8 @@ class Credentials(Model):
 class Rights(Model):
     """Content of the cookie `rights`: the result of the last check. It is only a cache."""
 
-    choice_id: str
+    key: str
+    """The `key` of the session that was checked."""
     chosen_organization_id: str | None
     address: str | None
     """IP address to which the check has applied the organization's rules."""
@@ -116,6 +118,8 @@ class Rights(Model):
     access_token: str
     omitted_permissions: list[str]
     """The permissions, if they are too many for the token."""
+    groups: dict[str, bool]
+    """The groups that guards have needed, oldest first. The value is true for a member."""
 
     def is_newer_than(self, other: "Rights") -> bool:
         return (self.checked_at, self.attempted_at) > (other.checked_at, other.attempted_at)
@@ -143,6 +147,21 @@ class CookieSession:
     credentials: Credentials
     rights: Rights | None = None
     first: FirstOrganization | None = None
+    check: SessionCheck | None = field(default=None, repr=False)
+    """The whole response, if Janua has just checked the session. No cookie contains it."""
+
+    @property
+    def key(self) -> str:
+        """Key of the session's rights in a cookie or cache."""
+        return self.choice.id
+
+    @property
+    def session_id(self) -> str:
+        return self.choice.session_id
+
+    @property
+    def needs_refresh(self) -> bool:
+        return time.time() >= self.credentials.refresh_at
 
     @property
     def organization_id(self) -> str | None:
@@ -151,7 +170,7 @@ class CookieSession:
 
     def with_rights(self, rights: Rights | None) -> "CookieSession":
         """Returns the session with the result of a check, unless that was for another choice."""
-        if rights is None or rights.choice_id != self.choice.id:
+        if rights is None or rights.key != self.key:
             return self
         if rights.chosen_organization_id == self.organization_id:
             return replace(self, rights=rights)
@@ -159,6 +178,38 @@ class CookieSession:
             return self
         first = FirstOrganization(id=rights.chosen_organization_id, checked_at=rights.checked_at)
         return replace(self, rights=rights, first=first)
+
+
+@dataclass(frozen=True)
+class TokenSession:
+    """The session of an access token in `Authorization`. Until it has `rights`, the token may be forged."""
+
+    token: str = field(repr=False)
+    key: str
+    """Key of the token's rights in the cache: a digest of the token and the visitor's IP address."""
+    rights: Rights | None = None
+    check: SessionCheck | None = field(default=None, repr=False)
+    """The whole response, if Janua has just checked the token."""
+    needs_refresh = False  # The sender refreshes its own token.
+
+    @classmethod
+    def of(cls, token: str, address: str | None) -> "TokenSession":
+        return cls(token, hashlib.sha256(f"{address} {token}".encode()).hexdigest())
+
+    @property
+    def session_id(self) -> str:
+        return str(claims_of(self.token).get("sid"))
+
+    @property
+    def organization_id(self) -> str | None:
+        """The only organization in which the token may act. With `None`, Janua selects the session's default."""
+        return claims_of(self.token).get("org")
+
+    def with_rights(self, rights: Rights | None) -> "TokenSession":
+        return replace(self, rights=rights)
+
+
+WebSession = CookieSession | TokenSession
 
 
 def to_base64(data: bytes) -> str:
