@@ -1,37 +1,19 @@
-import os
-from collections.abc import Awaitable, Callable
 from typing import Annotated
 
-from fastapi import Depends, FastAPI, HTTPException
-from fastapi.security import HTTPAuthorizationCredentials, HTTPBearer
+from fastapi import Depends, FastAPI
 
-from janua import AccessToken, AsyncJanuaClient, InvalidTokenError
+from janua.fastapi import JanuaMiddleware, SessionUser, Visitor, current_visitor, require_auth
 
-janua = AsyncJanuaClient(api_key=os.environ["JANUA_SECRET_KEY"], base_url=os.environ["JANUA_URL"])
 app = FastAPI()
-
-Bearer = Annotated[HTTPAuthorizationCredentials, Depends(HTTPBearer())]
-
-
-def require_token(permission: str | None = None) -> Callable[[Bearer], Awaitable[AccessToken]]:
-    async def check(bearer: Bearer) -> AccessToken:
-        try:
-            claims = await janua.verify_access_token(bearer.credentials)
-        except InvalidTokenError as error:
-            raise HTTPException(401, str(error), {"WWW-Authenticate": "Bearer"}) from error
-        user = janua.with_options(token=bearer.credentials)
-        if permission and not (claims.organization_id and await user.has(permission)):
-            raise HTTPException(403, f"You need the permission {permission}")
-        return claims
-
-    return check
+app.add_middleware(JanuaMiddleware)
 
 
 @app.get("/orders")
-async def orders(claims: Annotated[AccessToken, Depends(require_token())]) -> dict[str, object]:
-    return {"orders": [], "user": claims.user_id}
+async def orders(user: Annotated[SessionUser, Depends(require_auth())]) -> dict[str, object]:
+    return {"orders": [], "user": user.id}
 
 
-@app.get("/invoices")
-async def invoices(claims: Annotated[AccessToken, Depends(require_token("billing:read"))]) -> dict[str, object]:
-    return {"invoices": [], "organization": claims.organization_id}
+@app.get("/invoices", dependencies=[Depends(require_auth("billing:read"))])
+async def invoices(visitor: Annotated[Visitor, Depends(current_visitor)]) -> dict[str, object]:
+    caller = visitor.access_key or visitor.claims
+    return {"invoices": [], "organization": caller and caller.organization_id}

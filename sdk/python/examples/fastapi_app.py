@@ -3,7 +3,7 @@ from html import escape
 from typing import Annotated
 
 from fastapi import Depends, FastAPI, HTTPException, Request
-from fastapi.responses import HTMLResponse
+from fastapi.responses import HTMLResponse, JSONResponse
 
 from janua import InvalidSignatureError, verify_webhook
 from janua.fastapi import JanuaMiddleware, SessionUser, require_auth
@@ -49,6 +49,21 @@ async def dashboard(user: Annotated[SessionUser, Depends(require_auth())]) -> st
 @app.get("/billing", dependencies=[Depends(require_auth("billing:read"))])
 async def billing() -> str:
     return page("Billing")
+
+
+@app.get("/staff", dependencies=[Depends(require_auth(group="staff"))])
+async def staff() -> str:
+    return page("Staff")
+
+
+@app.get("/reports", dependencies=[Depends(require_auth(feature="app:reports"))])
+async def reports() -> str:
+    return page("Reports")
+
+
+@app.get("/api/invoices", dependencies=[Depends(require_auth("billing:read"))])
+async def invoices() -> JSONResponse:
+    return JSONResponse({"invoices": []})
 
 
 @app.post("/webhooks", status_code=204)

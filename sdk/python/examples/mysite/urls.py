@@ -1,6 +1,6 @@
 import os
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpRequest, HttpResponse, JsonResponse
 from django.urls import path
 from django.utils.html import escape
 from django.views.decorators.csrf import csrf_exempt
@@ -47,6 +47,21 @@ def billing(request: HttpRequest) -> HttpResponse:
     return page("Billing")
 
 
+@require_auth(group="staff")
+def staff(request: HttpRequest) -> HttpResponse:
+    return page("Staff")
+
+
+@require_auth(feature="app:reports")
+def reports(request: HttpRequest) -> HttpResponse:
+    return page("Reports")
+
+
+@require_auth("billing:read")
+def invoices(request: HttpRequest) -> HttpResponse:
+    return JsonResponse({"invoices": []})
+
+
 def webhooks(request: HttpRequest) -> HttpResponse:
     try:
         event = verify_webhook(request.body, request.headers, os.environ["JANUA_WEBHOOK_SECRET"])
@@ -60,5 +75,8 @@ urlpatterns = [
     path("", home),
     path("dashboard", dashboard),
     path("billing", billing),
+    path("staff", staff),
+    path("reports", reports),
+    path("api/invoices", invoices),
     path("webhooks", csrf_exempt(webhooks)),
 ]
