@@ -9,6 +9,8 @@ import pytest
 from conftest import PASSWORD, URLS, new_address
 
 from janua import InvalidTokenError, JanuaClient
+from janua._sync.web import WebAuth
+from janua._web.messages import RequestHead
 
 
 def sign_up_at(page_url: str, email: str) -> str:
@@ -34,6 +36,24 @@ def test_with_a_client_id_the_verifier_accepts_only_the_tokens_of_that_applicati
     for session, client_id in [(other, shop.client_id), (own, "other"), (own, "")]:
         with pytest.raises(InvalidTokenError, match="another application"):
             janua.verify_access_token(session.access_token, client_id=client_id)
+
+
+def test_a_guard_accepts_the_tokens_of_its_own_and_of_listed_applications(janua: JanuaClient) -> None:
+    origin = f"https://{uuid4().hex}.example.com"
+    shop = janua.clients.create(name="Shop", sdk={"origin": origin})
+    reports = janua.clients.create(name="Reports", sdk={"origin": f"https://{uuid4().hex}.example.com"})
+    code = sign_up_at(janua.auth.page_url("sign-up", redirect_uri=f"{origin}/auth/callback"), new_address())
+    session = janua.with_options(api_key=shop.secret_key).auth.oauth.exchange(code=code).session
+    assert session
+    request = RequestHead("GET", "/", "", {"authorization": f"Bearer {session.access_token}"})
+
+    def has_user(key: str | None, *accepted: str) -> bool:
+        auth = WebAuth(base_url=URLS, api_key=str(key), app_url=origin, cookie_secret="s" * 32, accept_clients=accepted)
+        return auth.authenticate(request).user is not None
+
+    assert has_user(shop.secret_key)
+    assert not has_user(reports.secret_key)
+    assert has_user(reports.secret_key, shop.client_id)
 
 
 def test_the_diagnosis_names_the_application_that_refuses_a_user(janua: JanuaClient) -> None:

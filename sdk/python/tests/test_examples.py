@@ -5,10 +5,12 @@ import re
 import sys
 from pathlib import Path
 from typing import Any
+from uuid import uuid4
 
 import pytest
-from conftest import API_KEY, PASSWORD, URLS, new_address
+from conftest import API_KEY, URLS, new_address
 from fastapi.testclient import TestClient
+from test_applications import sign_up_at
 
 from janua import JanuaClient
 
@@ -52,16 +54,20 @@ def test_every_code_block_of_the_readme_runs(capsys: pytest.CaptureFixture[str])
 
 
 def test_the_api_protects_its_routes(janua: JanuaClient, monkeypatch: pytest.MonkeyPatch) -> None:
+    origin = f"https://{uuid4().hex}.example.com"
+    key = str(janua.clients.create(name="Shop", sdk={"origin": origin}).secret_key)
     monkeypatch.setenv("JANUA_URL", URLS[0])
-    monkeypatch.setenv("JANUA_SECRET_KEY", API_KEY)
+    monkeypatch.setenv("JANUA_APP_URL", origin)
+    monkeypatch.setenv("JANUA_APP_KEY", key)
+    monkeypatch.setenv("JANUA_COOKIE_SECRET", str(uuid4()))
     source = PROJECT / "examples" / "api.py"
     assert len(source.read_text().splitlines()) < 60
     monkeypatch.syspath_prepend(str(source.parent))
     application = importlib.import_module(source.stem)
     monkeypatch.delitem(sys.modules, source.stem)
 
-    registered = janua.auth.register(email=new_address(), password=PASSWORD)
-    user = janua.with_session(registered.session)
+    code = sign_up_at(janua.auth.page_url("sign-up", redirect_uri=f"{origin}/auth/callback"), new_address())
+    user = janua.with_session(janua.with_options(api_key=key).auth.oauth.exchange(code=code).session)
     with TestClient(application.app) as browser:
 
         def status(path: str) -> int:
@@ -69,7 +75,7 @@ def test_the_api_protects_its_routes(janua: JanuaClient, monkeypatch: pytest.Mon
             response = browser.get(path, headers={"Authorization": f"Bearer {user.session.access_token}"})
             return int(response.status_code)
 
-        assert browser.get("/orders").status_code in (401, 403)
+        assert browser.get("/orders").status_code == 401
         for path in ("/orders", "/invoices"):
             assert browser.get(path, headers={"Authorization": "Bearer forged"}).status_code == 401
         assert status("/orders") == 200

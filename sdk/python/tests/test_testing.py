@@ -7,13 +7,14 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from dataclasses import replace
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 import httpx
 import pytest
 from conftest import URLS
 
-from janua import APIError
+from janua import APIError, verify_webhook
 from janua.testing import DevServer, DevServerError, TestUser, connect_dev_server, start_dev_server
 
 EXAMPLES = Path(__file__).parent.parent / "examples"
@@ -58,6 +59,52 @@ def test_the_cookies_have_the_role_in_the_named_organization(dev_server: DevServ
     assert viewer.client.get("/billing").status_code == 403
     own = dev_server.client.organizations.create(name="Own", owner_id=viewer.id)
     assert dev_server.sign_in_as(replace(viewer, organization_id=own.id)).client.get("/billing").status_code == 200
+
+
+def test_the_example_has_a_staff_page_an_api_route_and_a_paid_feature(dev_server: DevServer) -> None:
+    admin = dev_server.sign_in(role="admin")
+
+    def statuses() -> list[int]:
+        return [admin.client.get(route).status_code for route in ("/staff", "/reports", "/api/invoices")]
+
+    assert statuses() == [403, 403, 200]
+    dev_server.client.groups.members.add(dev_server.client.groups.create(name="staff").id, admin.id)
+    dev_server.client.organizations.update(str(admin.organization_id), features=["app:reports"])
+    assert statuses() == [200, 200, 200]
+    assert httpx.get(f"{dev_server.app_url}/api/invoices").status_code == 401
+
+
+def test_a_removal_shows_at_the_next_request(dev_server: DevServer) -> None:
+    admin = dev_server.sign_in(role="admin")
+    assert admin.client.get("/billing").status_code == 200
+    dev_server.client.organizations.members.remove(str(admin.organization_id), admin.id)
+    assert admin.client.get("/billing").status_code == 403
+
+
+def test_the_webhook_of_the_configuration_goes_to_the_url_of_the_test(tmp_path: Path) -> None:
+    secret = "whsec_c2VjcmV0IG9mIHRoZSBleGFtcGxlIHdlYmhvb2s="
+    webhook = {"url": "http://localhost:4000/webhooks", "events": ["user.created"], "secret": secret}
+    configuration = tmp_path / "janua.yaml"
+    configuration.write_text(f"{CONFIGURATION}source: git\nrevision: 2\nwebhooks: {json.dumps({'shop': webhook})}\n")
+    received = []
+
+    class Receiver(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            body = self.rfile.read(int(self.headers["Content-Length"]))
+            received.append(verify_webhook(body, dict(self.headers), secret).type)
+            self.send_response(204)
+            self.end_headers()
+
+    with (
+        HTTPServer(("127.0.0.1", 0), Receiver) as receiver,
+        start_dev_server(configuration=configuration, webhook_url=f"http://127.0.0.1:{receiver.server_port}") as own,
+    ):
+        own.create_user(role="accountant")
+        receiver.timeout = 60
+        receiver.handle_request()
+    assert received == ["user.created"]
+    with pytest.raises(DevServerError, match="webhook_url needs"):
+        start_dev_server(webhook_url="http://127.0.0.1:1")
 
 
 def test_the_newest_mail_is_that_of_its_recipient(dev_server: DevServer) -> None:

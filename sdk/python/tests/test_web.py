@@ -27,7 +27,7 @@ from janua import JanuaClient
 from janua._sync.web import WebAuth
 from janua._sync.web_sessions import WebSessions
 from janua._web.cookies import Cookie
-from janua._web.messages import RequestHead
+from janua._web.messages import RejectionError, Reply, RequestHead
 from janua._web.session_cookies import SessionCookies
 from janua._web.settings import AuthOptions, Settings
 from janua._web.values import to_base64
@@ -68,6 +68,15 @@ def updated(header: str, changes: list[Cookie]) -> str:
     """Returns the header `Cookie` after a response."""
     values = dict(pair.split("=") for pair in header.split("; ") if pair) | {one.name: one.value for one in changes}
     return "; ".join(f"{name}={value}" for name, value in values.items() if value)
+
+
+def rejection_of(visitor: janua.django.Visitor, *permissions: str) -> Reply | None:
+    """Returns the response with which a guard rejects a visitor."""
+    try:
+        visitor.guard(*permissions)
+    except RejectionError as rejection:
+        return rejection.reply
+    return None
 
 
 @cache_page(60)  # type: ignore[untyped-decorator]
@@ -156,7 +165,7 @@ def test_a_personal_key_without_an_organization_passes_a_guard_with_consent() ->
     def status(key: str | None, allows: bool, *permissions: str) -> int:
         options: AuthOptions = {**OPTIONS, "allow_access_keys": allows}
         visitor = WebAuth(**options).authenticate(RequestHead("GET", "/", "", {"authorization": f"Bearer {key}"}))
-        reply = visitor.guard(*permissions)
+        reply = rejection_of(visitor, *permissions)
         return reply.status if reply else 200
 
     assert status(personal, True) == 200
@@ -166,15 +175,15 @@ def test_a_personal_key_without_an_organization_passes_a_guard_with_consent() ->
 def test_a_guard_checks_at_most_every_ten_seconds_and_updates_the_claims(monkeypatch: pytest.MonkeyPatch) -> None:
     (user, headers), auth = signed_in(), WebAuth(**OPTIONS)
     rejected = auth.authenticate(RequestHead("GET", "/", "", {"cookie": headers["Cookie"]}))
-    assert rejected.guard("billing:read")
+    assert rejection_of(rejected, "billing:read")
     request = RequestHead("GET", "/", "", {"cookie": updated(headers["Cookie"], rejected.prepare_response({}))})
     organization = SERVER.organizations.create(name="Acme", owner_id=user).id
-    assert auth.authenticate(request).guard("billing:read")
+    assert rejection_of(auth.authenticate(request), "billing:read")
 
     now = time.time
     monkeypatch.setattr(time, "time", lambda: now() + 10)
     visitor = auth.authenticate(request)
-    assert visitor.guard("billing:read") is None
+    assert rejection_of(visitor, "billing:read") is None
     assert visitor.claims
     assert visitor.claims.organization_id == organization
 
@@ -208,7 +217,8 @@ def test_a_member_keeps_a_right_at_most_for_the_check_interval(monkeypatch: pyte
 
     admin = visit(60, headers["Cookie"])
     assert admin.has("members:write") and admin.organization
-    assert admin.organization.model_dump() == {"id": organization.id, "name": "Acme", "slug": organization.slug}
+    shown = {"id": organization.id, "name": "Acme", "slug": organization.slug, "features": organization.features}
+    assert admin.organization.model_dump() == shown
     cookie = updated(headers["Cookie"], admin.prepare_response({}))
     assert visit(60, cookie, "198.51.100.7").organization is None
     assert admin.has("members:write", resource_id="a")
@@ -234,7 +244,7 @@ def test_the_application_replaces_the_page_for_403() -> None:
     user, headers = signed_in_viewer()
     options: AuthOptions = {**OPTIONS, "forbidden_page": lambda visitor: f"<p>{visitor.user.id}"}
     request = RequestHead("GET", "/", "", {"cookie": headers["Cookie"], "accept": "text/html"})
-    reply = WebAuth(**options).authenticate(request).guard("billing:read")
+    reply = rejection_of(WebAuth(**options).authenticate(request), "billing:read")
     assert reply and (reply.status, reply.body) == (403, f"<p>{user}")
 
 
@@ -471,7 +481,7 @@ def test_a_rejected_key_is_not_reported_as_an_invalid_access_key(caplog: pytest.
     request = RequestHead("GET", "/", "", {"authorization": f"Bearer {key}{zlib.crc32(key.encode()):08x}"})
     for api_key, status in ((API_KEY, 401), (f"jsk_{secrets.token_hex(32)}", 503)):
         options: AuthOptions = {**OPTIONS, "api_key": api_key}
-        reply = WebAuth(**options).authenticate(request).guard("content:write")
+        reply = rejection_of(WebAuth(**options).authenticate(request), "content:write")
         assert reply and reply.status == status
     assert "JANUA_APP_KEY" in caplog.text
 
@@ -492,5 +502,5 @@ def test_a_login_deletes_an_unreadable_logout() -> None:
 
 def test_a_guard_tells_a_user_without_an_organization_to_choose_one() -> None:
     request = RequestHead("POST", "/", "", {"cookie": signed_in()[1]["Cookie"]}, None)
-    reply = WebAuth(**OPTIONS).authenticate(request).guard("content:write")
+    reply = rejection_of(WebAuth(**OPTIONS).authenticate(request), "content:write")
     assert reply and reply.status == 403 and "Choose an organization" in reply.message
