@@ -118,11 +118,14 @@ export function JanuaProvider(props: JanuaProviderProps): ReactElement {
   }, [source, state, reloads]);
 
   const claims = useMemo(() => (state.session ? claimsOf(state.session) : {}), [state.session]);
-  const user = useLoaded(claims.sub, `${claims.jti} ${reloads}`, (signal) => client.users.me.get({ signal }));
-  const value = useMemo(
-    () => ({ ...state, client, claims, user, reloads, reload: () => setReloads((count) => count + 1) }),
-    [state, client, claims, user, reloads],
-  );
+  const user = useLoaded(claims.sub, `${claims.jti} ${reloads}`, async () => (await source.check()).user);
+  const value = useMemo(() => {
+    const reload = () => {
+      source.discardCheck();
+      setReloads((count) => count + 1);
+    };
+    return { ...state, client, claims, user, reloads, reload };
+  }, [state, client, source, claims, user, reloads]);
   return createElement(Context.Provider, { value }, children);
 }
 

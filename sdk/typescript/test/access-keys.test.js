@@ -4,6 +4,7 @@ import test from 'node:test';
 
 import { createAuth } from '@janua/sdk/server';
 
+import { behindGuard, statusOfGuard } from './support/guards.js';
 import { baseUrl, createTenant, newEmail } from './support/node.js';
 
 const appUrl = 'https://app.example.com';
@@ -18,7 +19,7 @@ test('the middleware accepts an access key as a bearer token', async (context) =
   const { id: keyId, key } = await accessKeys.organizations.create(id, { name: 'CI', role: 'viewer' });
   const send = (key, permissions = [], clientAddress = '::ffff:192.0.2.1') =>
     auth.middleware(
-      async (_, visitor) => (await visitor.guard(...permissions)) ?? Response.json(visitor.accessKey),
+      behindGuard(permissions, (visitor) => Response.json(visitor.accessKey)),
       () => ({ clientAddress }),
     )(new Request(appUrl, { headers: { Authorization: `Bearer ${key}`, Accept: 'text/html' } }));
 
@@ -50,11 +51,14 @@ test('only a personal key without an organization passes a guard without a permi
   const statusOf = async ({ key }, allowAccessKeys, ...permissions) => {
     const request = new Request(appUrl, { headers: { Authorization: `Bearer ${key}` } });
     const visitor = await createAuth({ ...settings, allowAccessKeys }).authenticate(request);
-    return (await visitor.guard(...permissions))?.status ?? 200;
+    return statusOfGuard(visitor, ...permissions);
   };
   assert.equal(await statusOf(personal, true), 200);
   assert.equal(await statusOf(personal, false), 403);
   assert.equal(await statusOf(personal, true, 'content:read'), 403);
+  for (const options of [{ group: 'staff' }, { feature: 'app:reports' }]) {
+    assert.equal(await statusOf(personal, true, options), 403);
+  }
   for (const key of [limited, ofOrganization]) assert.equal(await statusOf(key, true), 403);
 });
 

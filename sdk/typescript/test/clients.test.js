@@ -6,6 +6,7 @@ import { JanuaClient } from '@janua/sdk';
 import { createAuth } from '@janua/sdk/server';
 
 import { Agent } from './support/agent.js';
+import { behindGuard } from './support/guards.js';
 import { baseUrl, createApplication, createTenant, newEmail, password } from './support/node.js';
 
 const appUrl = 'https://app.example.com';
@@ -14,7 +15,7 @@ const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
 const application = await createApplication(tenant, appUrl, { clientId: 'shop', access: { impersonation: true } });
 const cookieSecret = 'x'.repeat(32);
 const auth = createAuth({ baseUrl, apiKey: application.secretKey, tenantId: tenant.id, appUrl, cookieSecret });
-const handler = auth.middleware(async (_, visitor) => (await visitor.guard()) ?? new Response(visitor.accessToken));
+const handler = auth.middleware(behindGuard([], (visitor) => new Response(visitor.accessToken)));
 const newAgent = () => new Agent((request) => (request.url.startsWith(appUrl) ? handler(request) : fetch(request)));
 
 test('with a client id, the verifier accepts only the tokens of that application', async () => {

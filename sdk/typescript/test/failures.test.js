@@ -8,6 +8,8 @@ import { crc32 } from 'node:zlib';
 import { createAuth } from '@janua/sdk/server';
 import { startDevServer } from '@janua/sdk/testing';
 
+import { behindGuard } from './support/guards.js';
+
 let handler;
 const devServer = await startDevServer({ fetch: (request) => handler(request) });
 after(() => devServer.stop());
@@ -16,7 +18,7 @@ after(() => devServer.stop());
 function deploy(options) {
   const { JANUA_APP_KEY: apiKey, JANUA_COOKIE_SECRET: cookieSecret } = devServer.env;
   const auth = createAuth({ baseUrl: devServer.url, appUrl: devServer.appUrl, apiKey, cookieSecret, ...options });
-  handler = auth.middleware(async (_, visitor) => (await visitor.guard('content:write')) ?? new Response());
+  handler = auth.middleware(behindGuard(['content:write']));
 }
 
 const statusOf = async (path, headers) => (await handler(new Request(devServer.appUrl + path, { headers }))).status;

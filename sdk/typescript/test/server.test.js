@@ -9,6 +9,7 @@ import { createAuth } from '@janua/sdk/server';
 
 import { Agent } from './support/agent.js';
 import { until } from './support/applications.js';
+import { behindGuard, statusOfGuard } from './support/guards.js';
 import { baseUrl, createTenant, operator } from './support/node.js';
 
 const DAY = 86_400_000;
@@ -20,7 +21,7 @@ const settings = { baseUrl, apiKey: tenant.secretKey, appUrl, cookieSecret: 'x'.
 async function signedIn(options) {
   const auth = createAuth({ ...settings, ...options });
   const headers = { 'Cache-Control': 'public, max-age=60' };
-  const handler = auth.middleware(async (_, visitor) => (await visitor.guard()) ?? Response.json(visitor, { headers }));
+  const handler = auth.middleware(behindGuard([], (visitor) => Response.json(visitor, { headers })));
   const agent = new Agent((request) => (request.url.startsWith(appUrl) ? handler(request) : fetch(request)));
   await agent.signIn(appUrl);
   return { auth, agent, open: (init) => agent.request(`${appUrl}/dashboard`, init) };
@@ -45,7 +46,8 @@ async function signedInAdmin(options) {
   await agent.signIn(appUrl);
   const headers = new Headers({ Cookie: [...agent.cookies].map((pair) => pair.join('=')).join('; ') });
   const visit = (clientAddress) => auth.authenticate(headers, { clientAddress });
-  assert.deepEqual((await visit()).organization, { id, name, slug });
+  const { features, ...names } = (await visit()).organization;
+  assert.deepEqual(names, { id, name, slug });
   return { auth, agent, open, headers, visit, organizations, id, userId };
 }
 
@@ -58,7 +60,7 @@ test('a demoted or removed member keeps a right at most for the check interval',
   const viewer = await visit();
   assert.deepEqual(viewer.claims.roles, ['viewer']);
   assert.doesNotMatch(viewer.headers.get('Set-Cookie'), /\.refresh-/);
-  assert.equal((await viewer.guard('members:write')).status, 403);
+  assert.equal(await statusOfGuard(viewer, 'members:write'), 403);
 
   await organizations.members.remove(id, userId);
   context.mock.timers.tick(60_000);
@@ -86,7 +88,8 @@ test("a check judges the visitor's IP address, and a page of Next.js keeps the r
   await organizations.update(id, { settings: { allowedIpRanges: ['203.0.113.0/24'] } });
   const [inside, outside] = await Promise.all([visit('203.0.113.7'), visit('198.51.100.7')]);
   assert.deepEqual([inside.organization.id, outside.organization], [id, undefined]);
-  const mayRead = async (visitor) => !(await visitor.guard('members:read', { organizationId: id, resourceId: 'a' }));
+  const mayRead = async (visitor) =>
+    (await statusOfGuard(visitor, 'members:read', { organizationId: id, resourceId: 'a' })) === 200;
   assert.deepEqual([await mayRead(inside), await mayRead(outside)], [true, false]);
 
   const next = () => Object.assign(new Response(null, { headers: { 'x-middleware-next': '1' } }), { cookies: {} });
@@ -100,7 +103,7 @@ test("a check judges the visitor's IP address, and a page of Next.js keeps the r
   await organizations.update(id, { settings: { allowedIpRanges: ['127.0.0.0/8', '::1/128'] } });
   assert.equal(await mayRead(outside), false);
   const Cookie = (await proxy(new Request(appUrl, { headers }))).headers.get('x-middleware-request-cookie');
-  assert.equal((await (await auth.authenticate(new Headers({ Cookie }))).guard('members:read'))?.status, 403);
+  assert.equal(await statusOfGuard(await auth.authenticate(new Headers({ Cookie })), 'members:read'), 403);
 
   const gateway = auth.middleware(() => new Response(null, { headers: { 'x-middleware-rewrite': '/en' } }));
   assert.equal((await gateway(new Request(appUrl, { headers }))).headers.get('x-middleware-request-cookie'), null);
@@ -108,7 +111,7 @@ test("a check judges the visitor's IP address, and a page of Next.js keeps the r
 
 test('the 403 of a page leads home, and the application can replace it', async () => {
   for (const [forbiddenPage, content] of [
-    [undefined, /&#60;b&#62;.*<a href="\/">/],
+    [undefined, /&#60;b&#62;.*href="\/">/s],
     [async ({ user }) => `<p>${user.id}`, /^<p>usr_/],
   ]) {
     const { auth, agent, open } = await signedInAdmin({ forbiddenPage });
@@ -136,7 +139,7 @@ test('a cookie is valid only under its own name and base path', async () => {
     ['shop', '/admin/auth', 401],
   ]) {
     const auth = createAuth({ ...settings, cookieName, basePath });
-    const handler = auth.middleware(async (_, visitor) => (await visitor.guard()) ?? new Response());
+    const handler = auth.middleware(behindGuard([]));
     const headers = { Cookie: cookies.replaceAll('__Host-shop.', `__Host-${cookieName}.`) };
     assert.equal((await handler(new Request(appUrl, { headers }))).status, status);
   }
@@ -234,7 +237,7 @@ test('a slip in a check is an error, and the client of a visitor has no rights o
   const visitor = await (await signedInAdmin()).visit();
   assert.throws(() => visitor.has('members:read', { resourceId: 'a' }), /loadPermissions/);
   for (const last of [undefined, '', ['billing:read'], { organizationId: undefined }, { resource: 'a' }]) {
-    await assert.rejects(visitor.guard('members:read', last), TypeError);
+    assert.throws(() => visitor.guard('members:read', last), TypeError);
   }
   await assert.rejects(visitor.client.request('GET /api-keys', {}), { status: 403 });
   assert.doesNotMatch(inspect([visitor, visitor.client], { depth: 4 }), /jsk_/);
@@ -324,9 +327,7 @@ test('a guard checks again at most every ten seconds, also if that fails, and up
   const { auth, agent, open } = await signedIn({ fetch: countingFetch, maxRetries: 0 });
   const ownerId = JSON.parse((await open()).text).user.id;
   const { id } = await auth.client.organizations.create({ name: 'Acme', ownerId });
-  agent.send = auth.middleware(
-    async (_, visitor) => (await visitor.guard('billing:read')) ?? new Response(visitor.claims.org),
-  );
+  agent.send = auth.middleware(behindGuard(['billing:read'], (visitor) => new Response(visitor.claims.org)));
   [checks, isDown] = [0, true];
   assert.equal((await open()).status, 403);
   isDown = false;

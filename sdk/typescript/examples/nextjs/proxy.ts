@@ -9,7 +9,8 @@ export default auth.middleware(async (request, visitor) => {
   const { pathname } = new URL(request.url);
   if (pathname === '/' || pathname === '/webhooks') return NextResponse.next();
   const permissions = pathname.startsWith('/billing') ? ['billing:read'] : [];
-  return (await visitor.guard(...permissions)) ?? NextResponse.next();
+  await visitor.guard(...permissions);
+  return NextResponse.next();
 }, addressOf);
 
 export const config = { matcher: '/((?!_next/static/|_next/image$|favicon[.]ico$).*)' };

@@ -1,6 +1,8 @@
+import type { Output } from '../api.js';
 import type { JanuaClient } from '../client.js';
 import type { Organization, Profile, TenantColors } from '../generated/types.gen.js';
 import type { AccessTokenClaims } from '../tokens.js';
+import type { Supervisor } from '../transport.js';
 
 /** The fields of a user that the cookie contains. `visitor.client.users.me.get()` returns all. */
 export type SessionUser = Pick<Profile, 'id' | 'email' | 'username' | 'emailVerified' | 'firstName' | 'lastName'> & {
@@ -61,72 +63,49 @@ export function sessionUser(profile: Profile, claims: Claims): SessionUser {
   return { id, email, username, emailVerified, firstName, lastName, ...(avatar && { avatar }) };
 }
 
-/** Milliseconds for which a process reuses the tenant's colour. */
-const COLORS_MAX_AGE = 300_000;
+/** The name, logo, colour and upgrade link of the tenant. */
+export type TenantLook = Output<'GET /auth/tenant'>;
 
-/** Returns a function that loads the tenant's colour at most once in five minutes. A failure keeps the last one. */
-export function colorsOf(client: JanuaClient): () => Promise<TenantColors | undefined> {
-  let colors: Promise<TenantColors | undefined> = Promise.resolve(undefined);
-  let loadedAt = -Infinity;
-  return () => {
-    if (Date.now() - loadedAt < COLORS_MAX_AGE) return colors;
-    const last = colors;
-    loadedAt = Date.now();
+/** Milliseconds for which the tenant's look is reused. */
+export const LOOK_MAX_AGE = 300_000;
+
+/** The same after a failed request. */
+const LOOK_RETRY_DELAY = 10_000;
+
+/** Returns a function that loads the tenant's look once in five minutes. A failure keeps the last one. */
+export function lookOf(client: JanuaClient): (supervisor?: Supervisor) => Promise<TenantLook | undefined> {
+  let look: Promise<TenantLook | undefined> = Promise.resolve(undefined);
+  let expiresAt = -Infinity;
+  return (supervisor) => {
+    if (Date.now() < expiresAt) return look;
+    const last = look;
+    expiresAt = Date.now() + LOOK_MAX_AGE;
     // With this header, the request does not count for a secret key.
-    const tenant = client.auth.tenant({ maxRetries: 0, headers: { 'Cache-Control': 'no-cache' } });
-    return (colors = tenant.then((found) => found.colors, () => last));
+    const tenant = client.auth.tenant({ supervisor, maxRetries: 0, headers: { 'Cache-Control': 'no-cache' } });
+    return (look = tenant.catch(() => {
+      expiresAt = Date.now() + LOOK_RETRY_DELAY;
+      return last;
+    }));
   };
 }
 
-/** Returns the organizations of a client's user, or `null` if Janua does not list them. The user stays signed in. */
-export async function organizationsOf(client: JanuaClient, claims: Claims) {
-  try {
-    // A user has at most 100 memberships.
-    if (!claims.restricted) return await client.organizations.list({ limit: 100 });
-    // A restricted session can read only its own organization.
-    const own = await client.organizations.get(claims.org!);
-    return { organizations: [{ ...own, userPermissions: null }], canCreate: false };
-  } catch {
-    return null;
-  }
-}
+/** The organizations and invitations of a user, which a check of the session can include. */
+export type Overview = NonNullable<Output<'POST /sessions/check'>['overview']>;
 
-/** Returns the number of open invitations to a client's user. A restricted session cannot read them. */
-export async function countInvitations(client: JanuaClient, claims: Claims): Promise<number> {
-  try {
-    return claims.restricted ? 0 : (await client.users.me.invitations({ limit: 1 })).totalCount;
-  } catch {
-    return 0;
-  }
-}
-
-type Organizations = Awaited<ReturnType<typeof organizationsOf>>;
-
-/** True if the user has joined a first organization since the token was issued, so the next token will name it. */
-export function lacksOrganization(claims: Claims, all: Organizations): boolean {
-  return !claims.org && all?.organizations.length === 1;
-}
-
+/** Completes the view of a session. Without an overview, the user stays signed in, and the switcher is empty. */
 export function viewOf(
-  user: SessionUser,
-  claims: Claims,
-  all: Organizations,
-  invitationCount: number,
-  accountUrl: string,
+  session: Pick<SignedInView, 'user' | 'permissions' | 'accountUrl'> & { organizationId?: string },
+  overview?: Overview | null,
 ): SignedInView {
-  const nameOf = ({ id, name, slug, logo: url }: OrganizationName & Pick<Organization, 'logo'>) => {
-    const logo = uploaded(url, claims);
-    return { id, name, slug, ...(logo && { logo }) };
-  };
-  const current = all?.organizations.find(({ id }) => id === claims.org);
+  const { user, organizationId, permissions, accountUrl } = session;
+  const shown = overview?.organizations.map(({ id, name, slug, logo }) => ({ id, name, slug, ...(logo && { logo }) }));
   return {
     user,
-    organization: current ? nameOf(current) : null,
-    organizations: all && all.organizations.map(nameOf),
-    canCreateOrganization: all?.canCreate,
-    // A token omits a long list of permissions.
-    permissions: claims.permissions ?? current?.userPermissions ?? [],
-    invitationCount,
+    organization: shown?.find(({ id }) => id === organizationId) ?? null,
+    organizations: shown ?? null,
+    ...(overview?.canCreateOrganization === false && { canCreateOrganization: false }),
+    permissions,
+    invitationCount: overview?.invitationCount ?? 0,
     accountUrl,
   };
 }

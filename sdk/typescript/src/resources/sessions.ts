@@ -1,4 +1,4 @@
-import type { Body } from '../api.js';
+import type { Body, Query } from '../api.js';
 import { isSessionEnd } from '../errors.js';
 import { readMessages } from '../streams.js';
 import type { CallOptions } from '../transport.js';
@@ -24,17 +24,19 @@ export class Sessions extends Resource {
 
   /**
    * Returns the user and organization of the session, and a new access token if its claims have changed.
+   * With `overview`, it also returns the user's organizations and the number of invitations.
    *
    * `GET /sessions/current` needs the access token of a session.
    * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required` or a common
    * code.
    */
-  current(options?: CallOptions) {
-    return this.request('GET /sessions/current', {}, options);
+  current(query: Query<'GET /sessions/current'> = {}, options?: CallOptions) {
+    return this.request('GET /sessions/current', { query }, options);
   }
 
   /**
-   * Returns the current rights of a refresh token's session, and leaves that token valid. Requires a secret key.
+   * Returns the current rights of the session of a refresh token or access token, which stays valid.
+   * Requires a secret key.
    *
    * `POST /sessions/check` needs no key where there is a default tenant.
    * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,

@@ -1,19 +1,28 @@
 import type { JanuaClient } from '../client.js';
-import { colorsOf, countInvitations, lacksOrganization, organizationsOf } from '../elements/source.js';
-import { sessionUser, type SessionView, viewOf } from '../elements/source.js';
+import { type SessionView, viewOf } from '../elements/source.js';
 import { JanuaError } from '../errors.js';
 import { arrivalOf, codeOf, localPath, startLogin } from '../login.js';
 import type { Awaitable } from '../storage.js';
+import { CookieVisit } from './cookie-visit.js';
 import { Cookies } from './cookies.js';
 import { ELEMENTS } from './elements.gen.js';
+import { GuardRejection } from './guards.js';
 import { storeLogin, takeLogin } from './logins.js';
 import { continuesToPage, forbidPageCaching, forwardCookies, readReceipt, type Receipt, writeReceipt } from './next.js';
-import { accessKeyOf, inferMethod, isForeignChange, isNavigation, parseIpAddress } from './requests.js';
+import {
+  bearerOf,
+  hasBearer,
+  inferMethod,
+  isAccessKey,
+  isForeignChange,
+  isNavigation,
+  parseIpAddress,
+} from './requests.js';
 import type { RequestHead } from './requests.js';
-import { failure, redirect, reject, rejectForeignChange, withHeaders } from './responses.js';
+import { failure, FOREIGN_CHANGE, redirect, reject, withHeaders } from './responses.js';
 import { Sessions } from './sessions.js';
 import { type AuthOptions, type Settings, settingsOf } from './settings.js';
-import { Visit } from './visit.js';
+import { TokenVisit } from './token-visit.js';
 import { type Authentication, Visitor } from './visitor.js';
 
 const METHODS = new Map([
@@ -50,7 +59,6 @@ export function createAuth(options: AuthOptions = {}): JanuaAuth {
 export class JanuaAuth {
   readonly #settings: Settings;
   readonly #sessions: Sessions;
-  #colors?: ReturnType<typeof colorsOf>;
 
   /** @internal */
   constructor(settings: Settings) {
@@ -65,9 +73,10 @@ export class JanuaAuth {
 
   /**
    * Returns a handler that serves the routes, passes other requests on with their visitor, and sets the cookies.
+   * If `visitor.guard` rejects a request, the handler returns that rejection in place of the result of `next`.
    *
    * The routes respond with the errors of `handle`. For other requests, a failure such as `connection_failed` or
-   * `rate_limit_exceeded` is in `visitor.error`. The handler throws the errors of `next` and `optionsOf`.
+   * `rate_limit_exceeded` is in `visitor.error`. The handler throws other errors of `next` and `optionsOf`.
    */
   middleware<R extends RequestHead = Request>(
     next: (request: R, visitor: Visitor) => Awaitable<Response>,
@@ -77,10 +86,10 @@ export class JanuaAuth {
       const options = optionsOf?.(request);
       const response = await this.handle(request, options);
       if (response) return response;
-      const authentication = await this.#authenticate(request, this.#visitOf(request, options));
+      const authentication = await this.#authenticate(request, options);
       const visitor = this.#visitorOf(request, authentication);
-      const answer = await next(request, visitor);
-      const page = withHeaders(answer, visitor.headers, authentication.hasKey);
+      const answer = await enforceGuards(visitor, () => next(request, visitor));
+      const page = withHeaders(answer, visitor.headers, hasBearer(request));
       if (continuesToPage(answer)) await this.#passToPage(request, page, authentication);
       return page;
     };
@@ -94,44 +103,54 @@ export class JanuaAuth {
    */
   async authenticate(source: RequestHead | Pick<Headers, 'get'>, options?: AuthenticateOptions): Promise<Visitor> {
     const headers = 'url' in source ? source.headers : source;
-    const cookies = new Cookies(this.#settings, headers.get('Cookie'));
-    const receipt = await readReceipt(cookies);
+    const receipt = await readReceipt(new Cookies(this.#settings, headers.get('Cookie')));
     const method = receipt?.method ?? inferMethod(headers);
     const request = 'url' in source ? source : { method, url: this.#settings.origin, headers };
     // The proxy of Next.js may run in another process than its pages.
     if (receipt?.isBreakerOpen) this.#sessions.breaker.open();
-    const visit = new Visit(this.#sessions, cookies, parseIpAddress(options?.clientAddress ?? receipt?.ipAddress));
-    return this.#visitorOf(request, await this.#authenticate(request, visit, receipt));
+    const clientAddress = options?.clientAddress ?? receipt?.ipAddress;
+    return this.#visitorOf(request, await this.#authenticate(request, { clientAddress, receipt }));
   }
 
-  #visitOf({ headers }: RequestHead, options?: AuthenticateOptions): Visit {
+  #visitOf({ headers }: RequestHead, options?: AuthenticateOptions): CookieVisit {
     const cookies = new Cookies(this.#settings, headers.get('Cookie'));
-    return new Visit(this.#sessions, cookies, parseIpAddress(options?.clientAddress));
+    return new CookieVisit(this.#sessions, cookies, parseIpAddress(options?.clientAddress));
+  }
+
+  /** Invariant: this visit has no cookies. Otherwise an invalid token could act as the user of the browser. */
+  #bearerVisitOf(token: string, { clientAddress }: AuthenticateOptions): TokenVisit {
+    const cookies = new Cookies(this.#settings, null);
+    cookies.forbidCaching();
+    return new TokenVisit(token, this.#sessions, cookies, parseIpAddress(clientAddress));
   }
 
   #visitorOf(request: RequestHead, authentication: Authentication): Visitor {
     return new Visitor(authentication, request, this.#settings, this.#sessions);
   }
 
-  async #authenticate(request: RequestHead, visit: Visit, receipt?: Receipt): Promise<Authentication> {
-    const key = accessKeyOf(request);
-    const hasKey = Boolean(key);
-    if (!hasKey && isForeignChange(request, this.#settings.origin)) return { visit, isForeign: true };
-    if (hasKey) visit.cookies.forbidCaching();
-    if (receipt?.error) return { visit, hasKey, error: new JanuaError(receipt.error.message, receipt.error) };
+  async #authenticate(
+    request: RequestHead,
+    options: AuthenticateOptions & { receipt?: Receipt; withOverview?: boolean } = {},
+  ): Promise<Authentication> {
+    const { receipt, withOverview } = options;
+    const bearer = bearerOf(request);
+    const visit = bearer === undefined ? this.#visitOf(request, options) : this.#bearerVisitOf(bearer, options);
+    // A browser adds no key or token by itself, so other origins are no risk for them.
+    if (bearer === undefined && isForeignChange(request, this.#settings.origin)) return { visit, isForeign: true };
+    if (receipt?.error) return { visit, error: new JanuaError(receipt.error.message, receipt.error) };
     try {
-      if (key) return { visit, hasKey, accessKey: await this.#sessions.verifyKey(key, visit.caller) };
-      await visit.resume(receipt?.rights);
+      if (isAccessKey(bearer)) return { visit, accessKey: await this.#sessions.verifyKey(bearer!, visit.caller) };
+      await visit.resume({ checked: receipt?.rights, withOverview });
       return { visit };
     } catch (error) {
       if (!(error instanceof JanuaError)) throw error;
-      return { visit, hasKey, error };
+      return { visit, error };
     }
   }
 
   /** Passes the results of the proxy on to the page that Next.js renders. */
   async #passToPage(request: RequestHead, response: Response, authentication: Authentication): Promise<void> {
-    const { visit, error, hasKey } = authentication;
+    const { visit, error } = authentication;
     const [changes, internal] = [visit.cookies.headers.getSetCookie(), new Cookies(this.#settings, null)];
     await writeReceipt(internal, {
       method: request.method,
@@ -141,7 +160,7 @@ export class JanuaAuth {
       isBreakerOpen: this.#sessions.breaker.isOpen,
     });
     forwardCookies(request, response, [...changes, ...internal.headers.getSetCookie()]);
-    if (hasKey || changes.length > 0) forbidPageCaching(response);
+    if (hasBearer(request) || changes.length > 0) forbidPageCaching(response);
   }
 
   /**
@@ -166,7 +185,7 @@ export class JanuaAuth {
    */
   async handle(request: RequestHead, options?: AuthenticateOptions): Promise<Response | undefined> {
     const { origin, basePath } = this.#settings;
-    const arrival = request.method === 'GET' && isNavigation(request) && arrivalOf(request.url);
+    const arrival = request.method === 'GET' && isNavigation(request) && !hasBearer(request) && arrivalOf(request.url);
     if (arrival) return redirect(`${origin}${basePath}/login?${new URLSearchParams(arrival)}`);
     const { pathname, searchParams } = new URL(request.url);
     const route = pathname.startsWith(`${basePath}/`) ? pathname.slice(basePath.length + 1) : '';
@@ -177,15 +196,15 @@ export class JanuaAuth {
       response.headers.set('Allow', method);
       return response;
     }
-    if (isForeignChange(request, origin)) return rejectForeignChange(request);
+    if (isForeignChange(request, origin)) return reject(request, 403, FOREIGN_CHANGE.code, FOREIGN_CHANGE.message);
     if (route === 'login' && !isNavigation(request)) {
       return reject(request, 403, 'navigation_required', 'Open this URL in a tab of your browser to sign in.');
     }
     if (route === 'elements.js') return new Response(ELEMENTS, { headers: ELEMENTS_HEADERS });
+    if (route === 'session') return this.#session(request, options);
 
     const visit = this.#visitOf(request, options);
-    const running =
-      route === 'session' ? this.#session(request, visit) : this.#run(route, searchParams, visit).then(redirect);
+    const running = this.#run(route, searchParams, visit).then(redirect);
     return withHeaders(await running.catch((error) => failure(request, error)), visit.cookies.headers);
   }
 
@@ -193,31 +212,23 @@ export class JanuaAuth {
     return `${this.#settings.origin}${this.#settings.basePath}/callback`;
   }
 
-  async #session(request: RequestHead, visit: Visit): Promise<Response> {
-    const visitor = this.#visitorOf(request, await this.#authenticate(request, visit));
-    if (visitor.error) throw visitor.error;
-    const [view, colors] = await Promise.all([this.#viewOf(visitor), (this.#colors ??= colorsOf(this.client))()]);
-    return Response.json({ ...view, colors }, { headers: SESSION_HEADERS });
-  }
-
-  async #viewOf(visitor: Visitor): Promise<SessionView> {
-    if (!visitor.claims) return { user: null };
-    const client = visitor.client;
-    const invitationCount = countInvitations(client, visitor.claims);
-    // The last check may be older than a new picture or name.
-    const profile = client.users.me.get().catch(() => undefined);
-    const organizations = await organizationsOf(client, visitor.claims);
-    if (lacksOrganization(visitor.claims, organizations)) await visitor.recheck();
-    if (!visitor.user) return { user: null };
+  /** Invariant: a page view costs one call. The elements would otherwise use up the rate limit of the session. */
+  async #session(request: RequestHead, options?: AuthenticateOptions): Promise<Response> {
+    const authentication = await this.#authenticate(request, { ...options, withOverview: true });
+    const { visit, error } = authentication;
+    if (error) return withHeaders(failure(request, error), visit.cookies.headers);
+    const { user, organization, permissions, client } = this.#visitorOf(request, authentication);
     const accountUrl = client.auth.pageUrl('account', { application: this.#callbackUrl });
-    const claims = { ...visitor.claims, permissions: visitor.permissions };
-    const present = await profile;
-    const user = present ? sessionUser(present, claims) : visitor.user;
-    return viewOf(user, claims, organizations, await invitationCount, accountUrl);
+    const view: SessionView = user
+      ? viewOf({ user, organizationId: organization?.id, permissions, accountUrl }, visit.overview)
+      : { user: null };
+    const look = await this.#sessions.loadLook(visit.caller.supervisor);
+    const response = Response.json({ ...view, colors: look?.colors }, { headers: SESSION_HEADERS });
+    return withHeaders(response, visit.cookies.headers);
   }
 
   /** Runs a route, and returns the address at which the browser continues. */
-  async #run(route: string, query: URLSearchParams, visit: Visit): Promise<string> {
+  async #run(route: string, query: URLSearchParams, visit: CookieVisit): Promise<string> {
     const { origin, basePath } = this.#settings;
     const path = localPath(query.get('returnTo'), origin);
     // A return to the login would start the next one.
@@ -229,7 +240,7 @@ export class JanuaAuth {
     return origin + returnTo;
   }
 
-  async #login(parameters: URLSearchParams, returnTo: string, visit: Visit): Promise<string> {
+  async #login(parameters: URLSearchParams, returnTo: string, visit: CookieVisit): Promise<string> {
     // The hosted page would otherwise offer to continue as the user who has signed out.
     await visit.completeLogout();
     const tenant = await this.#sessions.tenantId(visit.caller);
@@ -243,13 +254,27 @@ export class JanuaAuth {
     return this.client.auth.pageUrl(page, { ...query, tenant, organization, prompt, loginHint, redirectUri });
   }
 
-  async #callback(query: URLSearchParams, visit: Visit): Promise<string> {
+  async #callback(query: URLSearchParams, visit: CookieVisit): Promise<string> {
     const state = query.get('state');
     // An impersonation link sends a code without `state`. Anybody could send one, so a login of this browser follows.
     if (!state) return `${this.#settings.basePath}/login`;
     const login = await takeLogin(visit.cookies, state);
     await visit.start(codeOf(query), login.codeVerifier);
     return login.returnTo;
+  }
+}
+
+/** Runs a handler, and returns the rejection of a guard in place of its response or error. */
+async function enforceGuards({ guards }: Visitor, handler: () => Awaitable<Response>): Promise<Response> {
+  guards.enforce();
+  try {
+    const response = await handler();
+    return (await guards.rejection()) ?? response;
+  } catch (error) {
+    // The handler may have called `authenticate`, whose visitor has its own guards.
+    const rejection = (await guards.rejection()) ?? (error instanceof GuardRejection && error.response);
+    if (!rejection) throw error;
+    return rejection;
   }
 }
 

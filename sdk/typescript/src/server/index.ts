@@ -2,5 +2,9 @@ export type { OrganizationName, SessionUser, SessionView } from '../elements/sou
 export type { PermissionContext, PermissionQuery, PermissionSet } from '../permissions.js';
 export type { VerifiedAccessKey } from '../resources/access-keys.js';
 export { type AuthenticateOptions, createAuth, type JanuaAuth } from './auth.js';
+export type { Denial } from './forbidden-page.js';
+export { GuardRejection } from './guards.js';
+export type { GuardOptions } from './requirement.js';
+export type { VisitorOrganization } from './sessions.js';
 export type { AuthOptions } from './settings.js';
 export type { Visitor } from './visitor.js';

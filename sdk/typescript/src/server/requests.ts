@@ -40,9 +40,22 @@ export function isNavigation({ headers }: RequestHead): boolean {
   return mode !== 'no-cors' && !/^(image\/|audio\/|video\/|text\/css)/.test(get('Accept'));
 }
 
-/** Returns the access key in `Authorization`, valid or not. */
-export function accessKeyOf({ headers }: RequestHead): string | undefined {
-  return headers.get('Authorization')?.match(/^Bearer +(jak_.*)/i)?.[1];
+/**
+ * Returns the access key or access token in `Authorization`, also an invalid or empty one. Another scheme, such as the
+ * `Basic` of a proxy, yields `undefined`.
+ */
+export function bearerOf({ headers }: Pick<RequestHead, 'headers'>): string | undefined {
+  const header = headers.get('Authorization') ?? '';
+  return /^Bearer(\s|$)/i.test(header) ? header.slice('Bearer'.length).trim() : undefined;
+}
+
+export function isAccessKey(bearer?: string): boolean {
+  return bearer?.startsWith('jak_') ?? false;
+}
+
+/** True if the request has an access key or access token. Its cookies then do not count. */
+export function hasBearer(request: Pick<RequestHead, 'headers'>): boolean {
+  return bearerOf(request) !== undefined;
 }
 
 /**

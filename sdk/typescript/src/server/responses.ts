@@ -1,4 +1,5 @@
 import { JanuaError } from '../errors.js';
+import type { Denial } from './forbidden-page.js';
 import { acceptsPage, type RequestHead } from './requests.js';
 import { fitCookies } from './session-cookies.js';
 
@@ -11,19 +12,6 @@ export function reject(request: RequestHead, status: number, code: string, messa
   const headers = { 'Cache-Control': 'private, no-store', 'X-Content-Type-Options': 'nosniff' };
   if (acceptsPage(request)) return new Response(message, { status, headers });
   return Response.json({ success: false, error: { code, message } }, { status, headers });
-}
-
-/** Returns the default page for a guard's 403. */
-export function forbiddenPage(message: string): string {
-  const text = message.replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`);
-  return `<!doctype html>
-<html lang="en">
-<meta name="viewport" content="width=device-width">
-<meta name="color-scheme" content="light dark">
-<title>No access</title>
-<main style="max-width: 30rem; margin: 20vh auto; padding: 1rem; font: 1rem/1.5 system-ui, sans-serif">
-<h1>No access</h1><p>${text}</p><p><a href="/">Back to the home page</a></p>
-</main>`;
 }
 
 /** Converts the error of a request to Janua. */
@@ -43,17 +31,18 @@ export function failure(request: RequestHead, error: unknown): Response {
   return response;
 }
 
-export function rejectForeignChange(request: RequestHead): Response {
-  return reject(request, 403, 'cross_origin_request', 'This request must come from a page of the application.');
-}
+export const FOREIGN_CHANGE: Denial = {
+  code: 'cross_origin_request',
+  message: 'This request must come from a page of the application.',
+};
 
 /** True if a header can allow a browser, a proxy or a CDN to store a response. */
 export function isCacheHeader(name: string): boolean {
   return /^((.+-)?cache-control|(surrogate|edge)-control|(x-accel-)?expires)$/i.test(name);
 }
 
-/** Adds cookies to a response. It keeps its own `Cache-Control`, unless it has cookies or is for an access key. */
-export function withHeaders(response: Response, headers: Headers, hasKey = false): Response {
+/** Adds cookies to a response. It keeps its own `Cache-Control`, unless it has cookies or is for a key or token. */
+export function withHeaders(response: Response, headers: Headers, hasBearer = false): Response {
   const caching = headers.get('Cache-Control');
   if (!caching) return response;
   // The headers of a redirect and of a fetched response are immutable.
@@ -61,7 +50,7 @@ export function withHeaders(response: Response, headers: Headers, hasKey = false
   // Next.js consumes its own headers before the response leaves.
   const sent = [...copy.headers].filter(([name]) => !name.startsWith('x-middleware-'));
   const cookies = fitCookies(headers.getSetCookie(), sent);
-  for (const [name] of sent) if ((hasKey || cookies.length > 0) && isCacheHeader(name)) copy.headers.delete(name);
+  for (const [name] of sent) if ((hasBearer || cookies.length > 0) && isCacheHeader(name)) copy.headers.delete(name);
   for (const cookie of cookies) copy.headers.append('Set-Cookie', cookie);
   copy.headers.append('Vary', 'Cookie');
   if (!copy.headers.has('Cache-Control')) copy.headers.set('Cache-Control', caching);

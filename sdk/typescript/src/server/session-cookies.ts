@@ -45,7 +45,7 @@ export interface Credentials extends Tokens {
 
 /** Content of the cookie `rights`, which is only a cache. */
 export interface Rights extends Check {
-  /** Identifies the choice and the credentials for which the check counts. */
+  /** Identifies the choice and the credentials, or the access token, for which the check counts. */
   subject: string;
   /** Time of the last check or refresh that an outage has prevented. */
   failedAt?: number;

@@ -1,7 +1,8 @@
+import type { Body } from '../api.js';
 import { randomKey } from '../base64.js';
 import { claimsOf, refreshTime } from '../claims.js';
 import { JanuaClient } from '../client.js';
-import { type OrganizationName, type SessionUser, sessionUser } from '../elements/source.js';
+import { lookOf, type OrganizationName, type Overview, type SessionUser, sessionUser } from '../elements/source.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
 import type { SessionTokens } from '../generated/types.gen.js';
 import { memoryStorage } from '../storage.js';
@@ -24,19 +25,36 @@ export interface Tokens {
   refreshAt: number;
 }
 
+/** The organization in which a session acts, with the features of its plan. */
+export type VisitorOrganization = OrganizationName & { features: string[] };
+
 /** The result of a check at Janua. Its times are by the clock of this server. */
 export interface Check {
   user: SessionUser;
-  organization?: OrganizationName;
+  organization?: VisitorOrganization;
   accessToken: string;
   /** The permissions in the organization, if the token omits them. */
   permissions?: string[];
+  /** The groups that the check has named. */
+  checkedGroups?: string[];
+  /** The groups among them in which the user is. */
+  groups?: string[];
   /** The IP address that the rules of the organization have judged. */
   ipAddress?: string;
   /** Start of the check. */
   checkedAt: number;
   /** Expiry of the access token. */
   expiresAt: number;
+}
+
+/** A check with its overview, which no cookie or cache keeps. */
+export type CheckResult = Check & { overview?: Overview };
+
+/** The questions of a check. Without an organization, Janua takes the default of the session or token. */
+export interface CheckQuery {
+  organizationId?: string;
+  groups?: string[];
+  overview?: boolean;
 }
 
 /** The request of a visitor, for which the middleware calls Janua. */
@@ -48,8 +66,12 @@ export interface Caller {
 /** Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help. */
 const NEEDS_LOGIN = ['account_suspended', 'mfa_required', 'reauthentication_required', 'sso_required'];
 
+/** Milliseconds between two log lines about an unknown group. */
+const WARNING_INTERVAL = 600_000;
+
 const KEY_REJECTED = 'application_key_rejected';
 const MAX_CACHED_SESSIONS = 2000;
+const MAX_UNKNOWN_GROUPS = 100;
 const VISITOR_ADDRESS = 'X-Janua-Visitor-Address';
 
 /** Calls to Janua about the sessions of visitors, and the state that the requests of a process share. */
@@ -59,11 +81,17 @@ export class Sessions {
   readonly breaker: Breaker;
   /** The last rights of each session, by its id. A lost entry costs at most one check. */
   readonly cache = new BoundedCache<Rights>(MAX_CACHED_SESSIONS);
+  /** The last rights of each access token, by a digest of the token and the IP address. */
+  readonly tokenCache = new BoundedCache<Rights>(MAX_CACHED_SESSIONS);
+  /** Returns the tenant's branding. */
+  readonly loadLook: ReturnType<typeof lookOf>;
   /** The option `checkInterval` in milliseconds. */
   readonly checkInterval: number;
   readonly #settings: Settings;
   readonly #running = new Map<string, { startedAt: number; result: Promise<unknown> }>();
   readonly #ends = new BoundedCache<number>(MAX_CACHED_SESSIONS);
+  /** Time of the last log line about each unknown group. */
+  readonly #warnings = new BoundedCache<number>(MAX_UNKNOWN_GROUPS);
   #tenantId?: string;
   #isKeyAccepted = false;
 
@@ -74,6 +102,7 @@ export class Sessions {
     this.checkInterval = settings.checkInterval * 1000;
     const storage = { get: () => undefined, set: () => {} };
     this.server = new JanuaClient({ ...settings.client, apiKey: settings.apiKey, storage });
+    this.loadLook = lookOf(this.server);
   }
 
   /**
@@ -159,23 +188,44 @@ export class Sessions {
     });
   }
 
-  /** Returns the current rights in an organization. Without one, Janua takes the default of the session. */
-  check({ refreshToken }: Tokens, organizationId: string | undefined, caller: Caller): Promise<Check> {
-    return this.#share(`check ${refreshToken} ${organizationId} ${caller.ipAddress}`, this.checkInterval, async () => {
+  /** Returns the current rights of a refresh token's session. */
+  check({ refreshToken }: Tokens, query: CheckQuery, caller: Caller): Promise<CheckResult> {
+    return this.#check({ refreshToken, ...query }, caller);
+  }
+
+  /** Returns the current rights of an access token's session, if the application accepts that token. */
+  checkToken(accessToken: string, query: CheckQuery, caller: Caller): Promise<CheckResult> {
+    const { acceptClients, allowTokensWithoutClient } = this.#settings;
+    return this.#check({ accessToken, acceptClients, allowTokensWithoutClient, ...query }, caller);
+  }
+
+  #check(body: Body<'POST /sessions/check'>, caller: Caller): Promise<CheckResult> {
+    return this.#share(`check ${JSON.stringify(body)} ${caller.ipAddress}`, this.checkInterval, async () => {
       const checkedAt = Date.now();
       const onceAtEachNode = { ...optionsOf(caller), maxRetries: this.server.baseUrls.length - 1 };
-      const result = await this.server.sessions.check({ refreshToken, organizationId }, onceAtEachNode);
+      const result = await this.server.sessions.check(body, onceAtEachNode);
       this.#admit(result.accessToken);
+      for (const name of result.unknownGroups) this.#reportUnknownGroup(name);
       return {
         user: sessionUser(result.user, claimsOf(result)),
         organization: result.organization ?? undefined,
         accessToken: result.accessToken,
         permissions: claimsOf(result).permissions ? undefined : result.permissions,
+        ...(body.groups?.length && { checkedGroups: body.groups, groups: result.groups }),
+        overview: result.overview ?? undefined,
         ipAddress: caller.ipAddress,
         checkedAt,
         expiresAt: await this.#toLocalTime(Date.parse(result.expiresAt)),
       };
     });
+  }
+
+  #reportUnknownGroup(name: string): void {
+    if (Date.now() - (this.#warnings.get(name) ?? 0) < WARNING_INTERVAL) return;
+    this.#warnings.set(name, Date.now());
+    console.warn(
+      `A guard admits nobody: the tenant has no group ${JSON.stringify(name)}. Create it, or correct the name.`,
+    );
   }
 
   /** Selects an organization at Janua, which rejects a session that does not meet its rules. */

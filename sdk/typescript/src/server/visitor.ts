@@ -1,43 +1,45 @@
 import { claimsOf } from '../claims.js';
 import type { JanuaClient } from '../client.js';
-import type { OrganizationName, SessionUser } from '../elements/source.js';
+import type { SessionUser } from '../elements/source.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
 import { localPath } from '../login.js';
-import { assertName, assertOnePermission, assertQuery, PermissionSet, requestPermissions } from '../permissions.js';
-import type { PermissionContext, PermissionQuery } from '../permissions.js';
+import { assertOnePermission, assertQuery, PermissionSet, requestPermissions } from '../permissions.js';
+import type { PermissionQuery } from '../permissions.js';
 import type { VerifiedAccessKey } from '../resources/access-keys.js';
 import type { AccessTokenClaims } from '../tokens.js';
-import { acceptsPage, isNavigation, isRead, type RequestHead } from './requests.js';
-import { failure, forbiddenPage, redirect, reject, rejectForeignChange } from './responses.js';
-import type { Sessions } from './sessions.js';
+import { type Denial, renderForbiddenPage } from './forbidden-page.js';
+import { GuardRejection, Guards, type Verdict } from './guards.js';
+import { acceptsPage, bearerOf, hasBearer, isAccessKey, isNavigation, isRead, type RequestHead } from './requests.js';
+import { assertFeature, type GuardArguments, parseRequirement, type Requirement } from './requirement.js';
+import { failure, FOREIGN_CHANGE, redirect, reject } from './responses.js';
+import type { Sessions, VisitorOrganization } from './sessions.js';
 import type { Settings } from './settings.js';
 import type { Visit } from './visit.js';
 
 /** Codes with which a rule of an organization rejects a session. A hosted page repairs or explains each. */
 const RULES = ['mfa_required', 'sso_required', 'reauthentication_required', 'ip_not_allowed'];
 
-/** The result of reading the cookies or the access key of a request. */
+/** Parameters of a login in which the user creates or chooses an organization. */
+const CHOICE = { page: 'continue', prompt: 'select_organization' };
+
+/** The result of reading the cookies, the access token or the access key of a request. */
 export interface Authentication {
   visit: Visit;
   /** True for a change that another origin requests. Its cookies then do not count. */
   isForeign?: boolean;
-  /** True if the request has an access key, valid or not. Its cookies then do not count. */
-  hasKey?: boolean;
   accessKey?: VerifiedAccessKey;
   error?: JanuaError;
 }
 
-/** The arguments of a guard. */
-interface Requirement extends PermissionContext {
-  permissions: string[];
-}
+/** The response of a guard, or the reason for its 403. */
+type Refusal = Response | Denial;
 
 /** The sender of one request. Tokens are private fields, so `JSON.stringify` and logs do not contain them. */
 export class Visitor {
   /** The user. It is `undefined` if nobody is signed in, and for a change that a page of another origin requests. */
   readonly user?: SessionUser;
   /** The organization in which the session acts. It is `undefined` if none is chosen, or if that one rejects the user. */
-  readonly organization?: OrganizationName;
+  readonly organization?: VisitorOrganization;
   /** Claims of the access token, such as `org` and `roles`. */
   readonly claims?: AccessTokenClaims;
   /** The valid access key in `Authorization`. The visitor then has neither `user` nor `claims`. */
@@ -50,6 +52,7 @@ export class Visitor {
   readonly #request: RequestHead;
   readonly #settings: Settings;
   readonly #sessions: Sessions;
+  readonly #guards = new Guards();
   #client?: JanuaClient;
 
   /** @internal */
@@ -102,6 +105,17 @@ export class Visitor {
   }
 
   /**
+   * True if the organization of the user or access key has a feature. It sends no request, and needs no `await`.
+   *
+   * @throws TypeError for a name that no feature can have, or a second argument.
+   */
+  hasFeature(feature: string): boolean {
+    if (arguments.length > 1) throw new TypeError('hasFeature takes one feature');
+    assertFeature(feature);
+    return (this.accessKey ?? this.organization)?.features.includes(feature) ?? false;
+  }
+
+  /**
    * Loads the permissions in another organization, or for resources, with one request for each 200 resources. They are
    * empty if nobody is signed in, or if the organization rejects the visitor.
    *
@@ -114,35 +128,46 @@ export class Visitor {
   }
 
   /**
-   * Returns `undefined` for a user or access key with all the permissions, and else the response that rejects the
-   * request: a redirect to the login or to the step of an organization for a page, 401, 403 or 503.
-   * Without a permission, it admits only users, unless `allowAccessKeys` is set. A last argument can name another
-   * organization or a resource.
+   * Stops the handler unless the visitor has all the permissions, and the `group` and `feature` of a last argument.
+   * The middleware then responds in its place, even if the handler catches the error: with a redirect to the login or
+   * to the step of an organization for a page, or with 401, 403 or 503.
    *
-   * The last check may be older than a permission. The guard therefore checks again before a 403, and updates `claims`.
+   * Without a permission, it admits only users, unless `allowAccessKeys` is set. The last argument can also name
+   * another organization or a resource.
    *
-   * @throws TypeError for an undefined or empty permission or id.
+   * The last check may be older than a right. The guard therefore checks again before a 403, and updates `claims`.
+   *
+   * @throws GuardRejection with the response that rejects the request.
+   * @throws TypeError for an undefined or empty value, an unknown option, or a name that no feature can have.
    */
-  async guard(...required: string[] | [string, ...string[], PermissionContext]): Promise<Response | undefined> {
+  guard(...required: GuardArguments): Promise<void> {
     const requirement = parseRequirement(required);
-    const rejection = await (this.#authentication.hasKey
-      ? this.#guardKey(requirement)
-      : this.#guardSession(requirement));
-    if (rejection?.status !== 403 || !acceptsPage(this.#request)) return rejection;
-    rejection.headers.set('Content-Type', 'text/html; charset=utf-8');
-    const page = (await this.#settings.forbiddenPage?.(this)) ?? forbiddenPage(await rejection.text());
-    return new Response(page, rejection);
+    const anonymous = this.#refuseAnonymous();
+    const verdict = anonymous ? this.#respond(anonymous) : this.judge(requirement);
+    this.#guards.add(verdict);
+    // Decision: this error is synchronous. It also stops a handler that lacks the `await`, before it changes anything.
+    if (anonymous) throw new GuardRejection(this.#responseOf(anonymous));
+    const result = verdict.then((rejection) => {
+      if (rejection) throw new GuardRejection(rejection);
+    });
+    // Without `await`, the error would end the process. The middleware has it already.
+    if (this.#guards.isEnforced) result.catch(() => {});
+    return result;
+  }
+
+  /** @internal */
+  get guards(): Guards {
+    return this.#guards;
   }
 
   /**
-   * Checks the session before that is due. Returns true if the token has changed.
+   * Returns the response that rejects the request, or `undefined` if the visitor meets the requirement.
    * @internal
    */
-  async recheck(): Promise<boolean> {
-    const previous = this.accessToken;
-    await this.#visit.recheck();
-    this.#copyRights();
-    return this.accessToken !== previous;
+  async judge(requirement: Requirement): Verdict {
+    const refusal =
+      this.#refuseAnonymous() ?? (await (this.accessKey ? this.#guardKey(requirement) : this.#guardUser(requirement)));
+    return refusal && this.#respond(refusal);
   }
 
   /** Requests share the cached rights, so the application receives copies. */
@@ -150,7 +175,12 @@ export class Visitor {
     const { user, organization, accessToken } = this.#visit.rights ?? {};
     // The cookie is authenticated, and its token came from Janua.
     const claims = accessToken && claimsOf({ accessToken });
-    Object.assign(this, { user: user && { ...user }, organization: organization && { ...organization }, claims });
+    const features = [...(organization?.features ?? [])];
+    Object.assign(this, {
+      user: user && { ...user },
+      organization: organization && { ...organization, features },
+      claims,
+    });
     this.#client = undefined;
   }
 
@@ -169,93 +199,165 @@ export class Visitor {
     return permissions.find((one) => !(resourceId ? granted.has(one, resourceId) : granted.has(one)));
   }
 
-  async #guardSession(requirement: Requirement): Promise<Response | undefined> {
-    const request = this.#request;
-    if (this.#authentication.isForeign) return rejectForeignChange(request);
-    if (this.error) return failure(request, this.error);
-    try {
-      let missing = await this.#findMissing(requirement);
-      if (missing && (await this.recheck())) missing = await this.#findMissing(requirement);
-      if (!this.user)
-        return this.#toLogin({}) ?? reject(request, 401, 'authentication_required', 'Sign in to continue.');
-      if (!missing) return undefined;
-      const step = await this.#toOpenStep(this.user.id, requirement.organizationId);
-      const advice = this.organization || requirement.organizationId ? '' : 'Choose an organization first. ';
-      return step ?? reject(request, 403, 'insufficient_permissions', `${advice}You need the permission ${missing}.`);
-    } catch (error) {
-      return (isSessionEnd(error) && this.#toLogin({})) || failure(request, error);
-    }
+  /** Refuses a request that has neither a user nor an access key. */
+  #refuseAnonymous(): Refusal | undefined {
+    if (this.user || this.accessKey) return undefined;
+    if (this.#authentication.isForeign) return FOREIGN_CHANGE;
+    return this.error ? this.#refuseAfter(this.error) : this.#demandLogin(this.#visit.rejection);
   }
 
-  /** A browser adds no key by itself, so other origins are no risk. */
-  async #guardKey(requirement: Requirement): Promise<Response | undefined> {
+  /** The message of a rejected token is that of Janua, because it names the option that would admit the token. */
+  #demandLogin(rejection?: JanuaError): Response {
     const request = this.#request;
-    if (this.error?.status === 429) {
-      const response = reject(request, 429, 'rate_limit_exceeded', 'Too many requests. Try again later.');
-      response.headers.set('Retry-After', String(this.error.retryAfter ?? 1));
+    if (!hasBearer(request)) {
+      return this.#toLogin({}) ?? reject(request, 401, 'authentication_required', 'Sign in to continue.');
+    }
+    return reject(request, 401, 'invalid_token', rejection?.message ?? 'The access token or access key is invalid.');
+  }
+
+  /** Converts the error of a call to Janua. */
+  #refuseAfter(error: unknown): Refusal {
+    if (!(error instanceof JanuaError)) throw error;
+    if (isSessionEnd(error)) return this.#demandLogin(error);
+    if (error.status === 429 && isAccessKey(bearerOf(this.#request))) {
+      const response = reject(this.#request, 429, 'rate_limit_exceeded', 'Too many requests. Try again later.');
+      response.headers.set('Retry-After', String(error.retryAfter ?? 1));
       return response;
     }
-    if (this.error) return failure(request, this.error);
-    if (!this.accessKey) return reject(request, 401, 'invalid_token', 'The access key is invalid.');
-    if (requirement.permissions.length === 0) {
-      // Decision: a key in an organization is limited to its permissions, so a route that names none is closed to it.
-      if (this.#settings.allowAccessKeys && !this.accessKey.organizationId) return undefined;
-      return reject(request, 403, 'insufficient_permissions', 'This route needs a login.');
-    }
-    const missing = await this.#findMissing(requirement);
-    if (!missing) return undefined;
-    return reject(request, 403, 'insufficient_permissions', `The access key needs the permission ${missing}.`);
+    const response = failure(this.#request, error);
+    return response.status === 403 ? error : response;
   }
 
-  /** Returns a response if the visitor has yet to create or choose an organization, or to meet its rules. */
-  async #toOpenStep(userId: string, requiredId?: string): Promise<Response | undefined> {
+  async #guardUser(requirement: Requirement): Promise<Refusal | undefined> {
+    const { group, organizationId } = requirement;
+    const visit = this.#visit;
+    try {
+      const isNewGroup = group && !visit.rights?.checkedGroups?.includes(group);
+      if (isNewGroup) await visit.checkGroup(group).finally(() => this.#copyRights());
+      let denial = await this.#findDenial(requirement);
+      if (denial && !isNewGroup && (await visit.recheck().finally(() => this.#copyRights()))) {
+        denial = await this.#findDenial(requirement);
+      }
+      if (!this.user) return this.#refuseAnonymous();
+      // No organization gives a group.
+      if (!denial || this.#lacksGroup(group)) return denial;
+      return (await this.#toOpenStep(this.user.id, organizationId)) ?? denial;
+    } catch (error) {
+      return this.#refuseAfter(error);
+    }
+  }
+
+  #lacksGroup(group?: string): boolean {
+    return group !== undefined && !this.#visit.rights?.groups?.includes(group);
+  }
+
+  /** Returns the first condition that the user does not meet. */
+  async #findDenial(requirement: Requirement): Promise<Denial | undefined> {
+    const { group, feature, organizationId } = requirement;
+    if (this.#lacksGroup(group)) {
+      return lacksRight(`This page is for members of the group ${group}. Ask your administrator for access.`);
+    }
+    const missing = await this.#findMissing(requirement);
+    const own = this.organization;
+    if (missing) {
+      const needs = `You need the permission ${missing}.`;
+      if (!own && !organizationId) return lacksRight(`Choose an organization first. ${needs}`);
+      const name = own && (organizationId ?? own.id) === own.id ? own.name : 'that organization';
+      return lacksRight(`${needs} Ask an administrator of ${name} for access.`);
+    }
+    if (!feature || this.hasFeature(feature)) return undefined;
+    if (own) return lacksFeature(feature);
+    return { code: 'feature_not_enabled', message: `Choose an organization first. It needs the feature ${feature}.` };
+  }
+
+  async #guardKey(requirement: Requirement): Promise<Denial | undefined> {
+    const { permissions, group, feature } = requirement;
+    // Decision: a key in an organization is limited to its permissions, so a route that names none is closed to it.
+    const needsNoPermission = this.#settings.allowAccessKeys && !this.accessKey?.organizationId;
+    if (group || (permissions.length === 0 && !needsNoPermission)) return lacksRight('This route needs a login.');
+    const missing = await this.#findMissing(requirement);
+    if (missing) return lacksRight(`The access key needs the permission ${missing}.`);
+    return feature && !this.hasFeature(feature) ? lacksFeature(feature) : undefined;
+  }
+
+  /** Returns the response for a refusal, with the challenge of RFC 6750 §3. */
+  #responseOf(refusal: Refusal): Response {
+    const response = 'code' in refusal ? reject(this.#request, 403, refusal.code, refusal.message) : refusal;
+    const { status, headers } = response;
+    const isBearer = hasBearer(this.#request);
+    if (status === 401) headers.set('WWW-Authenticate', isBearer ? 'Bearer error="invalid_token"' : 'Bearer');
+    if (status === 403 && isBearer) headers.set('WWW-Authenticate', 'Bearer error="insufficient_scope"');
+    return response;
+  }
+
+  /** Returns the same response, with a page in place of the text of a 403. */
+  async #respond(refusal: Refusal): Promise<Response> {
+    const response = this.#responseOf(refusal);
+    if (!('code' in refusal) || !acceptsPage(this.#request)) return response;
+    response.headers.set('Content-Type', 'text/html; charset=utf-8');
+    const page = await this.#settings.forbiddenPage?.(this, { code: refusal.code, message: refusal.message });
+    return new Response(page ?? (await this.#defaultPage(refusal)), response);
+  }
+
+  async #defaultPage(denial: Denial): Promise<string> {
+    const { user, organization } = this;
+    const look = await this.#sessions.loadLook(this.#visit.caller.supervisor);
+    if (hasBearer(this.#request)) return renderForbiddenPage({ denial, look, user, organization });
+    const logoutUrl = this.#urlOf('logout', {});
+    // A restricted session has only one organization.
+    const switchUrl = organization && !this.claims?.restricted ? this.#urlOf('login', CHOICE) : undefined;
+    return renderForbiddenPage({ denial, look, user, organization, logoutUrl, switchUrl });
+  }
+
+  /** Refuses the request if the visitor has yet to create or choose an organization, or to meet its rules. */
+  async #toOpenStep(userId: string, requiredId?: string): Promise<Refusal | undefined> {
     if (requiredId && requiredId !== this.organization?.id) return this.#toRule(userId, requiredId);
     if (this.organization) return undefined;
     const chosenId = this.#visit.organizationId;
     const rule = chosenId && (await this.#toRule(userId, chosenId));
     if (rule || this.claims?.restricted) return rule || undefined;
     const { organizations } = await this.client.organizations.list({ limit: 2 });
-    const choice = { page: 'continue', prompt: 'select_organization' };
-    if (organizations.length === 0) return this.#toLogin(choice);
+    if (organizations.length === 0) return this.#toLogin(CHOICE);
     const [first, second] = organizations.filter(({ id }) => id !== chosenId);
     if (!first) return undefined;
     // Without the prompt, the hosted page would select the only remaining organization by itself.
-    if (chosenId) return this.#toLogin(choice);
+    if (chosenId) return this.#toLogin(CHOICE);
     return second ? this.#toLogin({ page: 'continue' }) : this.#toRule(userId, first.id);
   }
 
-  /** Returns a response if a rule of the organization rejects the session. */
-  async #toRule(userId: string, organizationId: string): Promise<Response | undefined> {
+  /** Refuses the request if a rule of the organization rejects the session. */
+  async #toRule(userId: string, organizationId: string): Promise<Refusal | undefined> {
     try {
       await this.client.users.listPermissions(userId, { organizationId }, { organizationId });
       return undefined;
     } catch (error) {
       if (!(error instanceof JanuaError) || ![403, 404].includes(error.status)) throw error;
       if (!RULES.includes(error.code)) return undefined;
-      return this.#toLogin({ page: 'continue', organization: organizationId }) ?? failure(this.#request, error);
+      return this.#toLogin({ page: 'continue', organization: organizationId }) ?? error;
     }
   }
 
-  /** Returns the redirect to the hosted pages, if the request is for a page. */
+  /** Returns the redirect to the hosted pages, if the request is for a page. A login would not replace a token. */
   #toLogin(query: Record<string, string>): Response | undefined {
     const request = this.#request;
-    if (!isRead(request) || !acceptsPage(request) || !isNavigation(request)) return undefined;
+    if (!isRead(request) || !acceptsPage(request) || !isNavigation(request) || hasBearer(request)) return undefined;
+    return redirect(this.#urlOf('login', query));
+  }
+
+  /** Returns the URL of a route of the middleware, which returns to the requested page. */
+  #urlOf(route: string, query: Record<string, string>): string {
     const { origin, basePath } = this.#settings;
-    const { pathname, search } = new URL(request.url);
-    const returnTo = localPath(pathname + search, origin);
-    return redirect(`${origin}${basePath}/login?${new URLSearchParams({ returnTo, ...query })}`);
+    const { pathname, search } = new URL(this.#request.url);
+    // The browser returns with a `GET`, which the target of a form may not serve.
+    const returnTo = isRead(this.#request) ? localPath(pathname + search, origin) : '/';
+    return `${origin}${basePath}/${route}?${new URLSearchParams({ returnTo, ...query })}`;
   }
 }
 
-function parseRequirement(required: unknown[]): Requirement {
-  const last = required.at(-1);
-  const hasContext = required.length > 1 && last?.constructor?.name === 'Object';
-  const permissions = (hasContext ? required.slice(0, -1) : required) as string[];
-  const context: PermissionContext = hasContext ? last : {};
-  for (const permission of permissions) assertName(permission, 'A permission');
-  for (const [name, id] of Object.entries(context)) {
-    if (name !== 'organizationId' && name !== 'resourceId') throw new TypeError(`A guard has no option ${name}`);
-    assertName(id, name);
-  }
-  return { ...context, permissions };
+function lacksRight(message: string): Denial {
+  return { code: 'insufficient_permissions', message };
+}
+
+function lacksFeature(feature: string): Denial {
+  return { code: 'feature_not_enabled', message: `Your plan does not include this feature (${feature}).` };
 }

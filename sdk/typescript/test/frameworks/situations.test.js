@@ -8,19 +8,31 @@ import { JanuaClient } from '@janua/sdk';
 
 import { Agent } from '../support/agent.js';
 import { until } from '../support/applications.js';
-import { baseUrl, createTenant } from '../support/node.js';
+import { baseUrl, createApplication, createServiceTokens, createTenant, newEmail, password } from '../support/node.js';
 import { startApplication } from '../support/situations/application.js';
 
 const FRAMEWORKS = ['express', 'nextjs', 'fastapi', 'django'];
 
-const tenant = await createTenant();
+const UPGRADE_URL = 'https://shop.example.com/plans';
+
+const tenant = await createTenant({
+  accessKeys: { enabled: true },
+  mail: { brand: 'Trellis' },
+  branding: { primaryColor: '#0f766e', upgradeUrl: UPGRADE_URL },
+});
 const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
+const partner = await createApplication(tenant, 'https://partner.example.com', { clientId: 'partner' });
+const staff = await server.groups.create({ name: 'staff' });
+const support = await server.groups.create({ name: 'support', memberOf: [staff.id] });
+const [serviceToken] = await createServiceTokens(tenant, 'https://api.example.com', ['orders:read']);
 
 const route = (path, argument) => `${path}?${new URLSearchParams({ with: JSON.stringify(argument) })}`;
 const guarded = (...permissions) => route('/guarded', permissions);
 const BILLING = guarded('billing:read');
 const POST = { method: 'POST' };
 const from = (address) => ({ headers: { 'X-Forwarded-For': address, Accept: 'application/json' } });
+const API = { headers: { Accept: 'application/json' } };
+const bearer = (token, Accept = 'application/json') => ({ headers: { Authorization: `Bearer ${token}`, Accept } });
 
 const statusOf = async (agent, url, init) => (await agent.request(url, init)).status;
 const switchTo = (agent, url, id) => agent.request(`${url}/auth/switch?organizationId=${id}`, POST);
@@ -31,6 +43,23 @@ async function jsonOf(agent, url, init) {
   assert.equal(status, 200, text);
   return JSON.parse(text);
 }
+
+/** Returns the status, error code and challenge of a rejected request. */
+async function rejectionOf(agent, url, init = API) {
+  const { status, text, headers } = await agent.request(url, init);
+  return [status, JSON.parse(text).error?.code, headers.get('WWW-Authenticate')];
+}
+
+const INVALID_TOKEN = [401, 'invalid_token', 'Bearer error="invalid_token"'];
+const INSUFFICIENT_SCOPE = [403, 'insufficient_permissions', 'Bearer error="insufficient_scope"'];
+
+/** Adds the user of an agent to a group, and verifies the email address. */
+async function join(agent, group) {
+  await server.users.update(agent.id, { emailVerified: true });
+  await server.groups.members.add(group.id, agent.id);
+}
+
+const setFeatures = (agent, features) => server.organizations.update(agent.organizations[0], { features });
 
 /** Returns the text of the hosted page at which a login arrives. */
 async function hostedPage(agent, loginUrl) {
@@ -234,6 +263,161 @@ const SITUATIONS = [
       for (const agent of [admin, viewer]) {
         assert.equal((await jsonOf(agent, url + guarded('content:read'))).user, agent.id);
       }
+    },
+  },
+  {
+    name: 'a guard as a bare statement stops the handler',
+    async run({ url, signIn }) {
+      const [admin, viewer] = [await signIn('admin'), await signIn('viewer')];
+      const page = `${url}/statement`;
+      assert.deepEqual([await statusOf(new Agent(), page), await statusOf(new Agent(), page, API)], [303, 401]);
+      assert.equal(await statusOf(viewer, page, API), 403);
+      assert.equal((await jsonOf(admin, page)).user, admin.id);
+    },
+  },
+  {
+    name: 'a group admits its verified members, also by inheritance, and needs no organization',
+    async run({ url, signIn, tokenOf, log }) {
+      const [colleague, owner] = [await signIn(), await signIn('owner')];
+      const page = `${url}/staff`;
+      assert.equal(await statusOf(new Agent(), page), 303);
+      assert.deepEqual(await rejectionOf(owner, page), [403, 'insufficient_permissions', null]);
+      await server.groups.members.add(support.id, colleague.id);
+      assert.equal(await statusOf(colleague, page), 403);
+
+      await join(colleague, support);
+      assert.deepEqual(await jsonOf(colleague, page), { user: colleague.id, organization: null });
+      assert.equal(await statusOf(colleague, `${url}/staff-typo`), 403);
+      await until(() => log().includes('no-such-group'));
+      const token = bearer(await tokenOf(colleague));
+      assert.equal(await statusOf(new Agent(), page, token), 200);
+      await server.groups.members.remove(support.id, colleague.id);
+      assert.deepEqual(await rejectionOf(new Agent(), page, token), INSUFFICIENT_SCOPE);
+    },
+  },
+  {
+    name: 'a staff page costs no call between two checks, and admits no access key',
+    async run({ url, cachingUrl, signIn, calls }) {
+      const colleague = await signIn('owner');
+      await join(colleague, staff);
+      calls();
+      for (let count = 0; count < 3; count++) assert.equal(await statusOf(colleague, `${cachingUrl}/staff`), 200);
+      assert.deepEqual(calls(), ['/sessions/check']);
+      await server.groups.members.remove(staff.id, colleague.id);
+      assert.equal(await statusOf(colleague, `${url}/staff`), 403);
+
+      await join(colleague, staff);
+      const { key } = await server.accessKeys.users.create(colleague.id, { name: 'Script' });
+      assert.deepEqual(await rejectionOf(new Agent(), `${url}/staff`, bearer(key)), INSUFFICIENT_SCOPE);
+    },
+  },
+  {
+    name: "a feature follows the organization's plan, and combines with a permission",
+    async run({ url, cachingUrl, signIn }) {
+      const [admin, viewer, newcomer] = [await signIn('admin'), await signIn('viewer'), await signIn()];
+      const { key } = await server.accessKeys.organizations.create(admin.organizations[0], {
+        name: 'CI',
+        role: 'admin',
+      });
+      const [paid, both] = [`${url}/paid`, `${url}/paid-billing`];
+      for (const page of [paid, both])
+        assert.deepEqual(await rejectionOf(admin, page), [403, 'feature_not_enabled', null]);
+      assert.equal((await rejectionOf(new Agent(), both, bearer(key)))[1], 'feature_not_enabled');
+      assert.match((await newcomer.request(paid)).location, /prompt=select_organization/);
+
+      for (const agent of [admin, viewer]) await setFeatures(agent, ['app:reports']);
+      // The last check of this process is older than the upgrade.
+      assert.equal(await statusOf(viewer, `${cachingUrl}/paid`), 200);
+      assert.deepEqual([await statusOf(admin, both), await statusOf(viewer, both)], [200, 403]);
+      const withKey = (page) => statusOf(new Agent(), page, bearer(key));
+      assert.deepEqual([await withKey(both), await withKey(paid)], [200, 403]);
+      await setFeatures(admin, []);
+      assert.deepEqual([await statusOf(admin, both), await withKey(both)], [403, 403]);
+    },
+  },
+  {
+    name: "the page for 403 has the product's look, and says what to do",
+    async run({ url, signIn }) {
+      const viewer = await signIn('viewer');
+      for (const [path, advice] of [
+        [BILLING, 'Ask an administrator of Acme for access'],
+        ['/staff', 'This page is for members of'],
+        ['/paid', 'Your plan does not include this feature'],
+      ]) {
+        const { status, text } = await viewer.request(url + path);
+        assert.equal(status, 403);
+        for (const part of [advice, 'Trellis', '#0f766e', viewer.email, 'href="/"', '/auth/logout']) {
+          assert.ok(text.includes(part), `${path}: ${part}`);
+        }
+        assert.equal(text.includes(UPGRADE_URL), path === '/paid');
+      }
+    },
+  },
+  {
+    name: 'an access token passes like a cookie, until a removal or a logout',
+    async run({ url, cachingUrl, signIn, tokenOf, calls }) {
+      const admin = await signIn('admin');
+      const [organization] = admin.organizations;
+      const [script, token] = [new Agent(), await tokenOf(admin)];
+      const foreign = { ...POST, headers: { Authorization: `bearer ${token}`, Origin: 'https://spa.example.com' } };
+      const { text, cookies, headers } = await script.request(url + BILLING, foreign);
+      assert.deepEqual([JSON.parse(text), cookies], [{ user: admin.id, organization }, []]);
+      assert.equal(headers.get('Cache-Control'), 'private, no-store');
+      calls();
+      for (let count = 0; count < 3; count++) await jsonOf(script, cachingUrl + BILLING, bearer(token));
+      assert.deepEqual(calls(), ['/sessions/check']);
+
+      await server.organizations.members.remove(organization, admin.id);
+      assert.deepEqual(await rejectionOf(script, url + BILLING, bearer(token)), INSUFFICIENT_SCOPE);
+      assert.equal(await statusOf(script, url + BILLING, bearer(token, 'text/html')), 403);
+      await server.users.revokeSessions(admin.id);
+      const [status, , challenge] = await rejectionOf(script, url + guarded(), bearer(token));
+      assert.deepEqual([status, challenge], [401, INVALID_TOKEN[2]]);
+      assert.deepEqual(await rejectionOf(script, url + guarded()), [401, 'authentication_required', 'Bearer']);
+    },
+  },
+  {
+    name: 'a token of another application or without one needs its option',
+    async run({ url, cachingUrl, signIn }) {
+      const agent = await signIn();
+      const ofPartner = await agent.accessTokenAt(tenant, partner);
+      const ofApi = (await server.auth.login({ email: agent.email, password })).session.accessToken;
+      for (const [token, accepting, refusing] of [
+        [ofPartner, url, cachingUrl],
+        [ofApi, cachingUrl, url],
+      ]) {
+        assert.equal((await jsonOf(new Agent(), accepting + guarded(), bearer(token))).user, agent.id);
+        assert.deepEqual(await rejectionOf(new Agent(), refusing + guarded(), bearer(token)), INVALID_TOKEN);
+      }
+    },
+  },
+  {
+    name: 'an invalid token never falls back to the cookie, and the scheme of a proxy leaves the cookie alone',
+    async run({ cachingUrl, signIn, tokenOf }) {
+      const agent = await signIn('admin');
+      const other = new JanuaClient({ baseUrl, apiKey: (await createTenant()).secretKey });
+      const ofOtherTenant = (await other.auth.register({ email: newEmail(), password })).session.accessToken;
+      const forged = (await tokenOf(await signIn())).replace(/[^.]+$/, 'AAAA');
+      for (const token of ['', 'undefined', forged, ofOtherTenant, serviceToken, tenant.secretKey]) {
+        assert.deepEqual(await rejectionOf(agent, cachingUrl + guarded(), bearer(token)), INVALID_TOKEN, token);
+        assert.equal(await statusOf(agent, cachingUrl + guarded(), bearer(token, 'text/html')), 401);
+        assert.equal((await jsonOf(agent, `${cachingUrl}/open`, bearer(token))).user, null);
+      }
+      const basic = { headers: { Authorization: `Basic ${btoa('staging:secret')}` } };
+      assert.equal((await jsonOf(agent, cachingUrl + BILLING, basic)).user, agent.id);
+    },
+  },
+  {
+    name: 'a page view with the elements costs one call',
+    async run({ cachingUrl, signIn, calls }) {
+      const agent = await signIn('admin', 'viewer');
+      // The process loads the tenant's colour once.
+      await jsonOf(agent, `${cachingUrl}/auth/session`);
+      calls();
+      await jsonOf(agent, cachingUrl + BILLING);
+      const { organization, organizations } = await jsonOf(agent, `${cachingUrl}/auth/session`);
+      assert.deepEqual([organization.id, organizations.length], [agent.organizations[0], 2]);
+      assert.deepEqual(calls(), ['/sessions/check']);
     },
   },
   {

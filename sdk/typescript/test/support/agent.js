@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { createHash, randomBytes } from 'node:crypto';
+
+import { JanuaClient } from '@janua/sdk';
 
 import { baseUrl, newEmail, password } from './node.js';
 
@@ -68,6 +71,21 @@ export class Agent {
     const query = new URLSearchParams({ returnTo, page: this.hasAccount ? 'sign-in' : 'sign-up' });
     const { location } = await this.request(`${application}/auth/login?${query}`);
     return `${application}/auth/callback${await this.signInAt(location)}`;
+  }
+
+  /** Returns an access token for an application, as its script in a browser obtains it. */
+  async accessTokenAt(tenant, { sdk, secretKey }) {
+    const { auth } = new JanuaClient({ baseUrl, apiKey: secretKey });
+    const codeVerifier = randomBytes(32).toString('base64url');
+    const page = auth.pageUrl(this.hasAccount ? 'sign-in' : 'sign-up', {
+      tenant: tenant.id,
+      redirectUri: sdk.origin + sdk.callbackPath,
+      state: 'state',
+      codeChallenge: createHash('sha256').update(codeVerifier).digest('base64url'),
+      codeChallengeMethod: 'S256',
+    });
+    const code = new URLSearchParams(await this.signInAt(page)).get('code');
+    return (await auth.oauth.exchange({ code, codeVerifier })).session.accessToken;
   }
 
   /** Signs in at an application. The first login creates the account. */

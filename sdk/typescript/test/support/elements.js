@@ -109,8 +109,17 @@ export async function useElements(page, name, url, server) {
     const { id } = await server.organizations.create({ name });
     await server.organizations.members.add(id, { userId: user.id, role: 'member' });
   }
+  const calls = [];
+  page.on('request', (request) => {
+    const isCall = request.resourceType() === 'fetch' && request.url().startsWith(baseUrl);
+    if (isCall) calls.push(new URL(request.url()).pathname);
+  });
   await page.goto(`${url}/`);
   await billing.waitFor();
+  // Without a middleware, the browser makes the one call itself. The others serve the colour, the clock and `watchSession`.
+  const others = ['/auth/tenant', '/health/live', '/sessions/current/stream'];
+  const checks = calls.filter((path) => !others.includes(path));
+  assert.deepEqual(checks, name === 'react' ? ['/sessions/current'] : []);
   await press('Tab Tab Tab', 'Organization: Acme');
   await press('ArrowUp', 'Create organization');
   await press('ArrowDown ArrowDown', MARKUP);

@@ -35,3 +35,21 @@ export function createTenant(settings) {
 export function createApplication({ secretKey }, origin, fields) {
   return new JanuaClient({ baseUrl, apiKey: secretKey }).clients.create({ name: 'My app', sdk: { origin }, ...fields });
 }
+
+/** Registers an API, and returns a token of the OpenID provider for each of its scopes. */
+export async function createServiceTokens({ id, secretKey }, identifier, scopes) {
+  const { resourceServers, clients } = new JanuaClient({ baseUrl, apiKey: secretKey });
+  await resourceServers.create({
+    name: 'API',
+    identifier,
+    scopes: scopes.map((name) => ({ name, description: name })),
+  });
+  const resources = [{ identifier, scopes }];
+  const { clientId, secret } = await clients.create({ name: 'Job', grantTypes: ['client_credentials'], resources });
+  const form = { grant_type: 'client_credentials', client_id: clientId, client_secret: secret };
+  const issue = async (scope) => {
+    const body = new URLSearchParams({ ...form, scope });
+    return (await (await fetch(`${baseUrl}/tenants/${id}/oauth/token`, { method: 'POST', body })).json()).access_token;
+  };
+  return Promise.all(scopes.map(issue));
+}

@@ -29,6 +29,9 @@ export const unsubscribe: () => void = janua.session.onChange((session) => sessi
 
 const app = express();
 app.use(januaMiddleware());
+app.use('/staff', requireAuth({ group: 'staff' }));
+// @ts-expect-error The option is `group`.
+requireAuth({ groups: ['staff'] });
 app.post('/', requireAuth('billing:read'), async (request, response) => {
   describe(await verifyWebhook(Buffer.from(''), request.headers, ''));
   describe(await verifyWebhook(new Uint8Array(), request.rawHeaders, ''));
@@ -36,8 +39,10 @@ app.post('/', requireAuth('billing:read'), async (request, response) => {
 });
 
 export const handler: (request: Request) => Promise<Response> = createAuth().middleware(
-  async (request: Request, visitor) =>
-    (await visitor.guard()) ?? Response.json(await verifyWebhook(await request.blob(), request.headers, '')),
+  async (request: Request, visitor) => {
+    await visitor.guard('billing:read', { feature: 'app:reports' });
+    return Response.json(await verifyWebhook(await request.blob(), request.headers, ''));
+  },
 );
 
 export const signedIn: JSX.IntrinsicElements['janua-signed-in'] = { permission: 'billing:read' };

@@ -31,7 +31,8 @@ import { NextResponse } from 'next/server';
 export default createAuth().middleware(async (request, visitor) => {
   // A webhook has no session. Its route verifies the signature.
   if (new URL(request.url).pathname === '/webhooks') return NextResponse.next();
-  return (await visitor.guard()) ?? NextResponse.next();
+  await visitor.guard();
+  return NextResponse.next();
 });
 
 export const config = { matcher: '/((?!_next/static/|_next/image$|favicon[.]ico$).*)' };`,

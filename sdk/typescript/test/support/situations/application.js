@@ -9,6 +9,7 @@ export async function startApplication(context, name, tenant, server) {
   const origin = `https://${name}.example.com`;
   const proxy = await startProxy(() => application.outage);
   context.after(proxy.close);
+  const client = await createApplication(tenant, origin);
   const application = {
     name,
     origin,
@@ -17,6 +18,9 @@ export async function startApplication(context, name, tenant, server) {
 
     /** Returns the paths of the requests to the node since the last call. */
     calls: () => proxy.requests.splice(0).map((request) => request.url),
+
+    /** Returns an access token of this application for the user of an agent. */
+    tokenOf: (agent) => agent.accessTokenAt(tenant, client),
 
     /** Signs a new user in. The user has each of the roles in an organization of its own, and acts in the first. */
     async signIn(...roles) {
@@ -36,13 +40,17 @@ export async function startApplication(context, name, tenant, server) {
   const first = await startExample(context, `${name} for situations`, tenant, {
     JANUA_URL: proxy.url,
     JANUA_APP_URL: origin,
-    JANUA_APP_KEY: (await createApplication(tenant, origin)).secretKey,
+    JANUA_APP_KEY: client.secretKey,
     JANUA_COOKIE_SECRET: newSecret(),
     CHECK_INTERVAL: '0',
+    ACCEPT_CLIENTS: 'partner',
   });
-  /** The process that checks each request, so that no test waits for a check. */
+  /** The process that checks each request, so that no test waits for a check. It accepts the client `partner`. */
   application.url = first.url;
-  /** The process with the default interval between checks. */
-  application.cachingUrl = (await first.startAnother({ CHECK_INTERVAL: '60' })).url;
+  /** The process with the default interval between checks. It accepts tokens without a client instead. */
+  const changes = { CHECK_INTERVAL: '60', ACCEPT_CLIENTS: undefined, ALLOW_TOKENS_WITHOUT_CLIENT: '1' };
+  application.cachingUrl = (await first.startAnother(changes)).url;
+  /** Returns the log of the first process. */
+  application.log = () => first.output;
   return application;
 }

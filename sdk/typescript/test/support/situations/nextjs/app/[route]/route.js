@@ -9,6 +9,14 @@ const show = (visitor) =>
 const ROUTES = {
   open: show,
   guarded: show,
+  staff: show,
+  'staff-typo': show,
+  paid: show,
+  'paid-billing': show,
+  async statement(visitor) {
+    await visitor.guard('billing:read');
+    return show(visitor);
+  },
   headers: (visitor, headers) => new Response(null, { headers }),
   unawaited: (visitor) => new Response(null, { status: visitor.has('billing:read') ? 200 : 403 }),
   client: async (visitor) => Response.json((await visitor.client.roles.list()).roles.length),
