@@ -79,8 +79,10 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
   keys: KeyCache,
   kind: 'session' | 'provider',
   token: string,
-  { audience, issuer, clientId, allowRestricted }: ExpectedClaims = {},
+  expected: ExpectedClaims = {},
 ): Promise<Claims> {
+  assertExpected(expected);
+  const { audience, issuer, clientId, allowRestricted } = expected;
   const [header = '', payload = '', signature = '', ...rest] = String(token).split('.');
   const { kid, crit, typ } = parse<Record<string, unknown> | null>(header) ?? {};
   if (rest.length > 0 || typeof kid !== 'string') throw invalid('The access token is malformed');
@@ -110,6 +112,15 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
   if (claims.cnf) throw invalid('The access token is bound to a DPoP key, and is no bearer token');
   if (claims.restricted && !allowRestricted) throw restrictedSession();
   return claims;
+}
+
+/** Rejects an unset variable or an unknown name, with which the verification would accept more tokens than meant. */
+function assertExpected({ allowRestricted, ...claims }: ExpectedClaims): void {
+  for (const [name, value] of Object.entries(claims)) {
+    if (value == null || !['audience', 'issuer', 'clientId'].includes(name)) {
+      throw new TypeError(`The option ${name} is unknown or undefined`);
+    }
+  }
 }
 
 /** Returns the error for the token of a restricted session. */
