@@ -2,10 +2,13 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import test, { after } from 'node:test';
 
+import { verifyWebhook } from '@janua/sdk';
 import { createAuth } from '@janua/sdk/server';
 import { connectDevServer, startDevServer } from '@janua/sdk/testing';
 
@@ -42,6 +45,31 @@ test('a member of two organizations signs in to the named one', async () => {
   const user = await devServer.createUser({ role: 'admin' });
   const { id } = await devServer.client.organizations.create({ name: 'Other', ownerId: user.id });
   assert.equal((await claimsOf(await devServer.signInAs({ ...user, organizationId: id }))).org, id);
+});
+
+test('a removal applies to the next request', async () => {
+  const admin = await devServer.signIn({ role: 'admin' });
+  assert.equal((await claimsOf(admin)).org, admin.organizationId);
+  await devServer.client.organizations.members.remove(admin.organizationId, admin.id);
+  assert.equal((await claimsOf(admin)).org, undefined);
+});
+
+test("the file's webhook goes to the URL of the test, with the file's secret", async (context) => {
+  const receiver = createServer().listen(0, '127.0.0.1');
+  context.after(() => receiver.close());
+  await once(receiver, 'listening');
+  const [file, secret] = [join(directory, 'webhook.yaml'), `whsec_${btoa(crypto.randomUUID())}`];
+  const webhook = `{url: "http://localhost:4000/webhooks", events: [user.created], secret: "${secret}"}`;
+  await writeFile(file, `source: shop\nrevision: 3\nwebhooks:\n  shop: ${webhook}`);
+  const webhookUrl = `http://127.0.0.1:${receiver.address().port}/events`;
+  const own = await startDevServer({ configuration: file, webhookUrl });
+  context.after(() => own.stop());
+
+  const [[request, response], user] = await Promise.all([once(receiver, 'request'), own.createUser()]);
+  const event = await verifyWebhook(await text(request), request.headers, secret);
+  response.end();
+  assert.deepEqual([request.url, event.data.object.id], ['/events', user.id]);
+  await assert.rejects(startDevServer({ webhookUrl }), /needs a webhook/);
 });
 
 test('the rate limit of logins does not stop the helpers', async () => {

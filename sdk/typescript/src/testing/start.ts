@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { JanuaClient } from '../client.js';
+import { assertName } from '../permissions.js';
 import { type ApplicationOptions, DevServer } from './dev-server.js';
 import { AttachedProcess, freePort, isListening } from './processes.js';
 
@@ -13,6 +14,8 @@ export interface StartOptions extends ApplicationOptions {
   command?: string;
   /** Path of a configuration file with your permissions, roles and settings. */
   configuration?: string;
+  /** URL, or path of the application, that replaces the URL of each webhook in `configuration`. */
+  webhookUrl?: string;
   /** Further environment variables for Janua, the configuration file and the application. */
   env?: Record<string, string>;
   /** Path of Janua's program; `JANUA_PROGRAM` or `janua` by default. */
@@ -59,7 +62,10 @@ export async function startDevServer(options: StartOptions = {}): Promise<Starte
     const { tenants } = await new JanuaClient({ baseUrl }).withToken(operatorToken).admin.tenants.list();
     const tenantId = tenants.find(({ id }) => id !== 'default')?.id ?? 'default';
     const devServer = new DevServer({ ...options, baseUrl, appUrl, operatorToken, tenantId });
+    if ('webhookUrl' in options) await redirectWebhooks(devServer, options.webhookUrl);
     const env = {
+      // A removal or a new role then applies to the next request of the test.
+      JANUA_CHECK_INTERVAL: '0',
       ...options.env,
       PORT: port,
       JANUA_URL: baseUrl,
@@ -89,6 +95,17 @@ function spawnJanua(directory: string, appUrl: string, { program, configuration,
   const forConfiguration = { JANUA_APP_URL: appUrl, JANUA_APP_KEY: `jsk_${randomUUID()}` };
   const variables = { ...Object.fromEntries(inherited), ...FAST_SETTINGS, ...env, ...forConfiguration };
   return new AttachedProcess(program || process.env.JANUA_PROGRAM || 'janua', args, variables);
+}
+
+/** Points the webhooks of the configuration at a URL. Only their own source can change them, so it is applied again. */
+async function redirectWebhooks({ client, appUrl }: DevServer, webhookUrl?: string): Promise<void> {
+  assertName(webhookUrl, 'webhookUrl');
+  const [first] = (await client.webhooks.list()).webhooks;
+  if (!first) throw new Error('webhookUrl needs a webhook in the file of the option configuration');
+  const document = await client.tenant.getConfiguration();
+  const webhooks = Object.values(document.webhooks as Record<string, { url: string }>);
+  for (const webhook of webhooks) webhook.url = new URL(webhookUrl!, appUrl).href;
+  await client.tenant.applyConfiguration({ ...document, source: first.managedBy });
 }
 
 /** Creates the application unless the configuration has it, and returns a key for it. */
