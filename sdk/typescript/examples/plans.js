@@ -4,8 +4,8 @@ const server = new JanuaClient({ baseUrl: process.env.JANUA_URL, apiKey: process
 
 const PLANS = {
   free: { maxMembers: 2, features: [], metadata: { projects: 3 } },
-  team: { maxMembers: 25, features: [], metadata: { projects: 100 } },
-  enterprise: { maxMembers: null, features: ['sso', 'scim'], metadata: { projects: 10000 } },
+  team: { maxMembers: 25, features: ['app:reports'], metadata: { projects: 100 } },
+  enterprise: { maxMembers: null, features: ['app:reports', 'sso', 'scim'], metadata: { projects: 10000 } },
 };
 
 export function applySubscription(organizationId, plan, subscriptionStatus) {

@@ -5,9 +5,10 @@ import { once } from 'node:events';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import test from 'node:test';
 
-import { JanuaClient, memoryStorage } from '@janua/sdk';
+import { JanuaClient } from '@janua/sdk';
 
-import { baseUrl, createTenant, newEmail, password } from './support/node.js';
+import { Agent } from './support/agent.js';
+import { baseUrl, createApplication, createServiceTokens, createTenant, password } from './support/node.js';
 
 const originalFetch = fetch;
 const environment = { ...process.env, PORT: '0' };
@@ -64,32 +65,49 @@ test('the examples of the README work', async (context) => {
   assert.equal(response.status, 200);
 });
 
-test('the API of the guide protects its routes', async (context) => {
-  const application = spawn('node', ['examples/api.js'], {
-    env: environment,
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
+/** Starts an example of an API. The result requests a path, and returns the status with the fields of the body. */
+async function startApi(context, name, variables) {
+  const env = { ...environment, ...variables };
+  const application = spawn('node', [`examples/${name}.js`], { env, stdio: ['ignore', 'pipe', 'inherit'] });
   context.after(() => application.kill());
   const [line] = await once(application.stdout, 'data');
-  const get = async (path, token) => {
-    const response = await fetch(String(line).trim() + path, {
-      headers: token && { Authorization: `Bearer ${token}` },
-    });
-    return { status: response.status, ...(await response.json()) };
+  return async (path, token) => {
+    const headers = token && { Authorization: `Bearer ${token}` };
+    const response = await fetch(String(line).trim() + path, { headers });
+    return { status: response.status, ...JSON.parse((await response.text()) || '{}') };
   };
-  const janua = new JanuaClient({ baseUrl, storage: memoryStorage() });
-  const { user } = await janua.auth.register({ email: newEmail(), password });
+}
 
-  assert.deepEqual(await get('/orders').then(({ status, code }) => [status, code]), [401, 'invalid_token']);
-  const token = await janua.session.accessToken();
+test('the API of the guide protects its routes', async (context) => {
+  const [tenant, origin] = [await createTenant(), 'https://app.example.com'];
+  const application = await createApplication(tenant, origin);
+  const variables = {
+    JANUA_APP_KEY: application.secretKey,
+    JANUA_APP_URL: origin,
+    JANUA_COOKIE_SECRET: 'x'.repeat(32),
+  };
+  const get = await startApi(context, 'api', { ...variables, JANUA_CHECK_INTERVAL: '0' });
+  const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
+  const agent = new Agent();
+  const token = await agent.accessTokenAt(tenant, application);
+  const { user, session } = await server.auth.login({ email: agent.email, password });
+
+  assert.equal((await get('/orders')).status, 401);
+  assert.match((await get('/orders', session.accessToken)).error.message, /allowTokensWithoutClient/);
   assert.deepEqual(await get('/orders', token), { status: 200, orders: [], user: user.id });
   assert.equal((await get('/invoices', token)).status, 403);
+  const { id } = await server.organizations.create({ name: 'Acme', ownerId: user.id });
+  assert.deepEqual(await get('/invoices', token), { status: 200, invoices: [], organization: id });
+});
 
-  const { id } = await janua.organizations.create({ name: 'Acme' });
-  await janua.organizations.switch(id);
-  assert.deepEqual(await get('/invoices', await janua.session.accessToken()), {
-    status: 200,
-    invoices: [],
-    organization: id,
-  });
+test('the API for tokens of the OpenID provider requires its scope', async (context) => {
+  const tenant = await createTenant();
+  const [reader, writer] = await createServiceTokens(tenant, 'https://api.example.com', [
+    'orders:read',
+    'orders:write',
+  ]);
+  const { issuer } = await (await fetch(`${baseUrl}/tenants/${tenant.id}/.well-known/openid-configuration`)).json();
+  const get = await startApi(context, 'oauth-api', { JANUA_ISSUER: issuer });
+  const statuses = [undefined, writer, reader].map(async (token) => (await get('/orders', token)).status);
+  assert.deepEqual(await Promise.all(statuses), [401, 403, 200]);
 });

@@ -31,7 +31,7 @@ async function blocksOf(guide) {
 }
 
 test('the code of the guides is that of the examples', async () => {
-  for (const guide of [...Object.keys(LOGINS), 'protect-an-api', 'organizations', 'seats-and-plans', 'webhooks', 'hooks', 'testing']) {
+  for (const guide of [...Object.keys(LOGINS), 'protect-an-api', 'staff-area', 'organizations', 'seats-and-plans', 'webhooks', 'hooks', 'testing']) {
     const blocks = (await blocksOf(guide)).filter(({ language }) => !['sh', 'yaml'].includes(language));
     assert.ok(blocks.length > 0);
     for (const { code, file } of blocks) assert.ok((await readFile(file, 'utf8')).includes(code), `${guide}: ${code}`);
@@ -43,6 +43,13 @@ test('the guide of the B2B application shows its server and its configuration co
   for (const name of ['server.js', 'janua.yaml']) {
     const shown = blocks.filter(({ language }) => name.endsWith(language)).map(({ code }) => code);
     assert.equal(shown.join('\n'), await readFile(`examples/b2b/${name}`, 'utf8'));
+  }
+});
+
+test('a staff page, an API route and a paid feature have at most three lines each', async () => {
+  const server = await readFile('examples/b2b/server.js', 'utf8');
+  for (const path of ['/staff', '/api/projects', '/reports']) {
+    assert.match(server, new RegExp(`^app.get\\('${path}', requireAuth\\(.*\n.*\n}\\);$`, 'm'));
   }
 });
 
@@ -139,8 +146,10 @@ test('the steps of the guide about seats and plans work', async () => {
   assert.equal(await guide.invite(janua, id, 'c@example.com'), 'Invitation created.');
   await janua.organizations.switch(id);
   const [, payload] = (await janua.session.accessToken()).split('.');
-  const { subscription, features, limits } = JSON.parse(Buffer.from(payload, 'base64url'));
-  assert.deepEqual([subscription, features, limits], ['trialing', ['sso', 'scim'], { projects: 10000 }]);
+  const { subscription, limits } = JSON.parse(Buffer.from(payload, 'base64url'));
+  assert.deepEqual([subscription, limits], ['trialing', { projects: 10000 }]);
+  const { features } = (await janua.sessions.current()).organization;
+  for (const name of ['app:reports', 'sso', 'scim']) assert.ok(features.includes(name), name);
 });
 
 test('the hooks of the guide deny a registration and move a user', async (context) => {

@@ -59,7 +59,7 @@ export async function applyFile({ url, directory }, variables) {
 /** Starts the B2B example, with its roles and the product's permissions. */
 export async function startTrellis(context) {
   const variables = { JANUA_WEBHOOK_SECRET: `whsec_${applications.newSecret()}` };
-  const trellis = await startApplication(context, 'b2b', variables);
+  const trellis = await startApplication(context, 'b2b', { ...variables, JANUA_CHECK_INTERVAL: '5' });
   await definePermissions();
   await applyFile(trellis, variables);
   return trellis;

@@ -113,7 +113,7 @@ def django(site):
 @cache
 def register_api(site):
     """Returns the path of the guide's resource server, and a token for it."""
-    *_, register, request_token = site.guide("protect-an-api")
+    *_, register, request_token, _ = site.guide("protect-an-api")
     server = json.loads(shell(register))["data"]
     return f"/resource-servers/{server['id']}", shell(f"{request_token}echo $TOKEN").strip()
 

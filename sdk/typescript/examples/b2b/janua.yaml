@@ -2,6 +2,8 @@ source: trellis
 settings:
   mail: {brand: Trellis}
   branding: {primaryColor: "#0f766e"}
+groups:
+  staff: {}
 permissions:
   "projects:view": {name: View projects, description: See all projects, roles: [viewer]}
   "projects:create": {name: Create projects, description: Start and lead a project, roles: [member]}

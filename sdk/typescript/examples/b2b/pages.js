@@ -38,10 +38,7 @@ const message = (title, text, action = 'Back to start', url = '/') => layout(tit
 export const welcome = () =>
   message('Room for every project', 'See what your team works on, and who leads it.', 'Get started', '/auth/login?page=sign-up');
 
-export const forbidden = ({ organization }) =>
-  message('No access', organization
-    ? `Your role in ${organization.name} does not include this page. An admin can change your role.`
-    : 'This page is for the members of an organization.');
+export const forbidden = (visitor, denial) => message('No access', denial.message);
 
 export const problem = (text) => message('That did not work', text);
 
@@ -86,6 +83,10 @@ export function billing(organization, all) {
       <li class="card"><small>This month</small><strong>$${active * 12}</strong></li>
     </ul>`);
 }
+
+export const figure = (title, label, number) => layout(title, html`
+  <h1>${title}</h1>
+  <ul class="grid"><li class="card"><small>${label}</small><strong>${number}</strong></li></ul>`);
 
 const NOTICES = new Map([['invited', 'Invitation created.'], ['saved', 'Role saved.'], ['removed', 'Member removed.']]);
 

@@ -8,6 +8,10 @@ export function list(organizationId) {
   return byOrganization.get(organizationId);
 }
 
+export function count() {
+  return [...byOrganization.values()].flat().length;
+}
+
 export function create(organizationId, name, lead) {
   list(organizationId).unshift(newProject(name, lead));
 }

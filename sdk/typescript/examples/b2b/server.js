@@ -11,7 +11,7 @@ const app = express();
 app.set('trust proxy', 'loopback'); // a reverse proxy on this machine reports the visitor's IP address
 app.use(express.static('public'));
 app.use(express.urlencoded());
-app.use(januaMiddleware({ checkInterval: 5, forbiddenPage: pages.forbidden }));
+app.use(januaMiddleware({ forbiddenPage: pages.forbidden }));
 
 app.get('/', ({ visitor }, response) => {
   if (!visitor.user) return response.send(pages.welcome());
@@ -19,7 +19,7 @@ app.get('/', ({ visitor }, response) => {
 });
 
 // These pages are for signed-in users. A guard with a permission would also admit access keys.
-app.use(['/projects', '/billing', '/members'], requireAuth());
+app.use(['/projects', '/billing', '/reports', '/members'], requireAuth());
 
 // Another tab may have switched the organization since a form was shown.
 function sameOrganization({ visitor, body }, response, next) {
@@ -47,6 +47,20 @@ app.post('/projects/:id/finish', requireAuth('projects:finish'), sameOrganizatio
 
 app.get('/billing', requireAuth('billing:read'), ({ visitor }, response) => {
   response.send(pages.billing(visitor.organization, projects.list(visitor.organization.id)));
+});
+
+// Only you manage the tenant's groups. Any customer could obtain a permission, by creating an organization.
+app.get('/staff', requireAuth({ group: 'staff' }), (request, response) => {
+  response.send(pages.figure('Staff', 'Projects of all customers', projects.count()));
+});
+
+// Scripts and apps send an access token or an access key instead of the cookie.
+app.get('/api/projects', requireAuth('projects:view'), ({ visitor }, response) => {
+  response.json(projects.list(visitor.accessKey?.organizationId ?? visitor.organization.id));
+});
+
+app.get('/reports', requireAuth('projects:view', { feature: 'app:reports' }), ({ visitor }, response) => {
+  response.send(pages.figure('Reports', 'Projects', projects.list(visitor.organization.id).length));
 });
 
 // `visitor.client` acts as the user, so Janua decides who may give which role.
