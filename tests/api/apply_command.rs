@@ -46,6 +46,7 @@ async fn janua_apply_prints_the_plan_or_the_line_of_a_fault_with_its_exit_code()
         ("[https://wiki.example/callback]", "['https://${HOST}/']", "", 1, "is a placeholder"),
         ("{env: SECRET}", "${SECRET}", "", 1, "acme.yaml:6: clients.wiki.secret: is a placeholder"),
         ("name: Wiki", hidden, "", 1, "{env: SECRET}"),
+        ("Wiki", "Wiki\n    access:", "", 1, "acme.yaml:6: clients.wiki.access: is blank"),
         ("Wiki", "a: b", "", 1, "acme.yaml:5: "),
         ("groups", "clients", "", 1, "duplicate"),
         (ACME, "", "--allow-delete", 1, "must be a mapping"),

@@ -1,12 +1,13 @@
 //! A tenant's configuration document as a file, for `janua apply` and for the start of a node.
 
+mod blank;
 mod location;
 
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 use std::{env, fmt, fs};
 
-use janua_api::configuration::{check_form, data_url};
+use janua_api::configuration::{SETTINGS, check_form, data_url};
 use janua_base::ids::TenantId;
 use janua_http::configuration::SectionType;
 use serde::Serialize;
@@ -70,14 +71,17 @@ impl Document {
     pub fn read(file: &Path) -> Result<Self, Vec<Fault>> {
         let text = fs::read_to_string(file)
             .map_err(|error| vec![Fault::new(file, format!("cannot be read: {error}"))])?;
-        let written = parse(&text).map_err(|error| {
+        let malformed = |error: yaml_serde::Error| {
             vec![Fault { line: error.location().map(|at| at.line()), ..Fault::new(file, &error) }]
-        })?;
+        };
+        let written = parse(&text).map_err(malformed)?;
         if !written.is_object() {
             return Err(vec![Fault::new(file, "must be a mapping, such as `tenant: default`")]);
         }
+        let blanks = blank::find(&text).map_err(malformed)?;
         let resolved = written.clone();
         let mut document = Self { file: file.into(), text, written, resolved, tenant: None };
+        document.refuse_blanks(&blanks)?;
         document.resolve()?;
         if let Some(name) = document.resolved.get("tenant") {
             let name = name.as_str().and_then(|name| name.parse().ok());
@@ -85,6 +89,17 @@ impl Document {
             document.tenant = Some(name.ok_or_else(invalid)?);
         }
         Ok(document)
+    }
+
+    /// Refuses each field and setting that has nothing after its colon.
+    ///
+    /// Invariant: only a written `null` selects a default. A template without its variable leaves `registration:`, and a
+    /// comment around the last group leaves `allow:`. The defaults of both admit everybody.
+    fn refuse_blanks(&self, blanks: &[Vec<String>]) -> Result<(), Vec<Fault>> {
+        let rule = "is blank; write a value, or null for the default";
+        let refused = blanks.iter().filter(|steps| !may_be_blank(steps));
+        let faults: Vec<_> = refused.map(|steps| self.fault(&steps.join("."), rule)).collect();
+        if faults.is_empty() { Ok(()) } else { Err(faults) }
     }
 
     /// Finds `${NAME}` in secrets and URLs. Every reader of the file would know such a secret.
@@ -183,6 +198,15 @@ impl Document {
     }
 }
 
+/// True for a whole section, and for a resource without fields, such as `admins:` among the groups.
+fn may_be_blank(steps: &[String]) -> bool {
+    match steps {
+        [name] => !["tenant", "source", "revision"].contains(&name.as_str()),
+        [section, _] => section != SETTINGS.name,
+        _ => false,
+    }
+}
+
 /// True for the name of a field with secrets or URLs.
 fn is_secret_or_url(field: &str) -> bool {
     let field = field.to_ascii_lowercase();
@@ -252,6 +276,10 @@ impl<'a> Reference<'a> {
                         path.display()
                     )
                 })?;
+                // A failed command leaves an empty file. An empty `issuer`, for example, admits every Microsoft account.
+                if text.trim().is_empty() {
+                    return Err(format!("{} is empty; write the value into it", path.display()));
+                }
                 Ok(text.strip_suffix("\r\n").or(text.strip_suffix('\n')).unwrap_or(&text).into())
             }
         }
@@ -305,6 +333,57 @@ clients:
       - one
       - two
 ";
+
+    /// Reads a text beside the file `empty`, and returns its faults as `LINE PATH`.
+    fn faults_of(text: &str) -> Vec<String> {
+        let directory = tempfile::tempdir().expect("a directory");
+        let file = directory.path().join("acme.yaml");
+        fs::write(&file, text).expect("a file");
+        fs::write(directory.path().join("empty"), "\n").expect("a file");
+        let faults = Document::read(&file).err().unwrap_or_default();
+        let place = |fault: Fault| {
+            format!("{} {}", fault.line.unwrap_or_default(), fault.path.unwrap_or_default())
+        };
+        faults.into_iter().map(place).collect()
+    }
+
+    #[test]
+    fn a_blank_field_or_setting_is_refused_with_its_line() {
+        for (text, fault) in [
+            ("settings:\n  registration:\n  botProtection: always", "2 settings.registration"),
+            ("settings: {login: {mfa: }}", "1 settings.login.mfa"),
+            ("clients:\n  wiki:\n    access:\n    name: Wiki", "3 clients.wiki.access"),
+            (
+                "clients:\n  wiki:\n    access:\n      allow:\n        # groups: [staff]",
+                "4 clients.wiki.access.allow",
+            ),
+            (
+                "resourceServers:\n  api:\n    scopes:\n      - name: a\n      - groups:",
+                "5 resourceServers.api.scopes.1.groups",
+            ),
+            ("clients:\n  wiki:\n    <<: {access: }", "2 clients.wiki.access"),
+            ("source: git\nrevision:", "2 revision"),
+        ] {
+            assert_eq!(faults_of(text), [fault], "{text}");
+        }
+    }
+
+    #[test]
+    fn a_written_null_a_blank_section_and_a_resource_without_fields_are_accepted() {
+        for text in [
+            "settings: {registration: null, login: ~, applicationUrl: ''}",
+            r#"{"clients": {"wiki": {"access": {"allow": null}}}}"#,
+            "settings:\nclients:\ngroups:\n  admins:\n  7:",
+        ] {
+            assert_eq!(faults_of(text), Vec::<String>::new(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_reference_to_an_empty_file_is_refused() {
+        let text = "settings: {oauth: {microsoft: {issuer: {file: empty}}}}";
+        assert_eq!(faults_of(text), ["1 settings.oauth.microsoft.issuer"]);
+    }
 
     #[test]
     fn free_json_has_no_references() {
