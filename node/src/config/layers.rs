@@ -101,12 +101,19 @@ impl Layers {
                 continue;
             };
             let key = path.replace("__", ".").to_lowercase();
-            self.add(&key, Value::String(value), Source::Variable(name));
+            self.add_text(&key, &value, Source::Variable(name));
         }
     }
 
     /// Adds one value in text form.
+    ///
+    /// Invariant: an empty variable or flag lifts no restriction, because an unset variable of a shell or of Compose
+    /// arrives as one. In a file, an empty text is deliberate.
     pub fn add_text(&mut self, key: &str, value: &str, source: Source) {
+        if value.is_empty() && restricts_access(key) {
+            let message = "is empty, which would admit more people; give a value, or omit the key";
+            return self.problems.push(Problem::new(key, &source, message));
+        }
         self.add(key, Value::String(value.into()), source);
     }
 
@@ -240,6 +247,13 @@ impl Layers {
     pub fn unread(&self) -> Vec<&String> {
         self.defaults.keys().filter(|key| !self.read.contains_key(*key)).collect()
     }
+}
+
+/// True for a key without which more people can register, sign in, or reach the console or the metrics.
+fn restricts_access(key: &str) -> bool {
+    let is_issuer = key.starts_with("oauth.") && key.ends_with(".issuer");
+    is_issuer
+        || ["bootstrap.configuration", "http.admin_listen", "http.metrics_listen"].contains(&key)
 }
 
 fn invalid_value<T: Setting>(value: &Value) -> String {

@@ -327,6 +327,30 @@ fn the_variable_or_the_flag_is_named_instead_of_the_file() {
 }
 
 #[test]
+fn an_empty_variable_or_flag_lifts_no_restriction() {
+    let provider = "oauth.microsoft.client_id = 'id'\noauth.microsoft.client_secret = 'secret'";
+    for key in [
+        "bootstrap.configuration",
+        "http.admin_listen",
+        "http.metrics_listen",
+        "oauth.microsoft.issuer",
+    ] {
+        let variable = format!("JANUA_{}", key.replace('.', "__").to_uppercase());
+        for loaded in [
+            load_text(provider, &[(variable.as_str(), "")], &[]),
+            load_text(provider, &[], &[("--set", key, "")]),
+        ] {
+            let problem = loaded.unwrap_err().remove(0);
+            assert_eq!(problem.key, key);
+            assert!(problem.message.starts_with("is empty"), "{problem}");
+        }
+        load_text(&format!("{provider}\n{key} = ''"), &[], &[]).expect(key);
+    }
+    let config = load_text("", &[("JANUA_TENANCY__DEFAULT_TENANT", "")], &[]).unwrap();
+    assert!(config.tenancy.default_tenant.is_none());
+}
+
+#[test]
 fn every_problem_is_reported_at_once() {
     let text =
         "[http]\nlisten = 5\nnothing = 1\n[tokens]\naccess_ttl = \"\"\n[cluster]\nreplicas = 4\n";
