@@ -83,6 +83,8 @@ async fn a_mistaken_change_of_a_tenant_is_named_and_changes_nothing() {
         ("tokens=null tokens.accessTtl=600", 2, "would overwrite settings.tokens"),
         ("redirectUrls=[https://app.example]", 2, "not JSON"),
         ("registration", 2, "KEY=VALUE"),
+        ("oauth.microsoft.issuer=", 2, "the value is empty"),
+        ("terms.version=@/dev/null", 2, "/dev/null is empty"),
     ] {
         let line = format!("tenant set default --json name=Changed {changes}");
         run(&node, &line).await.expect_failure(code, words);

@@ -14,14 +14,18 @@ pub struct Change {
 
 impl Change {
     /// Parses an argument. The value is JSON, `@FILE`, or else text.
+    ///
+    /// Invariant: an empty value is an error. With an unset variable, `oauth.microsoft.issuer=$ISSUER` would otherwise
+    /// admit every Microsoft account.
     pub fn parse(argument: &str) -> Result<Self, String> {
         let (key, text) = argument
             .split_once('=')
             .filter(|(key, _)| !key.split('.').any(str::is_empty))
             .ok_or("must be KEY=VALUE, such as name=Acme")?;
         let value = if let Some(file) = text.strip_prefix('@') {
-            let read = std::fs::read_to_string(file);
-            read.map_err(|error| format!("{file} cannot be read: {error}"))?.trim_end().into()
+            read_text(file)?.into()
+        } else if text.trim().is_empty() {
+            return Err("the value is empty; give one, or null for the default".into());
         } else if key == "name" || (key == "externalId" && text.parse::<f64>().is_ok()) {
             text.into()
         } else if text.starts_with(['[', '{', '"']) {
@@ -36,6 +40,16 @@ impl Change {
     fn covers(&self, other: &Self) -> bool {
         let rest = other.key.strip_prefix(&self.key);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    }
+}
+
+/// Reads the value of `@FILE`.
+fn read_text(file: &str) -> Result<String, String> {
+    let content =
+        std::fs::read_to_string(file).map_err(|error| format!("{file} cannot be read: {error}"))?;
+    match content.trim_end() {
+        "" => Err(format!("{file} is empty; write the value into it")),
+        text => Ok(text.into()),
     }
 }
 
