@@ -143,6 +143,7 @@ async fn a_line_fails_if_a_protection_of_the_account_would_be_lost() {
         ("blocked", json!(true)),
         ("suspended", json!("yes")),
         ("suspendFor", json!("approval")),
+        ("hasTotp", json!(1)),
         ("totpSecret", json!("JBSWY3DP")),
         ("totpSecret", json!("otpauth://totp/?secret=JBSWY3DPEHPK3PXP&period=121")),
         ("totpSecret", json!("otpauth://totp/?secret=JBSWY3DPEHPK3PXP&algorithm=MD5")),

@@ -74,9 +74,10 @@ impl Move {
     }
 }
 
-/// The two forms of a second factor without a secret.
-fn lost_factors() -> [Value; 2] {
+/// The forms of a second factor without a secret.
+fn lost_factors() -> [Value; 3] {
     [
+        json!({ "hasTotp": true, "totpSecret": null }),
         json!({ "suspendFor": ["second_factor"] }),
         json!({ "suspended": true, "suspendOnce": true, "requiredActions": ["enroll_mfa"] }),
     ]
@@ -214,7 +215,9 @@ async fn a_group_follows_the_source_after_a_login_unless_janua_has_removed_it() 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_invalid_line_fails_and_still_suspends() {
-    for mut line in [json!({ "suspended": true }), json!({ "totpSecret": SECRET })] {
+    for mut line in
+        [json!({ "suspended": true }), json!({ "totpSecret": SECRET }), json!({ "hasTotp": true })]
+    {
         let bo = Move::of(json!({})).await;
         assert!(!bo.suspends(json!({ "email": "a%x@example.com" })).await);
         line["email"] = "a%x@example.com".into();

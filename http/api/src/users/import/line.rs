@@ -33,9 +33,10 @@ const MAX_CAUSE_BYTES: usize = 255;
 const MAX_ORGANIZATIONS: usize = 100;
 
 /// Fields whose loss would let the wrong person sign in. A line fails if one of them is invalid.
-const ESSENTIAL_FIELDS: [&str; 9] = [
+const ESSENTIAL_FIELDS: [&str; 10] = [
     "email",
     "formerId",
+    "hasTotp",
     "ldapId",
     "passkeys",
     "requiredActions",
@@ -89,7 +90,8 @@ pub fn read(mut fields: Fields, losses: &mut Vec<Detail>) -> Result<ForeignUser,
 pub fn read_suspension(mut fields: Fields) -> Option<ForeignUser> {
     take_user_type(&mut fields).then_some(())?;
     convert_numeric_ids(&mut fields);
-    let has_app = fields.get("totpSecret").is_some_and(|secret| !secret.is_null());
+    let has_app = fields.get("totpSecret").is_some_and(|secret| !secret.is_null())
+        || fields.get("hasTotp") == Some(&Value::Bool(true));
     let parse_part = |part| parse(&with_valid_email(part)).ok();
     fields.retain(|name, value| {
         SUSPENSION_FIELDS.contains(&name.as_str())
@@ -197,7 +199,7 @@ fn parse(fields: &Fields) -> Result<ForeignUser, Error> {
         memberships: None,
         has_password: body.has_password,
         has_all_identities: body.has_all_identities == Some(true) && has_identities,
-        lacks_app: body.has_totp == Some(false),
+        has_app: body.has_totp,
         has_unusable_hash: false,
         former_id: former_id.filter(|id| !id.is_empty()),
         external_id: external_id.filter(|id| !id.is_empty()),
@@ -282,7 +284,8 @@ pub struct ImportLine {
     /// False removes the password of an earlier import. So does true without a hash, if the line verifies the address.
     #[garde(skip)]
     has_password: Option<bool>,
-    /// False removes the authenticator app of an earlier import.
+    /// False removes the authenticator app of an earlier import. True without `totpSecret` suspends a user who has no
+    /// second factor in Janua.
     #[garde(skip)]
     has_totp: Option<bool>,
     /// True removes the identities of earlier imports that `identities` lacks.

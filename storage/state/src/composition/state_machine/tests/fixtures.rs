@@ -276,7 +276,7 @@ impl ImportedUser {
             memberships: None,
             has_password: None,
             has_all_identities: false,
-            lacks_app: false,
+            has_app: None,
             has_unusable_hash: false,
             causes: None,
             allows_lost_factor: false,

@@ -139,7 +139,7 @@ impl Causes {
                 SuspensionCause::Review
             });
         }
-        causes.extend(line.totp_seed.is_some().then_some(SuspensionCause::SecondFactor));
+        causes.extend(line.needs_app().then_some(SuspensionCause::SecondFactor));
         causes
     }
 
@@ -161,8 +161,7 @@ impl Causes {
         if *state == CauseState::Released {
             return Ok(());
         }
-        let is_stated =
-            line.causes.is_some() || line.suspended.is_some() || line.totp_seed.is_some();
+        let is_stated = line.causes.is_some() || line.suspended.is_some() || line.needs_app();
         if has_second_factor(view, user)? {
             *state = CauseState::Satisfied;
         } else if line.allows_lost_factor {

@@ -102,8 +102,8 @@ pub struct ImportedUser {
     pub has_password: Option<bool>,
     /// True if the source has no other identities than those of the line.
     pub has_all_identities: bool,
-    /// True if the source has no authenticator app that an import can carry.
-    pub lacks_app: bool,
+    /// True if the user has an authenticator app in the source, also if the line lacks its seed. False removes an imported one.
+    pub has_app: Option<bool>,
     /// True if the source has a password hash that no node can verify. It has replaced that of an earlier import.
     pub has_unusable_hash: bool,
 }
@@ -261,6 +261,11 @@ impl ImportedUser {
 
     fn is_banned(&self) -> bool {
         self.suspended == Some(true) && !self.suspends_once
+    }
+
+    /// True if the source demands an authenticator app of the user.
+    fn needs_app(&self) -> bool {
+        self.totp_seed.is_some() || self.has_app == Some(true)
     }
 
     /// Finds the account of an earlier import. `holder` is the account with the address, else with the username.

@@ -97,7 +97,7 @@ impl ImportedUser {
             .with("passkeys", self.passkeys.as_deref().map(credential_ids))?
             .with("identities", self.identities.iter().map(|it| (&it.provider, &it.subject)))?
             .with("identities", self.has_all_identities.then_some(self.identities.len() as u64))?
-            .with("hasTotp", self.lacks_app.then_some(false))?
+            .with("hasTotp", self.has_app.filter(|has| !has))?
             .with("hasPassword", self.has_password.filter(|has| !has))
     }
 

@@ -143,7 +143,7 @@ impl<'a> LineUpdate<'a> {
         if (has_ended || self.line.has_unusable_hash) && self.user.password.take().is_some() {
             self.fields.push("passwordHash");
         }
-        if self.line.lacks_app && mfa::remove_imported_app(context, &mut self.user)? {
+        if self.line.has_app == Some(false) && mfa::remove_imported_app(context, &mut self.user)? {
             self.fields.push("totpSecret");
         }
         if !self.line.has_all_identities {
