@@ -309,19 +309,14 @@ async fn a_link_requires_the_second_factor() {
     // The address was never verified, but the second factor remains required.
     let alice = node.register("alice").await;
     let mut app = alice.enrol_app().await;
-    let (_, passkey) = alice.session.register_passkey().await;
+    alice.session.register_passkey().await;
     let token = link_to(&node, &alice.email).await;
     let mfa_challenge = follow(&node, &token).await.expect_ok(200);
     has_exactly(mfa_challenge.data(), &["user", "requiresMfa", "tempToken", "mfaMethods"]);
-    assert_eq!(mfa_challenge.data()["mfaMethods"], json!(["totp", "backup_code"]));
+    assert_eq!(mfa_challenge.data()["mfaMethods"], json!(["totp", "backup_code", "passkey"]));
     let temp_token = mfa_challenge.text_of("tempToken");
     let entered = node.api.send_code(&temp_token, &app.code().await).await.expect_ok(200);
-    let session = Session::of(&node.api, entered.data());
-    // The response reports the ended sessions.
-    let export = session.get("/users/me/export").await.expect_ok(200);
-    let removed = |event: &Value| event["eventType"] == "user.passkey_removed";
-    let events = export.data()["events"].as_array().expect("a list");
-    assert!(events.iter().any(removed), "{passkey}: {}", export.text);
+    Session::of(&node.api, entered.data()).expect_active().await;
     alice.session.expect_revoked().await;
 }
 

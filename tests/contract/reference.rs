@@ -45,6 +45,7 @@ const SERVED: &[(&str, &str)] = &[
     ("DELETE", "/users/me/mfa/totp"),
     ("POST", "/users/me/mfa/backup-codes"),
     ("POST", "/users/me/mfa/step-up"),
+    ("POST", "/users/me/mfa/step-up/challenge"),
     ("POST", "/auth/passkeys/register/begin"),
     ("POST", "/auth/passkeys/register/complete"),
     ("POST", "/auth/passkeys/authenticate/begin"),

@@ -80,3 +80,17 @@ async fn an_administrator_changes_a_colour_after_15_minutes_and_confirms_every_t
         browser.confirm().await;
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_administrator_confirms_before_removing_a_passkey_after_15_minutes() {
+    let machine = Machine::default();
+    let mut browser = Browser::sign_in(machine.server().await).await;
+    let listed = browser.send(Method::GET, "/admin/me/passkeys", json!({})).await.json();
+    let id = listed["data"]["passkeys"][0]["id"].as_str().unwrap();
+    let path = format!("/admin/me/passkeys/{id}");
+    machine.pass(16 * MINUTE);
+    let refused = browser.send(Method::DELETE, &path, json!({})).await;
+    refused.expect_error(403, "reauthentication_required");
+    browser.confirm().await;
+    browser.send(Method::DELETE, &path, json!({})).await.expect_error(409, "last_login_method");
+}

@@ -251,6 +251,13 @@ impl Session {
         let answer = self.complete_passkey_registration(credential).await.expect_ok(201);
         (authenticator, answer.text_of("credentialId"))
     }
+
+    /// Sends a step-up with a passkey.
+    pub async fn step_up_with(&self, passkey: &mut Authenticator) -> Response {
+        let begun = self.post("/users/me/mfa/step-up/challenge", json!({})).await.expect_ok(200);
+        self.post("/users/me/mfa/step-up", json!({ "credential": passkey.sign(begun.data()) }))
+            .await
+    }
 }
 
 impl Api {

@@ -188,6 +188,12 @@ impl Console {
     ) -> Result<(), RequestError> {
         let context =
             context.in_session(caller.id.user(), caller.session).with_cookie(Some(caller.cookie));
-        self.tenant.propose(&context, passkeys::Remove { id }).await
+        match self.tenant.propose(&context, passkeys::Remove { id }).await {
+            // An administrator has no step-up, and presents the factor by a confirmation.
+            Err(RequestError::Rejected(Rejection::StepUpRequired, _)) => {
+                Err(Rejection::ReauthenticationRequired.into())
+            }
+            removed => removed,
+        }
     }
 }

@@ -214,7 +214,7 @@ impl<'a> EmailVerification<'a> {
     }
 
     /// Requests another address for the caller. It replaces the current one when its reader confirms
-    /// it. Requires a recent login or the user's password.
+    /// it. Requires a recent login or the user's password, and a recent factor if the user has one.
     pub async fn request_change(
         self,
         context: &Context,
@@ -227,8 +227,6 @@ impl<'a> EmailVerification<'a> {
             let permit = Reauthentication::of(self.tenant)
                 .require_recent_login(context, caller, password)
                 .await?;
-            // A second change mails its undo link to this address, and that link resets the account.
-            Reauthentication::of(self.tenant).require_second_factor(caller).await?;
             let to = email.as_str();
             let name = caller.active.user.profile.first_name.as_deref();
             let redirect = PostLoginRedirect::default();

@@ -14,7 +14,7 @@ pub mod password_reset;
 pub mod passwords;
 pub mod phones;
 pub mod pictures;
-pub mod reauthentication;
+mod reauthentication;
 pub mod roles;
 pub mod sessions;
 pub mod single_sign_on;

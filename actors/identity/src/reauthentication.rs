@@ -5,9 +5,8 @@ use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::{Permit, TenantRef};
 use janua_services::hashing::Plaintext;
-use janua_state::features::mfa::{Factors, VERIFICATION_TTL};
 use janua_state::frame::command::Rejection;
-use janua_state::identity::sessions::Method;
+use janua_state::identity::sessions::{Session, VERIFICATION_TTL};
 
 use crate::passwords::Passwords;
 
@@ -20,25 +19,14 @@ pub(crate) struct ConfirmedIdentity {
 
 /// The reauthentication of a tenant's logged-in users.
 #[derive(Clone, Copy)]
-pub struct Reauthentication<'a> {
+pub(crate) struct Reauthentication<'a> {
     tenant: &'a TenantRef,
 }
 
 impl<'a> Reauthentication<'a> {
     /// Returns the handle for a tenant.
-    pub fn of(tenant: &'a TenantRef) -> Self {
+    pub(crate) fn of(tenant: &'a TenantRef) -> Self {
         Self { tenant }
-    }
-
-    /// Verifies the identity of a logged-in user before the first step of a request with several
-    /// steps.
-    pub async fn verify_identity(
-        self,
-        context: &Context,
-        caller: &SessionCaller,
-        password: Option<Plaintext>,
-    ) -> Result<(), RequestError> {
-        self.confirm(context, caller, password).await.map(drop)
     }
 
     /// Verifies the identity of a logged-in user by their password. Users without a password must
@@ -84,37 +72,22 @@ impl<'a> Reauthentication<'a> {
         }
     }
 
-    /// Rejects a session without a second factor in the last quarter of an hour. Users without a
-    /// second factor are accepted. This protects actions that a stolen session must not perform.
-    pub(crate) async fn require_second_factor(
+    /// Rejects a session that must present a factor before a sensitive change. `apply` checks this too; the user should
+    /// learn it before a password is verified, or the browser leaves for a provider.
+    pub(crate) async fn require_recent_factor(
         self,
         caller: &SessionCaller,
     ) -> Result<(), RequestError> {
-        if !needs_second_factor(caller) {
-            return Ok(());
-        }
-        let session = &caller.active.session;
-        let has_second_factor = session.methods.iter().any(|method| method.is_second_factor());
-        if has_second_factor && self.has_just_logged_in(caller) {
-            return Ok(());
-        }
         let records = self.tenant.read().await?;
-        let factors: Factors = self.tenant.view(&records).get(caller.user())?.unwrap_or_default();
-        if factors.has_verified(session.id, self.tenant.node().clock.now()) {
-            Ok(())
-        } else {
-            Err(Rejection::MfaRequired.into())
-        }
+        let view = self.tenant.view(&records);
+        let session = view.get::<Session>((caller.user(), caller.session()))?;
+        let session = session.ok_or(Rejection::SessionRevoked)?;
+        let now = self.tenant.node().clock.now();
+        Ok(session.require_recent_factor(&view, &caller.active.user, now)?)
     }
 
     fn has_just_logged_in(self, caller: &SessionCaller) -> bool {
         self.tenant.node().clock.now().distance(caller.active.session.authenticated)
             < VERIFICATION_TTL
     }
-}
-
-/// True if sensitive changes need a second factor. A remembered device may have replaced a passkey, too.
-pub(crate) fn needs_second_factor(caller: &SessionCaller) -> bool {
-    caller.active.user.profile.mfa_enabled
-        || caller.active.session.methods.contains(&Method::RememberedDevice)
 }

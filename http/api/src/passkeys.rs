@@ -62,7 +62,6 @@ pub fn capability() -> Capability {
             .describes("Rename a passkey of the current user"),
         delete("/passkeys/{credentialId}", Access::Session, Limit::Api, remove)
             .describes("Remove a passkey of the current user")
-            .errors(REAUTHENTICATION)
             .errors(&[Code::MfaRequired, Code::LastLoginMethod]),
     ])
     .with_path_example("credentialId", "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")
@@ -82,7 +81,7 @@ pub struct BeginRegistrationRequest {
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     authenticator_selection: Option<Selection>,
-    /// Current password, for a session without a recent login and without a second factor.
+    /// Current password, for a user without an authenticator app or passkey whose login is not recent.
     #[garde(dive)]
     password: Option<Password>,
 }
@@ -98,15 +97,6 @@ pub struct BeginLogInRequest {
     /// Token of a login that uses the passkey as second factor.
     #[garde(dive)]
     temp_token: Option<Token>,
-}
-
-/// Request to remove a passkey. A session without a recent login and without a second factor
-/// confirms the password.
-#[derive(Default, Deserialize, Validate, ToSchema)]
-pub struct RemovePasskeyRequest {
-    /// Current password, for a session without a recent login and without a second factor.
-    #[garde(dive)]
-    password: Option<Password>,
 }
 
 /// Request to rename a passkey.
@@ -192,14 +182,10 @@ async fn rename(call: Call, Json(body): Json<RenameRequest>) -> Result<Data<Pass
     Ok(Data(Passkeys::of(&caller.tenant).rename(&call.context(), caller, id, name).await?.into()))
 }
 
-async fn remove(
-    call: Call,
-    OptionalJson(body): OptionalJson<RemovePasskeyRequest>,
-) -> Result<Done, Error> {
+async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let caller = call.session()?;
     let id = call.parameter("credentialId")?;
-    let password = body.password.value()?;
-    Passkeys::of(&caller.tenant).remove(&call.context(), caller, id, password).await?;
+    Passkeys::of(&caller.tenant).remove(&call.context(), caller, id).await?;
     Ok(Done("Passkey removed successfully"))
 }
 

@@ -76,7 +76,7 @@ catalogue! {
         "The organization does not have this feature; a server can add it to the field features")
         .form(None);
     /// The session has no second factor, and the action requires one.
-    MfaRequired(MfaRequired) = row(S::FORBIDDEN, "mfa_required",
+    MfaRequired(MfaRequired, StepUpRequired) = row(S::FORBIDDEN, "mfa_required",
         "This action requires a second factor; sign in with one first")
         .form(None);
     /// Members of an organization of the user must sign in by single sign-on.
@@ -321,6 +321,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             let names: Vec<_> = any_of.iter().map(|feature| feature.name()).collect();
             let rule = format!("The organization needs the feature {}", names.join(" or "));
             return Some(format!("{rule}; a server can add it to the field features").into());
+        }
+        Rejection::StepUpRequired => {
+            "This change requires a recent code or passkey; send one to POST /users/me/mfa/step-up, or ask support to remove lost factors"
         }
         Rejection::MfaGroupInUse => {
             "login.mfaGroupIds applies to this group of a directory, or to one of this connection; change that setting or memberOf first"

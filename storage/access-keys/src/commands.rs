@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::mfa::Factors;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Class, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
@@ -144,11 +143,7 @@ fn author(
     session.require_mfa_rule(&view)?;
     // A remembered device replaces the second factor for no sensitive change.
     if session.methods.contains(&Method::RememberedDevice)
-        && !session.methods.iter().any(|method| method.is_second_factor())
-        && !view
-            .get::<Factors>(session.user)?
-            .unwrap_or_default()
-            .has_verified(session.id, context.now)
+        && !session.has_recent_factor(context.now)
     {
         return Err(Rejection::MfaRequired.into());
     }

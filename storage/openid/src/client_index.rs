@@ -10,17 +10,13 @@ use janua_base::ids::UserId;
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
-use janua_state::identity::sessions::Method;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
-use crate::{Client, ClientId, MfaRule, SubjectSource};
+use crate::{Client, ClientId, SubjectSource};
 
 /// Maximum number of clients whose `homeUrl` is read.
 const MAX_HOMES: usize = 1000;
-
-/// Number of clients that require a factor, from which every user counts as admitted by one.
-const MANY_WITH_MFA: usize = 50;
 
 /// The client with a chosen `client_id`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,10 +44,8 @@ impl ListedClient {
     const WITH_HOME: u8 = 0;
     /// The clients whose tokens end after some changes of a user or a membership.
     pub(crate) const SELECTIVE: u8 = 1;
-    /// The clients that require a factor.
-    const WITH_MFA: u8 = 2;
     /// The clients that servers have created.
-    const OF_SERVERS: u8 = 3;
+    const OF_SERVERS: u8 = 2;
 }
 
 /// An origin of the redirect URIs of an enabled client that a server has created.
@@ -160,7 +154,6 @@ impl Client {
             (ListedClient::WITH_HOME, settings.home_url.is_some() || settings.saml.is_some()),
             (ListedClient::OF_SERVERS, !self.is_self_registered()),
             (ListedClient::SELECTIVE, is_selective),
-            (ListedClient::WITH_MFA, settings.access.mfa != MfaRule::Optional),
         ] {
             if exists && is_listed {
                 context.put::<ListedClient>((list, self.id), &ListedClient(self.id))?;
@@ -193,22 +186,4 @@ impl Client {
         homes.sort_by_cached_key(|(name, _)| name.to_lowercase());
         Ok(homes)
     }
-}
-
-/// True if a client that admits a user requires a factor that a login with these methods lacks.
-pub(crate) fn relies_on_factor(
-    view: &View<'_>,
-    user: &User,
-    methods: &[Method],
-) -> Result<bool, StorageError> {
-    let listed = view.first::<ListedClient>(ListedClient::WITH_MFA, MANY_WITH_MFA)?;
-    for (_, ListedClient(id)) in &listed {
-        if let Some(client) = view.get::<Client>(*id)?
-            && !client.settings.access.mfa.is_met(methods)
-            && client.diagnose(view, user, None)?.is_listed()
-        {
-            return Ok(true);
-        }
-    }
-    Ok(listed.len() == MANY_WITH_MFA)
 }

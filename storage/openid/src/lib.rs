@@ -168,7 +168,6 @@ pub static CAPABILITY: Capability = Capability {
         end_all_sessions: Some(grant::end_all_sessions),
         object_name: Some(events::object_name),
         update_user: Some(claims::update_user),
-        relies_on_factor: Some(client_index::relies_on_factor),
         review_access: Some(admission_review::AdmissionReview::start),
         end_session: Some(logout::end_session),
         end_membership: Some(family_end::end_membership),

@@ -152,35 +152,6 @@ async fn a_user_sets_up_the_required_factor_and_continues() {
     tab.submit("/ui/passkeys", &[("credential", &credential.to_string())]).await;
     expect_signed_out(thief).await;
     assert!(vault.is_active(&vault.redeem(&tab).await).await);
-
-    // A password alone does not replace the passkey that protects an application.
-    let bob = node.register("bob").await.session;
-    let (_, passkey) = bob.register_passkey().await;
-    let other = Authenticator::new().create_passkey(&bob.begin_passkey_registration().await);
-    for refused in [
-        bob.complete_passkey_registration(other).await,
-        bob.delete(&format!("/passkeys/{passkey}")).await,
-        bob.post("/users/me/mfa/totp/enroll", json!({ "password": PASSWORD })).await,
-    ] {
-        refused.expect_error(403, "mfa_required");
-    }
-}
-
-#[tokio::test]
-async fn a_code_does_not_replace_the_passkey_that_an_application_requires() {
-    let node = Node::start().await;
-    let alice = node.register("alice").await;
-    let mut app = alice.enrol_app().await;
-    let session = alice.log_in_with(&mut app).await;
-    let (_, passkey) = session.register_passkey().await;
-    Application::create(&node, json!({ "access": { "mfa": "required" } })).await;
-    session.register_passkey().await;
-
-    Application::create(&node, json!({ "access": { "mfa": "passkey" } })).await;
-    let options = session.begin_passkey_registration().await;
-    let other = Authenticator::new().create_passkey(&options);
-    session.complete_passkey_registration(other).await.expect_error(403, "mfa_required");
-    session.delete(&format!("/passkeys/{passkey}")).await.expect_error(403, "mfa_required");
 }
 
 /// A copy of the cookie from before the setup of a factor opens nothing.

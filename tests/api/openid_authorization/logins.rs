@@ -141,10 +141,25 @@ async fn requests_in_two_tabs_do_not_disturb_each_other() {
 #[tokio::test]
 async fn a_user_with_only_a_passkey_must_use_it_for_the_acr_mfa() {
     let (_node, notes, alice, mut tab) = scene(json!({})).await;
-    alice.session.register_passkey().await;
-    tab.open(&notes.address(&[("acr_values", "urn:janua:acr:mfa")])).await;
+    let (mut passkey, _) = alice.session.register_passkey().await;
+    let request = notes.address(&[("acr_values", "urn:janua:acr:mfa")]);
+    tab.open(&request).await;
     tab.0.expect_heading("Passkey required");
+    tab.0.expect_text("Ask Janua support");
     assert!(!tab.page().text.contains("/ui/authenticator"));
+
+    // The thief of the password knows the page nevertheless.
+    tab.open("/ui/authenticator").await;
+    tab.submit("/ui/authenticator", &[("action", "enroll"), ("currentPassword", PASSWORD)]).await;
+    tab.expect_form("/ui/step-up");
+    tab.open(&request).await;
+    tab.0.expect_heading("Passkey required");
+
+    tab.open("/ui/step-up").await;
+    let signed = passkey.sign(&tab.passkey_options("/ui/step-up/passkey").await).to_string();
+    tab.submit("/ui/step-up", &[("credential", &signed)]).await;
+    tab.open(&request).await;
+    assert_eq!(notes.redeem(&tab).await.claim("acr"), "urn:janua:acr:mfa");
 }
 
 #[tokio::test]

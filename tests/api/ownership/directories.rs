@@ -138,7 +138,10 @@ async fn a_deleted_employee_with_a_second_organization_leaves_the_account_to_her
     log_in_with_passkey(node, &mut passkey).await.expect_error(401, "invalid_credentials");
     club_directory.get("/Users").await.expect_status(401);
     assert!(acme.is_enabled(&club, &club_connection).await);
-    acme.sign_in(&acme.connection, "successor", email).await.expect_ok(200);
+    let successor = async || acme.sign_in(&acme.connection, "successor", email).await;
+    assert_eq!(successor().await.expect_ok(200).data()["mfaMethods"], json!(["passkey"]));
+    node.manage(Method::DELETE, &format!("/users/{id}/mfa"), Value::Null).await.expect_ok(200);
+    Session::of(&node.api, successor().await.data()).expect_active().await;
 }
 
 #[tokio::test]

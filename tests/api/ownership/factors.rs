@@ -87,24 +87,14 @@ async fn the_former_mailbox_does_not_remove_the_app_by_an_undo_link() {
 }
 
 #[tokio::test]
-async fn a_required_passkey_outlasts_a_reset_by_mail_but_first_only_as_a_second_factor() {
+async fn a_passkey_outlasts_a_reset_by_mail_but_first_only_as_a_second_factor() {
     let node = Node::start().await;
-    let group = node.manage(Method::POST, "/groups", json!({ "name": "IT" })).await.text_of("id");
-    for (case, rule) in
-        [("all", json!({ "mfa": "required" })), ("group", json!({ "mfaGroupIds": [group] }))]
-    {
-        for way in Mailed::ALL {
-            require_mfa(&node, false).await;
-            let (id, email, mut passkey) = create_with_passkey(&node, &way.name(case)).await;
-            let membership = format!("/groups/{group}/members/{id}");
-            node.manage(Method::PUT, &membership, Value::Null).await.expect_ok(200);
-            node.configure(json!({ "login": rule })).await;
-
-            let token = expect_factor_stays(&node, way, &email).await;
-            log_in_with_passkey(&node, &mut passkey).await.expect_error(401, "invalid_credentials");
-            present_passkey(&node, &token, &mut passkey).await.expect_ok(200);
-            log_in_with_passkey(&node, &mut passkey).await.expect_ok(200);
-        }
+    for way in Mailed::ALL {
+        let (_, email, mut passkey) = create_with_passkey(&node, &way.name("alice")).await;
+        let token = expect_factor_stays(&node, way, &email).await;
+        log_in_with_passkey(&node, &mut passkey).await.expect_error(401, "invalid_credentials");
+        present_passkey(&node, &token, &mut passkey).await.expect_ok(200);
+        log_in_with_passkey(&node, &mut passkey).await.expect_ok(200);
     }
 }
 
@@ -194,8 +184,6 @@ async fn support_helps_a_user_who_has_lost_the_only_passkey() {
             let path = format!("/users/{}{path}", user.id);
             node.manage(Method::DELETE, &path, Value::Null).await.expect_ok(200);
         };
-        // Without a rule, the passkey is no second factor.
-        remove("/mfa").await;
         log_in_with_passkey(&node, &mut lost).await.expect_ok(200);
 
         require_mfa(&node, true).await;
@@ -230,17 +218,13 @@ async fn a_group_that_gives_no_access_yet_demands_the_passkey() {
 }
 
 #[tokio::test]
-async fn the_next_login_needs_the_passkey_although_an_undo_link_has_ended_the_group() {
+async fn only_the_next_login_after_an_undo_link_needs_one_of_the_passkeys() {
     let node = Node::start().await;
     let alice = node.register_verified("alice").await;
     let undo = change_address(&node, &alice, "new@example.com").await;
     let (mut passkey, _) = alice.session.register_passkey().await;
     alice.session.register_passkey().await;
-    require_mfa_by_group(&node, &alice.id).await;
-    let path = format!("/users/{}", alice.id);
-    node.manage(Method::PATCH, &path, json!({ "emailVerified": false })).await.expect_ok(200);
     node.api.post("/auth/verify-email", undo).await.expect_ok(200);
-    require_mfa(&node, false).await;
 
     let token = expect_factor_stays(&node, Mailed::ResetLink, &alice.email).await;
     present_passkey(&node, &token, &mut passkey).await.expect_ok(200);

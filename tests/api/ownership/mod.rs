@@ -72,6 +72,13 @@ async fn log_in_with_passkey(node: &Node, passkey: &mut Authenticator) -> Respon
     node.api.complete_passkey_login(signed).await
 }
 
+/// Removes the factors that a login waits for; returns the session.
+async fn disown(node: &Node, login: &Response) -> Session {
+    let body = json!({ "tempToken": login.text_of("tempToken") });
+    let entered = node.api.post("/auth/login/mfa/disown", body).await.expect_ok(200);
+    Session::of(&node.api, entered.data())
+}
+
 /// Changes the address in the session of the registration; returns the body that undoes the change.
 async fn change_address(node: &Node, user: &User, email: &str) -> Value {
     user.session.put("/users/me", json!({ "email": email })).await.expect_ok(200);
@@ -109,7 +116,7 @@ async fn a_stranger_s_passkey_does_not_outlive_the_reset_of_an_owner_who_had_ope
     assert_eq!(notice.subject, "Choose a new password for Janua");
 
     let entered = node.api.login(&mallory.email, password).await.expect_ok(200);
-    let session = Session::of(&node.api, entered.data());
+    let session = disown(&node, &entered).await;
     let owner = User { session, password: password.into(), ..mallory };
     let mut app = owner.enrol_app().await;
     for passkey in [&mut before, &mut after] {

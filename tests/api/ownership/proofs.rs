@@ -30,7 +30,7 @@ impl Mailed {
     }
 }
 
-/// Registers a user with a passkey, which only a reset of the account removes.
+/// Registers a user with a passkey, which signs in until the account is reset.
 async fn register_with_passkey(node: &Node, name: &str) -> (User, Authenticator) {
     let user = node.register(name).await;
     let (passkey, _) = user.session.register_passkey().await;
@@ -224,7 +224,7 @@ async fn a_password_from_the_tenant_s_directory_ends_the_passkey_of_a_registrant
     let login = node.api.login(&stranger.email, NEW_PASSWORD).await.expect_ok(200);
 
     // The employee's own passkey outlives the next password.
-    let (mut passkey, _) = Session::of(&node.api, login.data()).register_passkey().await;
+    let (mut passkey, _) = disown(&node, &login).await.register_passkey().await;
     let password = json!([{ "op": "replace", "path": "password", "value": PASSWORD }]);
     directory.patch(&format!("/Users/{}", stranger.id), password).await.expect_status(200);
     log_in_with_passkey(&node, &mut passkey).await.expect_ok(200);

@@ -249,7 +249,9 @@ async fn an_attackers_credentials_are_removed_when_the_owner_signs_in() {
             .expect_ok(200);
         let old_link = node.mail_to(&mallory.email).await.token();
 
-        let entered = sign_in_as_owner(&node, way).await.expect_ok(200);
+        let waits_for_passkey = sign_in_as_owner(&node, way).await.expect_ok(200);
+        let body = json!({ "tempToken": waits_for_passkey.text_of("tempToken") });
+        let entered = node.api.post("/auth/login/mfa/disown", body).await.expect_ok(200);
         let owner = Session::of(&node.api, entered.data());
         let me = owner.me().await.expect_ok(200);
         assert_eq!(

@@ -57,8 +57,8 @@ impl Scene {
 }
 
 async fn expect_no_new_factor(session: &Session) {
-    let other = Authenticator::new().create_passkey(&session.begin_passkey_registration().await);
-    session.complete_passkey_registration(other).await.expect_error(403, "mfa_required");
+    let begun = session.post("/auth/passkeys/register/begin", json!({})).await;
+    begun.expect_error(403, "mfa_required");
 }
 
 #[tokio::test]
@@ -78,24 +78,8 @@ async fn the_groups_before_and_after_a_login_demand_the_passkey_and_change_only_
 }
 
 #[tokio::test]
-async fn a_mapped_group_of_an_application_protects_the_factors_after_an_unlink() {
-    let mut scene = Scene::start(false).await;
-    let access = json!({ "mfa": "required", "allow": { "groupIds": [scene.group] } });
-    let client = json!({ "name": "Notes", "redirectUris": [PAGE], "access": access });
-    scene.node.manage(Method::POST, "/clients", client).await.expect_ok(201);
-    scene.sign_in(true).await;
-    scene.user.session.delete("/users/me/identities/acme").await.expect_ok(200);
-    expect_no_new_factor(&scene.user.session).await;
-
-    let api = &scene.node.api;
-    let signed = scene.passkey.sign(&api.begin_passkey_login(json!({})).await);
-    Session::of(api, api.complete_passkey_login(signed).await.data()).register_passkey().await;
-}
-
-#[tokio::test]
 async fn a_new_link_with_trusted_mfa_needs_the_passkey_once() {
     let mut scene = Scene::start(true).await;
-    scene.node.configure(json!({ "login": { "mfa": "required" } })).await;
     scene.sign_in(true).await;
     let login = scene.sign_in(true).await;
     scene.expect_links_and_members(0, 0).await;
@@ -110,7 +94,6 @@ async fn the_action_to_enroll_needs_the_passkey_once() {
     let path = format!("/users/{}", scene.user.id);
     let action = json!({ "requiredActions": ["enroll_mfa"] });
     scene.node.manage(Method::PATCH, &path, action.clone()).await.expect_ok(200);
-    expect_no_new_factor(&scene.user.session).await;
     scene.user.enter_password().await;
     let login = scene.user.guess(&scene.user.password).await;
     scene.present_passkey(&login).await;
@@ -124,29 +107,26 @@ async fn the_action_to_enroll_needs_the_passkey_once() {
 }
 
 #[tokio::test]
-async fn a_remembered_device_does_not_end_the_demand_for_the_passkey() {
-    let mut scene = Scene::start(false).await;
-    let rule = json!({ "mfaGroupIds": [scene.group], "rememberMfaDays": 30 });
-    scene.node.configure(json!({ "login": rule })).await;
-    let token = scene.sign_in(true).await.text_of("tempToken");
+async fn a_remembered_device_replaces_the_passkey_for_no_new_factor_or_trusted_link() {
+    let mut scene = Scene::start(true).await;
+    scene.node.configure(json!({ "login": { "mfa": "required", "rememberMfaDays": 30 } })).await;
     let api = &scene.node.api;
+    let token = scene.user.enter_password().await;
     let signed = scene.passkey.sign(&api.begin_passkey_login(json!({ "tempToken": token })).await);
     let factor = json!({ "tempToken": token, "method": "passkey", "credential": signed, "rememberDevice": true });
-    let first = api.post("/auth/login/mfa", factor).await.expect_ok(200);
-    let sign_in_after = async |last: &Response, groups: Value| {
-        let mut browser = Browser::new(api);
-        let claims = json!({ "sub": "ann-1", "email": scene.user.email, "groups": groups });
-        let back = scene.issuer.approve(&start_login(&mut browser).await, &claims);
-        let callback = format!("{}?{}", back.path(), back.query().expect("a query"));
-        let page = location(&browser.visit(&callback).await);
-        let code =
-            json!({ "code": parameter(&page, "code"), "deviceToken": last.text_of("deviceToken") });
-        api.post("/auth/oauth/exchange", code).await.expect_ok(200)
-    };
-    let remembered = sign_in_after(&first, json!(["it"])).await;
-    let session = Session::of(api, remembered.data());
-    session.delete("/users/me/identities/acme").await.expect_error(403, "mfa_required");
-    let leaving = sign_in_after(&remembered, json!([])).await;
-    assert_eq!(leaving.data()["mfaMethods"], json!(["passkey"]));
-    scene.expect_links_and_members(1, 1).await;
+    let device = api.post("/auth/login/mfa", factor).await.expect_ok(200).text_of("deviceToken");
+    let User { email, password, .. } = &scene.user;
+    let login = json!({ "email": email, "password": password, "deviceToken": device });
+    let remembered = api.post("/auth/login", login).await.expect_ok(200);
+    expect_no_new_factor(&Session::of(api, remembered.data())).await;
+
+    let mut browser = Browser::new(api);
+    let claims = json!({ "sub": "ann-1", "email": email, "email_verified": true });
+    let back = scene.issuer.approve(&start_login(&mut browser).await, &claims);
+    let callback = format!("{}?{}", back.path(), back.query().expect("a query"));
+    let page = location(&browser.visit(&callback).await);
+    let device = remembered.text_of("deviceToken");
+    let code = json!({ "code": parameter(&page, "code"), "deviceToken": device });
+    let linking = api.post("/auth/oauth/exchange", code).await.expect_ok(200);
+    assert_eq!(linking.data()["mfaMethods"], json!(["passkey"]));
 }

@@ -63,8 +63,8 @@ impl Mfa<'_> {
         .await
     }
 
-    /// Continues a login by removing an authenticator app that another person has set up. The app
-    /// was set up before the owner of the address logged in, and has not been used since.
+    /// Continues a login by removing the factors that another person has set up. They
+    /// were set up before the owner of the address logged in, and have not been used since.
     pub async fn disown(
         self,
         context: &Context,
@@ -79,7 +79,7 @@ impl Mfa<'_> {
         .await
     }
 
-    /// True if `disown` can remove the authenticator app that a login requires.
+    /// True if `disown` can remove the factors that a login requires.
     pub async fn can_disown(self, temp_token: &Secret) -> Result<bool, RequestError> {
         let user = match self.first_factor(&temp_token.hash()).await {
             Ok(first) => first.user,

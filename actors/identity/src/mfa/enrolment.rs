@@ -1,7 +1,5 @@
 //! Management of second factors: enrolment, removal, backup codes and step-up authentication.
 
-use std::time::Duration;
-
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::Context;
@@ -11,15 +9,18 @@ use janua_base::encryption::Encrypted;
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
 use janua_services::hashing::Plaintext;
+use janua_services::webauthn::AssertionResponse;
 use janua_state::features::mfa::{
-    Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, Totp, VERIFICATION_TTL,
+    Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, Totp,
 };
+use janua_state::features::passkeys::CeremonyPurpose;
 use janua_state::features::personal_data::SecondFactors;
 use janua_state::frame::command::Rejection;
 use zeroize::Zeroizing;
 
 use super::Mfa;
 use super::codes::{Seed, generate_backup_codes, hash_of_backup_code, letters_of, qr_code};
+use crate::passkeys::Passkeys;
 use crate::reauthentication::Reauthentication;
 
 /// Secret for an authenticator app, in three forms.
@@ -31,6 +32,15 @@ pub struct Enrolment {
     pub uri: Secret,
     /// QR code to scan, as the source of an image.
     pub qr_code: Secret,
+}
+
+/// The factor of a step-up.
+#[derive(Debug, Clone)]
+pub enum StepUpFactor {
+    /// A code of the authenticator app, or a backup code.
+    Code(Secret),
+    /// Signed assertion of a passkey.
+    Passkey(Box<AssertionResponse>),
 }
 
 impl Mfa<'_> {
@@ -50,7 +60,7 @@ impl Mfa<'_> {
     ) -> Result<Enrolment, RequestError> {
         let context = &context.by(caller);
         let enrolled = self.tenant.propose_with(context, async {
-            Reauthentication::of(self.tenant).require_second_factor(caller).await?;
+            Reauthentication::of(self.tenant).require_recent_factor(caller).await?;
             let confirmed =
                 Reauthentication::of(self.tenant).confirm(context, caller, password).await?;
             let seed = self.new_seed().await?;
@@ -98,7 +108,7 @@ impl Mfa<'_> {
         let context = &context.by(caller);
         let (cookie, renewed) = self.tenant.new_cookie_for(caller, caller.session()).await?;
         let enabled = self.tenant.propose_with(context, async {
-            Reauthentication::of(self.tenant).require_second_factor(caller).await?;
+            Reauthentication::of(self.tenant).require_recent_factor(caller).await?;
             let records = self.tenant.read().await?;
             let factors = self.tenant.view(&records).get::<Factors>(caller.user())?;
             let app = factors.and_then(|factors| factors.pending).ok_or(Rejection::NotFound)?;
@@ -142,47 +152,67 @@ impl Mfa<'_> {
         disabled.await.map(|accepted| accepted.reply)
     }
 
-    /// Replaces the caller's remaining backup codes.
+    /// Replaces the caller's remaining backup codes. Without a `code`, the session needs a recent factor.
     pub async fn renew_backup_codes(
         self,
         context: &Context,
         caller: &SessionCaller,
         password: Option<Plaintext>,
+        code: Option<&str>,
     ) -> Result<Vec<Secret>, RequestError> {
         let context = &context.by(caller);
         let renewed = self.tenant.propose_with(context, async {
             let confirmed =
                 Reauthentication::of(self.tenant).confirm(context, caller, password).await?;
-            Reauthentication::of(self.tenant).require_second_factor(caller).await?;
+            let proof = match code {
+                Some(code) => Some(self.proof_of_either(caller, code).await?),
+                None => None,
+            };
             let codes = generate_backup_codes(&*self.tenant.node().clock);
-            let verified = confirmed.verified;
-            let backup_codes = hashes(caller.user(), &codes);
-            let prepared = PreparedCommand::new(&RenewBackupCodes { verified, backup_codes })?;
+            let renew = RenewBackupCodes {
+                verified: confirmed.verified,
+                backup_codes: hashes(caller.user(), &codes),
+                proof,
+                policy: self.tenant.settings().await?.second_factor_policy(),
+            };
+            let prepared = PreparedCommand::new(&renew)?;
             Ok(prepared.with_secrets(join_codes(&codes)).with_permit(confirmed.permit))
         });
         let ((), codes) = renewed.await?.with_secrets()?;
         Ok(split_codes(&codes))
     }
 
-    /// Verifies a second factor again within a session, for actions that require one. Returns the
-    /// time for which it remains valid.
+    /// Verifies a factor within a session, for the changes that require a recent one. A browser receives a new cookie.
+    ///
+    /// # Errors
+    /// `InvalidMfaCode` for a wrong code, `AccountLocked` after too many, and `NotFound` if the caller has no app.
+    /// `InvalidCredentials` for an invalid passkey, and `InvalidToken` or `TokenUsed` if its challenge has ended.
     pub async fn step_up(
         self,
         context: &Context,
         caller: &SessionCaller,
-        code: &str,
-    ) -> Result<Duration, RequestError> {
+        factor: StepUpFactor,
+    ) -> Result<Option<SessionCookie>, RequestError> {
         let context = &context.by(caller);
+        let (cookie, renewed) = self.tenant.new_cookie_for(caller, caller.session()).await?;
         let presented = self.tenant.propose_with(context, async {
-            if !caller.active.user.profile.mfa_enabled {
-                return Err(Rejection::NotFound.into());
-            }
-            let proof = self.proof_of_either(caller, code).await?;
+            let proof = match &factor {
+                StepUpFactor::Code(_) if !caller.active.user.profile.mfa_enabled => {
+                    return Err(Rejection::NotFound.into());
+                }
+                StepUpFactor::Code(code) => self.proof_of_either(caller, code.expose()).await?,
+                StepUpFactor::Passkey(signed) => {
+                    let accepts =
+                        |purpose: &CeremonyPurpose| matches!(purpose, CeremonyPurpose::LogIn(_));
+                    let passkeys = Passkeys::of(self.tenant);
+                    Proof::Passkey(Box::new(passkeys.verify(context, signed, accepts).await?))
+                }
+            };
             let policy = self.tenant.settings().await?.second_factor_policy();
-            PreparedCommand::new(&StepUp { proof, policy })
+            PreparedCommand::new(&StepUp { proof, policy, cookie })
         });
         presented.await?;
-        Ok(VERIFICATION_TTL)
+        Ok(renewed)
     }
 
     /// Reads a code of either kind: those of apps have at most eight digits, backup codes have more letters.

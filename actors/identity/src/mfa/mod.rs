@@ -7,7 +7,7 @@ mod steps;
 
 pub use answer::Factor;
 pub use codes::{InvalidSeed, Seed};
-pub use enrolment::Enrolment;
+pub use enrolment::{Enrolment, StepUpFactor};
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
 use janua_actors::session::LoggedIn;

@@ -1,9 +1,11 @@
-//! Login by passkey.
+//! Login and step-up by passkey.
 
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::{Context, DeviceInfo};
+use janua_actors::runtime::SessionCaller;
 use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
 use janua_base::secret::Secret;
 use janua_services::webauthn::{AssertionResponse, LogInOptions};
 use janua_state::features::passkeys::{
@@ -25,6 +27,8 @@ pub enum PasskeyOwner {
     Address(EmailAddress),
     /// The user who presented the first factor of this temporary token.
     SecondFactor(Secret),
+    /// The user of the session that requests a step-up.
+    CurrentUser(UserId),
 }
 
 impl Passkeys<'_> {
@@ -48,6 +52,18 @@ impl Passkeys<'_> {
         });
         let ((), begun) = begun.await?.with_secrets()?;
         options(&begun)
+    }
+
+    /// Creates the challenge for a step-up of the caller's session.
+    ///
+    /// # Errors
+    /// `NotFound` if the caller has no passkey.
+    pub async fn begin_step_up(
+        self,
+        context: &Context,
+        caller: &SessionCaller,
+    ) -> Result<LogInOptions, RequestError> {
+        self.begin_login(&context.by(caller), PasskeyOwner::CurrentUser(caller.user())).await
     }
 
     /// Determines the user who may respond, and the accepted passkeys.
@@ -83,6 +99,13 @@ impl Passkeys<'_> {
                 match credentials(self.tenant.view(&records).list(first.user)?) {
                     none if none.is_empty() => Err(Rejection::NotFound.into()),
                     some => Ok((CeremonyPurpose::SecondFactor(token), some)),
+                }
+            }
+            PasskeyOwner::CurrentUser(id) => {
+                let records = self.tenant.read().await?;
+                match credentials(self.tenant.view(&records).list(id)?) {
+                    none if none.is_empty() => Err(Rejection::NotFound.into()),
+                    some => Ok((CeremonyPurpose::LogIn(AllowedUser::User(id)), some)),
                 }
             }
         }

@@ -14,7 +14,6 @@ use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::{LimitKey, Permit, TenantRef};
 use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::{Secret, SecretHash};
-use janua_services::hashing::Plaintext;
 use janua_state::features::passkeys::{
     Begin, Ceremony, CeremonyPurpose, RecordInvalidSignature, Remove, Rename,
 };
@@ -23,8 +22,6 @@ use janua_state::identity::users::Passkey;
 use relying_party::{Challenge, RelyingParty};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-
-use crate::reauthentication::{Reauthentication, needs_second_factor};
 
 /// Context under which the state of a ceremony is encrypted.
 const CEREMONY: &[u8] = b"passkey ceremony";
@@ -67,13 +64,12 @@ impl<'a> Passkeys<'a> {
         self.tenant.propose(&context.by(caller), Rename { id, name }).await
     }
 
-    /// Removes one of the caller's passkeys, which must not be their last login method.
+    /// Removes one of the caller's passkeys, which must not be their last login method. Requires a recent factor.
     pub async fn remove(
         self,
         context: &Context,
         caller: &SessionCaller,
         id: CredentialId,
-        password: Option<Plaintext>,
     ) -> Result<(), RequestError> {
         let context = &context.by(caller);
         let removed = self.tenant.propose_with(context, async {
@@ -81,27 +77,9 @@ impl<'a> Passkeys<'a> {
             if passkeys.iter().all(|passkey| passkey.id != id) {
                 return Err(Rejection::NotFound.into());
             }
-            let permit = self.require_recent(context, caller, password).await?;
-            Ok(PreparedCommand::new(&Remove { id })?.with_permit(permit))
+            PreparedCommand::new(&Remove { id })
         });
         removed.await.map(|accepted| accepted.reply)
-    }
-
-    /// Rejects a session whose user has not authenticated recently. Users with a second factor must
-    /// have presented it. Others need their password or a recent login.
-    async fn require_recent(
-        self,
-        context: &Context,
-        caller: &SessionCaller,
-        password: Option<Plaintext>,
-    ) -> Result<Option<Permit>, RequestError> {
-        if needs_second_factor(caller) {
-            return Reauthentication::of(self.tenant)
-                .require_second_factor(caller)
-                .await
-                .map(|()| None);
-        }
-        Reauthentication::of(self.tenant).require_recent_login(context, caller, password).await
     }
 
     async fn relying_party(self) -> Result<RelyingParty, RequestError> {

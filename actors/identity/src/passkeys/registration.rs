@@ -17,9 +17,11 @@ use janua_state::identity::users::{MAX_PASSKEYS, Passkey, Profile};
 use super::relying_party::{ClientData, TIMEOUT, VerificationError};
 use super::{Passkeys, options};
 use crate::mfa::{Mfa, OpenLogin};
+use crate::reauthentication::Reauthentication;
 
 impl Passkeys<'_> {
-    /// Starts the registration of a passkey for the caller.
+    /// Starts the registration of a passkey for the caller. A user with a factor must have presented one recently.
+    /// Others need their password or a recent login.
     pub async fn begin_registration(
         self,
         context: &Context,
@@ -29,8 +31,14 @@ impl Passkeys<'_> {
     ) -> Result<RegistrationOptions, RequestError> {
         let context = &context.by(caller);
         let begun = self.tenant.propose_with(context, async {
-            let permit = self.require_recent(context, caller, password).await?;
             let passkeys = self.list(caller).await?;
+            let reauthentication = Reauthentication::of(self.tenant);
+            let permit = if passkeys.is_empty() && !caller.active.user.profile.mfa_enabled {
+                reauthentication.require_recent_login(context, caller, password).await?
+            } else {
+                reauthentication.require_recent_factor(caller).await?;
+                None
+            };
             if passkeys.len() >= MAX_PASSKEYS {
                 return Err(RequestError::field(
                     "passkeys",

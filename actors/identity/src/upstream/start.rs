@@ -113,6 +113,7 @@ impl UpstreamLogins<'_> {
             let permit = Reauthentication::of(self.tenant)
                 .require_recent_login(context, caller, password)
                 .await?;
+            Reauthentication::of(self.tenant).require_recent_factor(caller).await?;
             let purpose = Purpose::Link {
                 user: caller.user(),
                 session: caller.session(),

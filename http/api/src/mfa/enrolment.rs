@@ -4,13 +4,17 @@ use garde::Validate;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
-use janua_http::error::{Code, Error, REAUTHENTICATION};
+use janua_http::error::{Code, Detail, Error, REAUTHENTICATION};
 use janua_http::request::input::{Empty, Json, OptionalJson};
+use janua_http::request::json;
 use janua_http::response::output::{Data, Done};
 use janua_http::response::serialize;
 use janua_http::types::fields::{FieldValue, OneTimeCode, Password};
 use janua_http::types::resources::SecondFactorStatus;
-use janua_identity::mfa::{Enrolment, Mfa};
+use janua_http::types::webauthn::{RequestOptions, SignedCredential};
+use janua_identity::mfa::{Enrolment, Mfa, StepUpFactor};
+use janua_identity::passkeys::Passkeys;
+use janua_state::identity::sessions::VERIFICATION_TTL;
 use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
 
@@ -37,8 +41,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .errors(REAUTHENTICATION)
             .errors(&[Code::MfaRequired]),
         post("/users/me/mfa/step-up", Access::Session, Limit::Api, step_up)
-            .describes("Verify a second factor again, for actions that require it")
-            .errors(&[Code::InvalidMfaCode, Code::AccountLocked]),
+            .describes("Confirm the session with a code or a passkey, before a sensitive change")
+            .errors(&[Code::InvalidMfaCode, Code::AccountLocked])
+            .errors(&[Code::InvalidCredentials, Code::TokenUsed]),
+        post("/users/me/mfa/step-up/challenge", Access::Session, Limit::Api, begin_step_up)
+            .describes("Start a step-up with a passkey")
+            .errors(&[Code::ResourceNotFound]),
     ]
 }
 
@@ -54,9 +62,23 @@ pub struct PasswordRequest {
 /// Request with a second-factor code.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct CodeRequest {
-    /// Current code of the authenticator app. A step-up also accepts a backup code.
+    /// Current code of the authenticator app.
     #[garde(dive)]
     code: OneTimeCode,
+}
+
+/// The factor of a step-up: a code or a passkey.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[schema(examples(json!({ "code": "123456" })))]
+pub struct StepUpRequest {
+    /// Current code of the authenticator app, or a backup code.
+    #[garde(dive)]
+    code: Option<OneTimeCode>,
+    /// Signed assertion of a passkey, instead of `code`. Its challenge comes from `POST
+    /// /users/me/mfa/step-up/challenge`.
+    #[serde(default, deserialize_with = "json::object")]
+    #[garde(dive)]
+    credential: Option<SignedCredential>,
 }
 
 /// Request that confirms the password and a second-factor code.
@@ -108,16 +130,31 @@ async fn renew(
     let caller = call.session()?;
     let password = body.password.value()?;
     let codes =
-        Mfa::of(&caller.tenant).renew_backup_codes(&call.context(), caller, password).await?;
+        Mfa::of(&caller.tenant).renew_backup_codes(&call.context(), caller, password, None).await?;
     Ok(Data(BackupCodes { backup_codes: codes }))
 }
 
-async fn step_up(call: Call, Json(body): Json<CodeRequest>) -> Result<Data<SteppedUp>, Error> {
+async fn step_up(call: Call, Json(body): Json<StepUpRequest>) -> Result<Data<SteppedUp>, Error> {
     let caller = call.session()?;
-    let code = body.code.value()?;
-    let counts = Mfa::of(&caller.tenant).step_up(&call.context(), caller, code.expose()).await;
-    let counts = counts.map_err(explain_lock)?;
-    Ok(Data(SteppedUp { valid_for: counts.as_secs() }))
+    let factor = match (body.code.value()?, body.credential) {
+        (Some(code), None) => StepUpFactor::Code(code),
+        (None, Some(credential)) => {
+            let signed = credential.read().map_err(|error| error.within("credential"))?;
+            StepUpFactor::Passkey(Box::new(signed))
+        }
+        (None, None) => return Err(Error::invalid(vec![Detail::missing("code")])),
+        (Some(_), Some(_)) => {
+            let detail = Detail::new("code", "must not be sent with credential");
+            return Err(Error::invalid(vec![detail]));
+        }
+    };
+    Mfa::of(&caller.tenant).step_up(&call.context(), caller, factor).await.map_err(explain_lock)?;
+    Ok(Data(SteppedUp { valid_for: VERIFICATION_TTL.as_secs() }))
+}
+
+async fn begin_step_up(call: Call, _: Empty) -> Result<Data<RequestOptions>, Error> {
+    let caller = call.session()?;
+    Ok(Data(Passkeys::of(&caller.tenant).begin_step_up(&call.context(), caller).await?.into()))
 }
 
 /// TOTP secret for an authenticator app, in three forms.

@@ -49,8 +49,8 @@ fn endpoints() -> Vec<Endpoint> {
             .serves_single_sign_on(by_temp_token)
             .describes("Get a secret for an authenticator app, for the step enroll_mfa"),
         post("/auth/login/mfa/disown", Access::Public, Limit::Authentication, disown).describes(
-            "Continue a login and remove an authenticator app of somebody else: the app was \
-                 enabled before the first login of the address's owner, and was not used since",
+            "Continue a login and remove the app and passkeys of somebody else: they were \
+                 added before the first login of the address's owner, and were not used since",
         ),
         post("/auth/login/password", Access::Public, Limit::Authentication, set_password)
             .describes("Continue a login by replacing its temporary password")

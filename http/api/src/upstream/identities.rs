@@ -25,7 +25,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/oauth/{provider}/link", Access::Session, Limit::Api, link)
             .describes("Start to link a provider account; requires a recent login")
-            .errors(&[Code::LoginMethodDisabled, Code::ManagedByDirectory])
+            .errors(&[Code::LoginMethodDisabled, Code::ManagedByDirectory, Code::MfaRequired])
             .errors(REAUTHENTICATION),
         get("/users/me/identities", Access::Session, Limit::Api, list)
             .describes("List the linked provider accounts"),

@@ -70,7 +70,7 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
             .describes("Reset an account: end all its login methods, factors, sessions and grants, and all that it has issued")
             .errors(&[Code::ManagedByDirectory]),
         delete("/users/{userId}/mfa", SUPPORT, Limit::Api, reset_mfa).describes(
-            "Remove the authenticator app, backup codes and required passkeys of a user, and end all sessions",
+            "Remove the authenticator app, backup codes and passkeys of a user, and end all sessions",
         ),
         get("/users/{userId}/sessions", READ, Limit::Api, sessions)
             .describes("List the sessions of a user"),

@@ -57,7 +57,7 @@ fn endpoints() -> Vec<Endpoint> {
         delete("/users/me", Access::Session, Limit::Api, remove)
             .describes("Delete the current user's account")
             .errors(REAUTHENTICATION)
-            .errors(&[Code::MemberProvisioned, Code::LastOwner]),
+            .errors(&[Code::MemberProvisioned, Code::MfaRequired, Code::LastOwner]),
         post("/users/me/change-password", Access::Session, Limit::Api, change_password)
             .counted_for(CountedFor::OwnSession)
             .describes("Change the current user's password")

@@ -18,7 +18,7 @@ pub enum NoticeKind {
     AuthorLeft,
     /// An organization has a new credential, which a password reset of its author does not end.
     CredentialIssued,
-    /// A server has removed the second factor of the account.
+    /// A server has removed the factors of the account.
     MfaReset,
     /// A login had no known device token.
     NewDevice,

@@ -21,7 +21,7 @@ use crate::identity::failures::DependencyFailure;
 use crate::identity::groups::Group;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::reset::ResetCause;
-use crate::identity::sessions::{EndReason, Login, Method, ProviderEnd, Session};
+use crate::identity::sessions::{EndReason, Login, ProviderEnd, Session};
 use crate::identity::users;
 use crate::identity::users::{LdapIdentity, User};
 
@@ -40,8 +40,6 @@ pub struct Callbacks {
     pub update_user: Option<UpdateUser>,
     /// Runs after a command, for each user who has lost an organization or a group of the tenant.
     pub review_access: Option<UpdateUser>,
-    /// Returns true if an application of the user requires a factor that a login with these methods lacks.
-    pub relies_on_factor: Option<ReliesOnFactor>,
     /// Returns the source whose decision a registration or login needs, if the tenant has one.
     pub decider: Option<FindDecider>,
     /// Writes the link and the groups that a login brings. They are rolled back unless its session starts.
@@ -92,7 +90,6 @@ type LeaveAddress = fn(&mut ApplyContext<'_, '_>, &User, bool) -> Result<(), Sto
 type ResetAccount = fn(&mut ApplyContext<'_, '_>, &mut User, ResetCause) -> Result<(), ApplyError>;
 type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
 type FindDecider = fn(&View<'_>, Occasion) -> Result<Option<Decider>, StorageError>;
-type ReliesOnFactor = fn(&View<'_>, &User, &[Method]) -> Result<bool, StorageError>;
 type ApplyLogin = fn(&mut ApplyContext<'_, '_>, &Login, &User) -> Result<(), ApplyError>;
 type EndSession = fn(&mut ApplyContext<'_, '_>, &Session, EndReason) -> Result<(), StorageError>;
 type EndAllSessions = fn(&mut ApplyContext<'_, '_>, UserId, EndReason) -> Result<(), StorageError>;
@@ -128,7 +125,6 @@ impl Callbacks {
         reset_account: None,
         update_user: None,
         review_access: None,
-        relies_on_factor: None,
         decider: None,
         apply_login: None,
         end_session: None,
@@ -347,19 +343,6 @@ impl View<'_> {
             names.extend(callback(self, member)?);
         }
         Ok(names)
-    }
-
-    pub(crate) fn relies_on_factor(
-        &self,
-        user: &User,
-        methods: &[Method],
-    ) -> Result<bool, StorageError> {
-        for callback in declared(|callbacks| callbacks.relies_on_factor) {
-            if callback(self, user, methods)? {
-                return Ok(true);
-            }
-        }
-        Ok(false)
     }
 
     /// True if an LDAP connection exists and is enabled.

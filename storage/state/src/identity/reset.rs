@@ -47,7 +47,7 @@ pub enum Claimant {
 }
 
 impl ResetCause {
-    /// True if only a mailbox authorizes the reset, so that the second factors remain.
+    /// True if only a mailbox or a directory authorizes the reset, so that the factors remain.
     pub fn is_by_mailbox(self) -> bool {
         self != Self::Backend
     }
@@ -73,6 +73,7 @@ pub fn reset(
     user.require_local()?;
     context.lift_read_limit();
     user.profile.pending_email = None;
+    user.needs_kept_factor = cause.is_by_mailbox() && user.has_factor(&context.view())?;
     context.reset_account(user, cause)
 }
 

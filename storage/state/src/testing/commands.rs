@@ -11,7 +11,6 @@ use crate::frame::capability::{Capability, CommandType};
 use crate::frame::command::{ApplyError, Command, Reply};
 use crate::frame::context::ApplyContext;
 use crate::identity::callbacks::Callbacks;
-use crate::identity::groups::GroupId;
 use crate::identity::users::{EmailOwner, RegisteredUser, Registration};
 
 /// Registration of the commands and callbacks.
@@ -22,18 +21,10 @@ pub static CAPABILITY: Capability = Capability {
         reset_account: Some(|_, _, _| called("reset_account")),
         end_session: Some(|_, _, reason| called(reason.name())),
         end_membership: Some(|_, _| called("end_membership")),
-        relies_on_factor: Some(|view, user, methods| {
-            Ok(methods.is_empty() && view.is_in_group(user.profile.id, &[application_group()])?)
-        }),
         ..Callbacks::NONE
     },
     ..Capability::EMPTY
 };
-
-/// The group that an application with `access.mfa` admits, in tests without the OpenID provider.
-pub fn application_group() -> GroupId {
-    GroupId::new(7, 7)
-}
 
 thread_local! {
     static CALLBACK_CALLS: RefCell<Vec<&'static str>> = RefCell::default();

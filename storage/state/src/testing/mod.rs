@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::time::Duration;
 
-pub use commands::{Annotate, CAPABILITY, Register, application_group, take_callback_calls};
+pub use commands::{Annotate, CAPABILITY, Register, take_callback_calls};
 use janua_base::ids::TenantNumber;
 use janua_base::key_part::KeyPart;
 use janua_base::refresh_token::{PresentedToken, TokenHashes};

@@ -123,33 +123,16 @@ fn with_mapped_member() -> World {
     world
 }
 
-/// The same, and the group demands the user's passkey.
-fn with_demanded_passkey() -> World {
+#[test]
+fn a_rename_that_ends_a_link_ends_its_groups() {
     let mut world = with_mapped_member();
-    world.store_passkey(1);
-    let mut policy = world.view().login_policy().expect("no fault");
-    policy.login.mfa_group_ids.push(group(1).to_string());
-    world.change(|context| Ok(context.put((), &policy)?));
-    world
-}
-
-fn expect_demand_without_group(world: &World) {
-    let view = world.view();
-    let holder = world.get::<User>(user(1)).expect("a user");
-    assert_eq!(count(world, Counter::MembersOf(group(1))), 0);
-    assert!(view.login_policy().unwrap().requires_mfa(&view, &holder).unwrap());
-}
-
-#[test]
-fn a_rename_that_ends_a_link_keeps_the_demand_for_the_passkey() {
-    let mut world = with_demanded_passkey();
     world.must(update_account(|update| update.email = Some(Some(email(2)))));
-    expect_demand_without_group(&world);
+    assert_eq!(count(&world, Counter::MembersOf(group(1))), 0);
 }
 
 #[test]
-fn a_link_passes_to_a_new_user_only_with_a_session_and_its_demand_remains() {
-    let mut world = with_demanded_passkey();
+fn a_link_passes_to_a_new_user_only_with_a_session() {
+    let mut world = with_mapped_member();
     let holders = |world: &World| {
         [1, 2].map(|number| world.get::<Identity>((user(number), "acme")).is_some())
     };
@@ -158,7 +141,7 @@ fn a_link_passes_to_a_new_user_only_with_a_session_and_its_demand_remains() {
     assert_eq!((holders(&world), count(&world, Counter::MembersOf(group(1)))), ([true, false], 1));
     world.propose_as(Principal::Anonymous, finish).expect("a session");
     assert_eq!(holders(&world), [false, true]);
-    expect_demand_without_group(&world);
+    assert_eq!(count(&world, Counter::MembersOf(group(1))), 0);
 }
 
 #[test]

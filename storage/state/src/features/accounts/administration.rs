@@ -82,7 +82,7 @@ pub struct Manage {
 pub enum Action {
     /// Ends all sessions and prevents logins.
     Suspend,
-    /// Removes the second factors and the lock of codes, and ends all sessions.
+    /// Removes the app, all passkeys and the lock of codes, and ends all sessions.
     ResetMfa,
     /// Ends all login methods and factors, all sessions and grants, and the things that the account has issued.
     Reset,
@@ -221,7 +221,7 @@ fn reset_account(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<
     // No budget limits a reset, so its repetition must not use up the last space.
     let is_reported = context.has_space()
         || user.sessions > 0
-        || user.count_factors(&context.view())? > 0
+        || user.has_factor(&context.view())?
         || !user.login_methods(context)?.is_empty();
     if is_reported {
         context.record(PendingEvent::new(users::RESET, user.profile.id));

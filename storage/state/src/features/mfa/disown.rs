@@ -17,7 +17,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::reset::ResetCause;
 use crate::identity::sessions::{Login, LoginOutcome, NewSession, Step};
-use crate::identity::users::{Passkey, User};
+use crate::identity::users::User;
 use crate::identity::{proofs, sessions};
 
 /// Removes the second factors that the owner of the address has not set up, and continues their login.
@@ -28,7 +28,7 @@ pub struct Disown {
     pub new: NewSession,
 }
 
-/// Ends an incomplete enrolment and the recent factors of sessions. Only the backend's reset removes the app.
+/// Ends an incomplete enrolment. Only the backend's reset removes the app.
 pub(super) fn after_reset(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
@@ -38,17 +38,13 @@ pub(super) fn after_reset(
     if cause == ResetCause::Backend && user.profile.mfa_enabled {
         return Ok(disable(context, user)?);
     }
-    let has_factor =
-        user.profile.mfa_enabled || !context.view().first::<Passkey>(id, 1)?.is_empty();
-    let unconfirmed =
-        has_factor && matches!(cause, ResetCause::FirstProof { allows_disowning: true, .. });
+    let unconfirmed = user.needs_kept_factor
+        && matches!(cause, ResetCause::FirstProof { allows_disowning: true, .. });
     let factors = context.get::<Factors>(id)?;
     if factors.is_none() && !unconfirmed {
         return Ok(());
     }
-    let pending = None;
-    let verifications = Vec::new();
-    let factors = Factors { pending, verifications, unconfirmed, ..factors.unwrap_or_default() };
+    let factors = Factors { pending: None, unconfirmed, ..factors.unwrap_or_default() };
     Ok(context.put::<Factors>(id, &factors)?)
 }
 
@@ -57,7 +53,8 @@ impl Disown {
     pub fn is_possible(view: &View<'_>, user: &User) -> Result<bool, StorageError> {
         let factors = view.get::<Factors>(user.profile.id)?;
         Ok(user.ldap.is_none()
-            && user.count_factors(view)? > 0
+            && user.needs_kept_factor
+            && user.has_factor(view)?
             && factors.is_some_and(|factors| factors.unconfirmed))
     }
 }
@@ -76,7 +73,7 @@ impl Command for Disown {
             return Err(Rejection::NotFound.into());
         }
         disable(context, &mut user)?;
-        passkeys::remove_factors(context, &user)?;
+        passkeys::remove_all(context, login.user)?;
         unlock(context, login.user)?;
         proofs::revoke_tokens(context, &user)?;
         sessions::start(context, &mut user, login, self.new)

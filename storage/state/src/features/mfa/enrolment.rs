@@ -62,6 +62,9 @@ pub struct RenewBackupCodes {
     pub verified: Option<u32>,
     /// Hashes of the new codes.
     pub backup_codes: Vec<SecretHash>,
+    /// A code that the request presents instead of a recent factor.
+    pub proof: Option<Proof>,
+    pub policy: LockoutPolicy,
 }
 
 impl Command for Enroll {
@@ -69,7 +72,7 @@ impl Command for Enroll {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        context.require_protecting_passkey()?;
+        context.require_recent_factor()?;
         let user = confirmed_user(context, self.verified)?.profile.id;
         let mut factors = context.get::<Factors>(user)?.unwrap_or_default();
         factors.generation += 1;
@@ -88,8 +91,8 @@ impl Command for Enable {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        context.require_protecting_passkey()?;
-        let (id, session) = context.user_session()?;
+        context.require_recent_factor()?;
+        let (id, _) = context.user_session()?;
         let mut factors = context.get::<Factors>(id)?.unwrap_or_default();
         let mut app = factors.pending.take().ok_or(Rejection::NotFound)?;
         if context.now.distance(app.enrolled) >= PENDING_FOR {
@@ -103,7 +106,6 @@ impl Command for Enable {
         factors.totp = Some(app);
         factors.unconfirmed = false;
         factors.backup_codes = self.backup_codes;
-        factors.record_verification(session, context.now);
         context.put::<Factors>(id, &factors)?;
         let mut user = context.user()?;
         user.profile.mfa_enabled = true;
@@ -112,7 +114,7 @@ impl Command for Enable {
         device_tokens::end_all(context, id);
         proofs::revoke_second_factors(context, id)?;
         context.record(PendingEvent::new(ENABLED, id).with("method", "totp"));
-        context.add_factor_to_browser(Method::Totp, self.cookie)
+        context.record_factor(Method::Totp, self.cookie)
     }
 }
 
@@ -128,7 +130,7 @@ impl Command for Disable {
             return Err(Rejection::NotFound.into());
         }
         user.require_other_factor(&context.view())?;
-        Guesses::of(id, &self.policy).verify(context, self.proof, None)?;
+        Guesses::of(id, &self.policy).verify(context, self.proof, |_| false)?;
         proofs::revoke_second_factors(context, id)?;
         disable(context, &mut user)?;
         Ok(user.save(context)?)
@@ -192,14 +194,14 @@ pub fn disable(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<()
     Ok(())
 }
 
-/// Removes the second factor of a user who has lost it, and informs the user. Its finder keeps no session and completes
+/// Removes all factors of a user who has lost them, and informs the user. Their finder keeps no session and completes
 /// no login. The caller saves the user.
 pub(crate) fn reset(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
     unlock(context, user.profile.id)?;
     device_tokens::end_all(context, user.profile.id);
     sessions::end_all(context, user, None, EndReason::Revoked)?;
     proofs::revoke_tokens(context, user)?;
-    if passkeys::remove_factors(context, user)? || user.profile.mfa_enabled {
+    if passkeys::remove_all(context, user.profile.id)? || user.profile.mfa_enabled {
         disable(context, user)?;
         Notice::new(NoticeKind::MfaReset, user).map_or(Ok(()), |notice| notice.send(context))?;
     }
@@ -212,6 +214,11 @@ impl Command for RenewBackupCodes {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let id = confirmed_user(context, self.verified)?.profile.id;
+        if let Some(proof) = self.proof {
+            Guesses::of(id, &self.policy).verify(context, proof, |_| false)?;
+        } else {
+            context.require_recent_factor()?;
+        }
         let factors = context.get::<Factors>(id)?.filter(|factors| factors.totp.is_some());
         let factors = factors.ok_or(Rejection::NotFound)?;
         let factors = Factors { backup_codes: self.backup_codes, ..factors };

@@ -1,24 +1,16 @@
 //! The second factors of a user.
 
-use std::time::Duration;
-
 use janua_base::encryption::Encrypted;
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::record::{Bound, Record};
 
-/// Time for which a second factor counts as recently verified.
-pub const VERIFICATION_TTL: Duration = Duration::from_secs(15 * 60);
-
 /// Number of time steps, greater than the distance of any two codes that are valid at the same
 /// time. It allows for the clock difference of two nodes.
 const STEPS_APART: u64 = 4;
-
-/// Maximum number of a user's sessions with a recently verified second factor.
-const MAX_VERIFICATIONS: usize = 32;
 
 /// The second factors of a user, except passkeys.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,8 +23,6 @@ pub struct Factors {
     pub generation: u32,
     /// Hashes of the unused backup codes.
     pub backup_codes: Vec<SecretHash>,
-    /// Sessions that have verified a second factor since they started.
-    pub verifications: Vec<FactorVerification>,
     /// True if the factors may belong to a stranger who has registered the address. It ends when one is presented.
     pub unconfirmed: bool,
 }
@@ -53,36 +43,10 @@ pub struct Totp {
     pub last_step: u64,
 }
 
-/// A session that has verified a second factor since it started.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FactorVerification {
-    pub session: SessionId,
-    /// Time of the verification.
-    pub at: Timestamp,
-}
-
 impl Record for Factors {
     const KIND: u16 = 36;
     const BOUND: Bound = Bound::Per("User");
     type Key<'a> = UserId;
-}
-
-impl Factors {
-    /// Records that a session has verified a second factor.
-    pub(crate) fn record_verification(&mut self, session: SessionId, now: Timestamp) {
-        self.verifications
-            .retain(|shown| shown.session != session && now.distance(shown.at) < VERIFICATION_TTL);
-        if self.verifications.len() >= MAX_VERIFICATIONS {
-            self.verifications.remove(0);
-        }
-        self.verifications.push(FactorVerification { session, at: now });
-    }
-
-    /// True if a session has recently verified a second factor.
-    pub fn has_verified(&self, session: SessionId, now: Timestamp) -> bool {
-        let mut shown = self.verifications.iter();
-        shown.any(|shown| shown.session == session && now.distance(shown.at) < VERIFICATION_TTL)
-    }
 }
 
 impl Totp {

@@ -9,7 +9,7 @@ mod verification;
 pub use disown::Disown;
 pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes, disable, replace_app};
 pub(crate) use enrolment::{import_app, remove_imported_app, reset};
-pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};
+pub use factors::{Factors, Totp};
 use janua_base::named_enum;
 pub use login_enrolment::{EnrollAtLogin, NewFactor, PrepareAppAtLogin};
 pub(crate) use verification::FailedCodes;

@@ -18,7 +18,7 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::factors::Factors;
-use crate::features::passkeys::{Assertion, CeremonyPurpose};
+use crate::features::passkeys::{AllowedUser, Assertion, CeremonyPurpose};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -27,7 +27,9 @@ use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 use crate::identity::passwords::{ACCOUNT_LOCKED, Lockout, LockoutPolicy};
 use crate::identity::sessions;
-use crate::identity::sessions::{Login, LoginOutcome, Method, NewSession, Step, wrong_proof};
+use crate::identity::sessions::{
+    Login, LoginOutcome, Method, NewCookie, NewSession, Step, wrong_proof,
+};
 use crate::identity::users::User;
 
 /// The number of wrong codes that use up a temporary token.
@@ -86,12 +88,16 @@ pub struct VerifySecondFactor {
     pub new: NewSession,
 }
 
-/// Presents a second factor in the current session, for actions that require a recent one.
+/// Presents a factor in the current session, for the changes that require a recent one.
+///
+/// Decision: no rule for logins applies. A user whose passkey signs nobody in, for example under `ssoRequired`, could
+/// otherwise never replace it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepUp {
     /// The factor.
     pub proof: Proof,
     pub policy: LockoutPolicy,
+    pub cookie: NewCookie,
 }
 
 impl Command for VerifySecondFactor {
@@ -111,7 +117,7 @@ impl Command for VerifySecondFactor {
             .device_of_token(self.user, login.device_token)?
             .map(|token| token.device);
         let guesses = Guesses { user: self.user, restriction, device, policy: &self.policy };
-        let verified = guesses.verify(context, self.proof, Some(&purpose));
+        let verified = guesses.verify(context, self.proof, |found| *found == purpose);
         continue_login(context, &mut user, login, verified, self.new)
     }
 }
@@ -141,11 +147,13 @@ impl Command for StepUp {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (user, session) = context.user_session()?;
-        Guesses::of(user, &self.policy).verify(context, self.proof, None)?;
-        let mut factors = context.get::<Factors>(user)?.unwrap_or_default();
-        factors.record_verification(session, context.now);
-        Ok(context.put::<Factors>(user, &factors)?)
+        let (user, _) = context.user_session()?;
+        let accepts = |purpose: &CeremonyPurpose| {
+            matches!(purpose, CeremonyPurpose::LogIn(AllowedUser::Any))
+                || *purpose == CeremonyPurpose::LogIn(AllowedUser::User(user))
+        };
+        let factor = Guesses::of(user, &self.policy).verify(context, self.proof, accepts)?;
+        context.record_factor(factor, self.cookie)
     }
 }
 
@@ -170,13 +178,13 @@ impl<'a> Guesses<'a> {
         (self.user, (self.restriction, self.device))
     }
 
-    /// Verifies and uses up a second factor, or counts a failed attempt. The challenge of a passkey must have this
-    /// purpose.
+    /// Verifies and uses up a second factor, or counts a failed attempt. `accepts` checks the purpose of a
+    /// passkey's challenge.
     pub(super) fn verify(
         self,
         context: &mut ApplyContext<'_, '_>,
         proof: Proof,
-        purpose: Option<&CeremonyPurpose>,
+        accepts: impl FnOnce(&CeremonyPurpose) -> bool,
     ) -> Result<Method, ApplyError> {
         match proof {
             Proof::Totp { generation, time_step } => {
@@ -191,7 +199,7 @@ impl<'a> Guesses<'a> {
                 factors.backup_codes.len() < before
             }),
             Proof::Passkey(assertion) => {
-                if Some(&assertion.purpose(context)?) != purpose || assertion.user != self.user {
+                if !accepts(&assertion.purpose(context)?) || assertion.user != self.user {
                     return Err(Rejection::InvalidToken.into());
                 }
                 if !assertion.accept(context)? {

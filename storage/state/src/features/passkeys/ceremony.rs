@@ -33,7 +33,7 @@ pub enum CeremonyPurpose {
         /// The session that registers it.
         session: SessionId,
     },
-    /// A login.
+    /// A login, or a step-up. A signature that starts a session may as well confirm one.
     LogIn(AllowedUser),
     /// The second factor of the login with this temporary token.
     SecondFactor(SecretHash),

@@ -11,6 +11,7 @@ use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
+use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -135,38 +136,33 @@ fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyErr
     Ok(())
 }
 
-/// Removes the passkeys of an account that is reset.
+/// Removes the passkeys of an account that the backend resets.
 ///
-/// Invariant: the mailbox removes no passkey that the tenant's rule demands. It stays, but only as a second factor.
+/// Invariant: the mailbox and a directory remove no passkey, because they could then add their own. It stays only as a
+/// second factor, because its holder may be the party that the reset locks out.
 fn reset(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     cause: ResetCause,
 ) -> Result<(), ApplyError> {
-    let view = context.view();
-    user.needs_kept_factor =
-        cause.is_by_mailbox() && view.login_policy()?.requires_mfa(&view, user)?;
+    if !cause.is_by_mailbox() {
+        remove_all(context, user.profile.id)?;
+        return Ok(());
+    }
     for passkey in context.list::<Passkey>(user.profile.id)? {
-        if user.needs_kept_factor {
-            Passkey { needs_first_factor: true, ..passkey }.save(context)?;
-        } else {
-            passkey.remove_from_account(context);
-        }
+        Passkey { needs_first_factor: true, ..passkey }.save(context)?;
     }
     Ok(())
 }
 
-/// Removes the passkeys that the tenant's rule or `enroll_mfa` demands, or that a reset has kept. Returns true if there were any.
-pub(crate) fn remove_factors(
+/// Removes all passkeys of a user. Returns true if there were any.
+pub(crate) fn remove_all(
     context: &mut ApplyContext<'_, '_>,
-    user: &User,
+    user: UserId,
 ) -> Result<bool, StorageError> {
-    let is_demanded = context.view().login_policy()?.requires_mfa(&context.view(), user)?;
-    let mut factors = context.list::<Passkey>(user.profile.id)?;
-    let must_enroll = user.required_actions.contains(&RequiredAction::EnrollMfa);
-    factors.retain(|passkey| is_demanded || must_enroll || passkey.needs_first_factor);
-    factors.iter().for_each(|passkey| passkey.remove_from_account(context));
-    Ok(!factors.is_empty())
+    let passkeys = context.list::<Passkey>(user)?;
+    passkeys.iter().for_each(|passkey| passkey.remove_from_account(context));
+    Ok(!passkeys.is_empty())
 }
 
 /// Replaces the passkeys of an earlier import, without a mail. Returns true if they have changed.
@@ -244,8 +240,13 @@ impl Command for Begin {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        // A stored passkey remains a second factor.
-        if !matches!(self.ceremony.purpose, CeremonyPurpose::SecondFactor(_)) {
+        // A stored passkey remains a factor, also if the tenant has disabled the login with it.
+        let is_factor = match self.ceremony.purpose {
+            CeremonyPurpose::SecondFactor(_) => true,
+            CeremonyPurpose::LogIn(_) => matches!(context.principal, Principal::User { .. }),
+            CeremonyPurpose::Register { .. } | CeremonyPurpose::SetUp(_) => false,
+        };
+        if !is_factor {
             context.view().require_method(LoginMethod::Passkey)?;
         }
         if matches!(self.ceremony.purpose, CeremonyPurpose::Register { .. }) {
@@ -261,7 +262,7 @@ impl Command for Register {
     type Reply = Passkey;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Passkey, ApplyError> {
-        context.require_protecting_passkey()?;
+        context.require_recent_factor()?;
         context.view().require_method(LoginMethod::Passkey)?;
         let (user, session) = context.user_session()?;
         if self.passkey.user != user {
@@ -273,7 +274,7 @@ impl Command for Register {
         if account.required_actions.remove(&RequiredAction::EnrollMfa) {
             account.save(context)?;
         }
-        context.add_factor_to_browser(Method::Passkey, self.cookie)?;
+        context.record_factor(Method::Passkey, self.cookie)?;
         Ok(passkey)
     }
 }
@@ -343,8 +344,8 @@ impl Command for Remove {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.user()?;
+        context.require_recent_factor()?;
         user.require_other_factor(&context.view())?;
-        context.require_protecting_passkey()?;
         if !remove(context, &user, self.id)?.needs_first_factor {
             user.require_other_login_method(context, Some(LoginMethod::Passkey))?;
         }

@@ -13,9 +13,8 @@ use crate::frame::one_time_token::{CODE_TTL_MS, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::identity::linked_accounts::{Identity, IdentityOwner, ProviderTokens};
 use crate::identity::login_policy::LoginMethod;
-use crate::identity::sessions::Method;
 use crate::identity::users::{Profile, Status, User};
-use crate::identity::{groups, organizations, proofs, single_sign_on};
+use crate::identity::{groups, proofs, single_sign_on};
 
 /// Links an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -110,12 +109,9 @@ fn link(
     context.view().require_provider(&account.provider)?;
     let user = context.user()?;
     user.require_local()?;
-    let mut trusts_mfa = context.view().login_policy()?.mfa_providers.contains(&account.provider);
+    context.require_recent_factor()?;
     if let Some(connection) = single_sign_on::enabled_connection(context, &mut account)? {
         connection.require_linkable(&context.view(), user.profile.id)?;
-        // An organization always trusts its own connection.
-        let organization = organizations::find(context, connection.organization)?;
-        trusts_mfa = connection.trusts_mfa || organization.settings.mfa_required;
     }
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());
@@ -126,9 +122,6 @@ fn link(
         Some(_) => context.get::<Identity>((id, &account.provider))?,
         None => None,
     };
-    if trusts_mfa && present.is_none() {
-        require_own_factor(context)?;
-    }
     // The search may have ended a link of this user.
     let mut user = context.user()?;
     adopt_verification(context, &mut user, &account);
@@ -140,15 +133,6 @@ fn link(
     user.save(context)?;
     let linked = LinkedIdentity { profile: user.profile, identity };
     Ok(FlowOutcome::Linked(Box::new(linked)))
-}
-
-/// Protects a link that meets rules like a new factor.
-fn require_own_factor(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-    context.require_protecting_passkey()?;
-    if context.session()?.methods.contains(&Method::RememberedDevice) {
-        return Err(Rejection::MfaRequired.into());
-    }
-    Ok(())
 }
 
 /// Unlinks an account at a provider from the current user.
@@ -164,28 +148,11 @@ impl Command for Unlink {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.user()?;
-        unlink_own(context, &user, &self.provider)?;
+        // The user leaves the mapped groups, which may be the ones that demand a factor.
+        context.session()?.require_mfa_rule(&context.view())?;
+        unlink(context, &user, &self.provider)?;
         user.require_other_login_method(context, LoginMethod::of_provider(&self.provider))
     }
-}
-
-/// Unlinks an account of the current user, who leaves the mapped groups. They may be the ones that demand a factor.
-fn unlink_own(
-    context: &mut ApplyContext<'_, '_>,
-    user: &User,
-    provider: &str,
-) -> Result<(), ApplyError> {
-    let session = context.session()?;
-    let policy = context.view().login_policy()?;
-    session.require_mfa_rule(&context.view())?;
-    let has_skipped_passkey = !user.profile.mfa_enabled
-        && session.methods.contains(&Method::RememberedDevice)
-        && policy.requires_mfa(&context.view(), user)?;
-    unlink(context, user, provider)?;
-    if has_skipped_passkey && !policy.requires_mfa(&context.view(), user)? {
-        return Err(Rejection::MfaRequired.into());
-    }
-    Ok(())
 }
 
 /// Unlinks the account at a provider.

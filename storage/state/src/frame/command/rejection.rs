@@ -113,6 +113,8 @@ pub enum Rejection {
     AuthenticationRequired,
     /// The session has no second factor, and the action requires one.
     MfaRequired,
+    /// The user has a factor, and the session has not presented one recently enough for a sensitive change.
+    StepUpRequired,
     /// The last login of the session is too old for the action.
     ReauthenticationRequired,
     /// Backups are encrypted to another recovery key, or to none.

@@ -63,7 +63,7 @@ impl Command for RequestChange {
         context.view().require_no_directory(&user)?;
         require_no_waiting_directory(context, &user)?;
         context.view().require_domain_of(&self.email)?;
-        context.require_protecting_passkey()?;
+        context.require_recent_factor()?;
         self.limit.take(context, &self.email)?;
         decisions::admit_address(context, &user, &self.email)?;
         outbox::require_space(context)?;
@@ -157,9 +157,6 @@ pub(super) fn undo(
     // First, so that the organizations of a stranger do not learn the address.
     organizations::mark_earlier_memberships(context, user.profile.id, Some(&email))?;
     if !user.profile.has_email(&email) {
-        // The user may leave the group that demands the passkeys together with the address.
-        let view = context.view();
-        user.needs_kept_factor = view.login_policy()?.requires_mfa(&view, user)?;
         replace(context, user, email)?;
     }
     super::verify(context, user);

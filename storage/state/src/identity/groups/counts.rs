@@ -98,7 +98,7 @@ impl TenantGroupIds {
     }
 
     /// The record of these ids, which are in ascending order.
-    pub(super) fn of(ids: &[GroupId]) -> Self {
+    fn of(ids: &[GroupId]) -> Self {
         Self(Vec::from_iter(ids.iter().map(|id| *id.as_bytes())).into_flattened())
     }
 }

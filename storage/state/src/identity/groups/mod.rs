@@ -26,7 +26,7 @@ pub use records::{
 pub use remapping::Remapping;
 pub use roles::{default_role, newcomer_role, role_sources};
 pub use tenant::{ROLE_PREFIX, admit, is_reserved_name, join_defaults, set_member};
-pub(crate) use tenant::{apply_mapping, leave_mapped, leave_mapped_keeping_factor};
+pub(crate) use tenant::{apply_mapping, leave_mapped};
 
 use crate::frame::capability::{Capability, JobType, RecordType};
 use crate::frame::event::{EventType, PendingEvent};

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
-use janua_base::transaction::Transaction;
 use janua_base::upstream_account::Account;
 use serde_json::Value;
 
@@ -16,7 +15,6 @@ use super::{
 };
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{self, Record};
 use crate::frame::view::View;
 use crate::identity::tenants::Tenant;
 use crate::identity::users::User;
@@ -147,24 +145,6 @@ pub(crate) fn leave_mapped(
     Ok(())
 }
 
-/// Calls [`leave_mapped`] for a link that ends as a side effect. The caller saves the user.
-///
-/// Invariant: if that ends the demand for a second factor, the next login still needs one.
-pub(crate) fn leave_mapped_keeping_factor(
-    context: &mut ApplyContext<'_, '_>,
-    user: &mut User,
-    account: &Account,
-) -> Result<(), StorageError> {
-    let policy = context.view().login_policy()?;
-    let was_required = policy.requires_mfa(&context.view(), user)?;
-    leave_mapped(context, user.profile.id, account)?;
-    let view = context.view();
-    if was_required && !policy.requires_mfa(&view, user)? {
-        user.needs_kept_factor = user.count_factors(&view)? > 0;
-    }
-    Ok(())
-}
-
 /// The entries of the `groupMapping` in a provider's settings.
 fn mapped_by(provider: &Value) -> impl Iterator<Item = (String, GroupId)> {
     let entries = provider["groupMapping"].as_array().into_iter().flatten();
@@ -189,20 +169,6 @@ impl View<'_> {
         let settings =
             self.get::<Tenant>(())?.map(|tenant| tenant.own_settings()).unwrap_or_default();
         Ok(mapped_by(&settings["oauth"][provider]).collect())
-    }
-
-    /// The records as the rules would read them if a user had every group of every `groupMapping`.
-    pub(crate) fn with_mapped_groups(&self, user: UserId) -> Result<Transaction<'_>, StorageError> {
-        let settings =
-            self.get::<Tenant>(())?.map(|tenant| tenant.own_settings()).unwrap_or_default();
-        let mut ids = BTreeSet::from_iter(TenantGroupIds::read(self, user)?);
-        for (_, provider) in settings["oauth"].as_object().into_iter().flatten() {
-            ids.extend(mapped_by(provider).map(|(_, id)| id));
-        }
-        let mut records = Transaction::new(self.records);
-        let key = record::key::<TenantGroupIds>(self.tenant, user);
-        records.put(key, TenantGroupIds::of(&Vec::from_iter(ids)).encode()?);
-        Ok(records)
     }
 
     /// The ids of a user's direct groups and of the inherited ones, even if they give no access yet.

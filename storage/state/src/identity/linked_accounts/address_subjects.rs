@@ -8,24 +8,23 @@ use janua_base::upstream_account::Account;
 use crate::frame::context::ApplyContext;
 use crate::identity::groups;
 use crate::identity::linked_accounts::{Identity, IdentityOwner};
-use crate::identity::users::{Profile, User};
+use crate::identity::users::Profile;
 
-/// Ends the links that depend on the email address which a user is about to leave for `new`. The caller saves the user.
+/// Ends the links that depend on the email address which a user is about to leave for `new`.
 ///
 /// The subject of a managed member may be a login name in the form of another address. Directories rename both together.
 pub(crate) fn unlink_address(
     context: &mut ApplyContext<'_, '_>,
-    user: &mut User,
+    profile: &Profile,
     new: Option<&str>,
 ) -> Result<(), StorageError> {
-    for identity in context.list::<Identity>(user.profile.id)? {
-        let profile = &user.profile;
+    for identity in context.list::<Identity>(profile.id)? {
         let Some(subject) = identity.account.subject_address() else { continue };
         let is_login_name = identity.depends_on_domain
             && identity.account.email.as_ref().is_some_and(|email| profile.has_email(email));
         if profile.has_email(&subject) || (is_login_name && Some(subject.as_str()) != new) {
             identity.unlink(context);
-            groups::leave_mapped_keeping_factor(context, user, &identity.account)?;
+            groups::leave_mapped(context, profile.id, &identity.account)?;
         }
     }
     Ok(())

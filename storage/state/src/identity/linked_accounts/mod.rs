@@ -96,14 +96,13 @@ impl IdentityOwner {
             Identity::adopt_issuer(context, account)?;
         }
         let Some(Self(user)) = context.get(digest)? else { return Ok(None) };
-        let Some(mut owner) = context.get::<User>(user)? else { return Ok(None) };
+        let Some(owner) = context.get::<User>(user)? else { return Ok(None) };
         if let Some(identity) = context.get::<Identity>((user, &account.provider))?
             && (identity.has_new_holder(account, &owner.profile)
                 || identity.may_be_another_person(&context.view(), account)?)
         {
             identity.unlink(context);
-            groups::leave_mapped_keeping_factor(context, &mut owner, account)?;
-            owner.save(context)?;
+            groups::leave_mapped(context, user, account)?;
         }
         unlink_former_organizations(context, &owner.profile)?;
         Ok(context.contains::<Self>(digest)?.then_some(user))

@@ -315,7 +315,7 @@ fn require_single_sign_on<Text>(
 
 /// The identity provider of the organization decides about the factors of a single sign-on. That of another one does
 /// not: every user can create an organization and connect a provider of their own.
-pub(crate) fn has_second_factor(organization: OrganizationId, login: Authentication<'_>) -> bool {
+pub(super) fn has_second_factor(organization: OrganizationId, login: Authentication<'_>) -> bool {
     login.methods.iter().any(|method| method.is_second_factor())
         || login.connection.is_some_and(|(owner, _)| owner == organization)
 }

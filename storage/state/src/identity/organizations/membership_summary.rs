@@ -8,8 +8,6 @@ use std::collections::BTreeSet;
 use janua_base::codec::SkippedText;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
-use janua_base::timestamp::Timestamp;
-use janua_base::transaction::Transaction;
 use serde::{Deserialize, Serialize};
 
 use super::access::{self, Authentication, SessionRequest};
@@ -229,33 +227,6 @@ impl SummaryUpdate {
 }
 
 impl View<'_> {
-    /// Adds the membership that a user's next single sign-on would create to records that are never stored.
-    pub(crate) fn presume_membership(
-        &self,
-        records: &mut Transaction<'_>,
-        user: UserId,
-    ) -> Result<(), StorageError> {
-        let Some(organization) = self.manager_of(user)? else { return Ok(()) };
-        let Memberships(mut all) = self.get::<Memberships>(user)?.unwrap_or_default();
-        let Err(index) = all.binary_search_by_key(&organization, |known| known.organization) else {
-            return Ok(());
-        };
-        // A disabled connection counts, because a new factor would outlast the interruption.
-        if !self.connections_of(organization)?.iter().any(|one| one.allows_jit_provisioning) {
-            return Ok(());
-        }
-        let role = Some(SystemRole::Viewer);
-        let rules = Rules::default();
-        all.insert(
-            index,
-            Summary { organization, is_hidden: false, idle_limit: None, role, rules },
-        );
-        let member = Member::new(organization, user, RoleId::VIEWER, Timestamp::default());
-        records.put(record::key::<Member>(self.tenant, (organization, user)), member.encode()?);
-        records.put(record::key::<Memberships>(self.tenant, user), Memberships(all).encode()?);
-        Ok(())
-    }
-
     /// The ids of a user's organizations, including those that are being removed.
     pub fn organization_ids(&self, user: UserId) -> Result<BTreeSet<OrganizationId>, StorageError> {
         let Memberships(all) = self.get::<Memberships>(user)?.unwrap_or_default();

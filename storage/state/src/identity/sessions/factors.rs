@@ -1,81 +1,78 @@
-//! The current session, when its user changes a factor.
+//! The factor that a session must present before a sensitive change.
+//!
+//! Invariant: a user with an authenticator app or a passkey presents one before they add or remove a factor, change their
+//! email address, delete their account or link a provider. It does not matter whether a rule demands a factor now. The
+//! thief of a password could otherwise add his own, and meet every later demand with it, such as `acr_values`.
+
+use std::time::Duration;
 
 use janua_base::error::StorageError;
+use janua_base::timestamp::Timestamp;
 
-use super::{Holder, Method, NewCookie};
+use super::{Holder, Method, NewCookie, Session};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
-use crate::identity::organizations::access::{Authentication, has_second_factor};
-use crate::identity::users::{Passkey, RequiredAction, User};
+use crate::identity::users::{Passkey, User};
 
-impl View<'_> {
-    /// True if a login must not change the user's factors, because it lacks the passkey by which the user meets a rule.
-    /// The thief of a first factor could otherwise meet that rule with a new factor.
-    ///
-    /// Invariant: every group of a `groupMapping` counts, and so does the organization that a single sign-on would join.
-    /// A first factor is enough to leave one, until the next login.
-    pub(crate) fn lacks_protecting_passkey(
+/// Time for which a presented factor counts as recent.
+pub const VERIFICATION_TTL: Duration = Duration::from_secs(15 * 60);
+
+impl User {
+    /// True if the user has an authenticator app or a passkey.
+    pub fn has_factor(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        Ok(self.profile.mfa_enabled || !view.first::<Passkey>(self.profile.id, 1)?.is_empty())
+    }
+}
+
+impl Session {
+    /// True if the session has recently presented a factor. A remembered device and the MFA of a provider are none.
+    pub fn has_recent_factor(&self, now: Timestamp) -> bool {
+        let has_factor = self.methods.iter().any(|method| method.is_second_factor());
+        let presented = self.stepped_up.or(has_factor.then_some(self.authenticated));
+        presented.is_some_and(|time| now.distance(time) < VERIFICATION_TTL)
+    }
+
+    /// Rejects a sensitive change if the user has a factor, and the session has not recently presented one.
+    pub fn require_recent_factor(
         &self,
+        view: &View<'_>,
         user: &User,
-        login: Authentication<'_>,
-    ) -> Result<bool, StorageError> {
-        if login.methods.contains(&Method::Passkey)
-            || self.first::<Passkey>(login.user, 1)?.is_empty()
-        {
-            return Ok(false);
+        now: Timestamp,
+    ) -> Result<(), ApplyError> {
+        if !self.has_recent_factor(now) && user.has_factor(view)? {
+            return Err(Rejection::StepUpRequired.into());
         }
-        let mut records = self.with_mapped_groups(login.user)?;
-        self.presume_membership(&mut records, login.user)?;
-        let view = View::new(&records, self.tenant);
-        // A phished code must not replace the passkey that an application requires.
-        let app = user.profile.mfa_enabled.then_some(Method::Totp);
-        let factor = login.methods.iter().copied().find(|method| method.is_second_factor()).or(app);
-        if view.relies_on_factor(user, factor.as_slice())? {
-            return Ok(true);
-        }
-        if factor.is_some() {
-            return Ok(false);
-        }
-        Ok(user.required_actions.contains(&RequiredAction::EnrollMfa)
-            || view.login_policy()?.requires_mfa(&view, user)?
-            || view.rules_of(login.user)?.iter().any(|(organization, _)| {
-                organization.settings.mfa_required && !has_second_factor(organization.id, login)
-            }))
+        Ok(())
     }
 }
 
 impl ApplyContext<'_, '_> {
-    /// Rejects a session that must present a passkey before it changes a factor.
-    pub(crate) fn require_protecting_passkey(&self) -> Result<(), ApplyError> {
-        let session = self.session()?;
-        let user = self.user()?;
-        if self.view().lacks_protecting_passkey(&user, (&session).into())? {
-            return Err(Rejection::MfaRequired.into());
-        }
-        Ok(())
+    /// Calls [`Session::require_recent_factor`] for the current session.
+    pub(crate) fn require_recent_factor(&self) -> Result<(), ApplyError> {
+        self.session()?.require_recent_factor(&self.view(), &self.user()?, self.now)
     }
 
-    /// Adds a factor that the user has just set up and presented to the login of a browser. A request that waits for
-    /// it then continues without another login, which would prove nothing more.
+    /// Records that the current session has presented a factor, by a step-up or by setting it up. The factor also joins
+    /// the login of a browser, so that a request that waits for it continues without another login.
     ///
     /// Invariant: a copy of the former cookie gains no factor. As at a further login, the session keeps its id and its
     /// applications, which retain the methods of their own logins.
-    pub(crate) fn add_factor_to_browser(
+    pub(crate) fn record_factor(
         &mut self,
         factor: Method,
         cookie: NewCookie,
     ) -> Result<(), ApplyError> {
         let mut session = self.session()?;
-        let (Holder::Browser(browser), Some(_)) = (&mut session.holder, cookie.presented) else {
-            return Ok(());
-        };
-        if browser.cookie != cookie.presented {
-            return Err(Rejection::SessionRevoked.into());
-        }
-        (browser.cookie, browser.previous_cookie) = (Some(cookie.hash), None);
-        if !session.methods.contains(&factor) {
-            session.methods.push(factor);
+        session.stepped_up = Some(self.now);
+        if let (Holder::Browser(browser), Some(_)) = (&mut session.holder, cookie.presented) {
+            if browser.cookie != cookie.presented {
+                return Err(Rejection::SessionRevoked.into());
+            }
+            (browser.cookie, browser.previous_cookie) = (Some(cookie.hash), None);
+            if !session.methods.contains(&factor) {
+                session.methods.push(factor);
+            }
         }
         Ok(session.save(self)?)
     }

@@ -21,6 +21,7 @@ mod transfer;
 pub use browser::{BrowserLogin, NewCookie, PresentedCookie, RecordVisit};
 pub use end::{Expire, LogOut, Revoke, RevokeOthers};
 pub(crate) use end::{end_all, end_restricted, end_some, revoke};
+pub use factors::VERIFICATION_TTL;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::secret::SecretHash;

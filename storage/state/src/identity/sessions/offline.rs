@@ -39,6 +39,7 @@ impl Session {
             expires,
             token: NO_TOKEN,
             rotation: None,
+            stepped_up: None,
             ..self.clone()
         };
         start::admit(context, &mut user, &session, max)?;

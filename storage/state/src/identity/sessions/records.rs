@@ -109,6 +109,8 @@ pub struct Session {
     pub authenticated: Timestamp,
     /// `auth_time`: the same time, or the earlier one that an upstream provider has reported.
     pub auth_time: Timestamp,
+    /// Time of the last factor that the session has presented or set up since its login.
+    pub stepped_up: Option<Timestamp>,
     /// Time of the last use, with a resolution of some minutes.
     pub last_active: Timestamp,
     /// Time of expiry.

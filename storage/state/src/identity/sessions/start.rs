@@ -68,6 +68,7 @@ impl NewSession {
             created: now,
             authenticated: now,
             auth_time: now,
+            stepped_up: None,
             last_active: now,
             expires: now.after_ms(self.ttl_ms),
             token: self.token,
@@ -172,7 +173,7 @@ pub fn start(
     // A factor that the login has yet to present may be lost, or a stranger's.
     if user.required_actions.contains(&RequiredAction::EnrollMfa)
         && !steps.contains(&Step::SecondFactor)
-        && user.count_factors(&context.view())? > 0
+        && user.has_factor(&context.view())?
     {
         user.required_actions.remove(&RequiredAction::EnrollMfa);
         user.save(context)?;

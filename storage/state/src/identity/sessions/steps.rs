@@ -209,7 +209,7 @@ impl Login {
             !methods.iter().any(|method| method.is_second_factor())
         } else {
             let must_enroll = user.required_actions.contains(&RequiredAction::EnrollMfa)
-                && user.count_factors(view)? == 0;
+                && !user.has_factor(view)?;
             let is_demanded = must_enroll || self.demand == FactorDemand::Rule;
             !meets_mfa_rule(&methods) && (is_demanded || policy.requires_mfa(view, user)?)
         };
@@ -219,7 +219,7 @@ impl Login {
                 && device.is_some_and(|device| device.remembered_until(policy, now).is_some())
             {
                 methods.push(Method::RememberedDevice);
-            } else if user.count_factors(view)? > 0 {
+            } else if user.has_factor(view)? {
                 steps.push(Step::SecondFactor);
             } else if self.restriction(view)?.is_some() {
                 // The operator of a guest's provider is a stranger, and must not add a factor to the account.
@@ -291,11 +291,11 @@ impl LoginPolicy {
         self.login.mfa_group_ids.iter().filter_map(|id| id.parse().ok()).collect()
     }
 
-    /// True if `login.mfa` or `login.mfaGroupIds` applies to the user, or a factor was kept for the next login.
+    /// True if `login.mfa` or `login.mfaGroupIds` applies to the user, or a reset demands a factor at the next login.
     ///
     /// Invariant: a group that has vanished from its directory has unknown members, so its rule applies to all users there.
     pub fn requires_mfa(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {
-        if user.needs_kept_factor && user.count_factors(view)? > 0 {
+        if user.needs_kept_factor && user.has_factor(view)? {
             return Ok(true);
         }
         let groups = self.mfa_groups();
@@ -341,15 +341,11 @@ impl Session {
 }
 
 impl User {
-    /// The number of passkeys and authenticator apps.
-    pub(crate) fn count_factors(&self, view: &View<'_>) -> Result<usize, StorageError> {
-        Ok(usize::from(self.profile.mfa_enabled) + view.list::<Passkey>(self.profile.id)?.len())
-    }
-
     /// Rejects the removal of the last factor while the tenant requires one.
     pub(crate) fn require_other_factor(&self, view: &View<'_>) -> Result<(), ApplyError> {
-        let is_last =
-            view.login_policy()?.requires_mfa(view, self)? && self.count_factors(view)? == 1;
+        let passkeys = view.first::<Passkey>(self.profile.id, 2)?.len();
+        let factors = usize::from(self.profile.mfa_enabled) + passkeys;
+        let is_last = factors == 1 && view.login_policy()?.requires_mfa(view, self)?;
         if is_last { Err(Rejection::LastLoginMethod.into()) } else { Ok(()) }
     }
 }

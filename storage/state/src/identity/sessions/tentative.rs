@@ -11,7 +11,6 @@ use super::Login;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::{ApplyContext, Savepoint};
 use crate::identity::login_policy::LoginPolicy;
-use crate::identity::organizations::access::Authentication;
 use crate::identity::users::{RequiredAction, User};
 
 /// The account at a provider with which an unfinished login has begun.
@@ -31,7 +30,7 @@ pub enum FactorDemand {
     None,
     /// The login follows `login.mfa: required`.
     Rule,
-    /// The login changes the user's factors, so the MFA of a provider does not count.
+    /// The login links a provider with `trustMfa`, so the MFA of that provider does not count yet.
     OwnFactor,
 }
 
@@ -47,11 +46,8 @@ impl TentativeChanges {
         login: &mut Login,
     ) -> Result<Self, ApplyError> {
         let must_enroll = user.required_actions.contains(&RequiredAction::EnrollMfa);
-        let must_present = must_enroll && user.count_factors(&context.view())? > 0;
+        let must_present = must_enroll && user.has_factor(&context.view())?;
         login.demand = if must_present { FactorDemand::Rule } else { FactorDemand::None };
-        // A remembered device must not end the demand for a passkey. An app is demanded without any rule.
-        let has_app = user.profile.mfa_enabled;
-        login.allows_remembered_device &= has_app || !user.needs_kept_factor;
         if login.account.is_none() && user.ldap.is_none() {
             return Ok(Self(None));
         }
@@ -60,24 +56,13 @@ impl TentativeChanges {
         context.apply_login(login, user)?;
         let view = context.view();
         let before = std::mem::replace(user, view.get(login.user)?.ok_or(Rejection::NotFound)?);
-        let is_required = policy.requires_mfa(&view, user)?;
-        let ends_demand = user.needs_kept_factor || (was_required && !is_required);
-        login.allows_remembered_device &= has_app || !ends_demand;
-        if was_required != is_required {
+        if was_required != policy.requires_mfa(&view, user)? {
             login.demand = FactorDemand::Rule;
         }
         let is_new_link = login.account.as_ref().is_some_and(|pending| pending.is_new_link);
-        if is_new_link && login.has_trusted_provider(&view, policy)? {
+        if is_new_link && login.has_trusted_provider(&view, policy)? && user.has_factor(&view)? {
             login.allows_remembered_device = false;
-            let methods = login.second_factor.as_slice();
-            let proven = Authentication { user: login.user, methods, connection: None };
-            if view.lacks_protecting_passkey(user, proven)? {
-                // A code does not replace the passkey that an application requires.
-                if login.second_factor.is_some() {
-                    return Err(Rejection::MfaRequired.into());
-                }
-                login.demand = FactorDemand::OwnFactor;
-            }
+            login.demand = FactorDemand::OwnFactor;
         }
         Ok(Self(Some((savepoint, before))))
     }

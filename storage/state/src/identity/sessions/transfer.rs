@@ -182,6 +182,7 @@ impl SessionTransfer {
             connection: self.connection,
             authenticated: self.authenticated,
             auth_time: self.auth_time,
+            stepped_up: None,
             timed_out: self.timed_out,
             organization: match self.organization {
                 OrganizationChoice::Inherited => parent.organization,

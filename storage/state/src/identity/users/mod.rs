@@ -175,6 +175,8 @@ impl Command for DeleteOwnAccount {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         context.view().login_policy()?.account.require_deletable()?;
         let user = confirmed_user(context, self.verified)?;
+        // A new account with the same address would have no factor, but the same groups at a provider.
+        context.require_recent_factor()?;
         context.view().require_no_directory(&user)?;
         organizations::require_other_owners(context, user.profile.id)?;
         erasure::delete(context, user)
@@ -204,7 +206,7 @@ pub(crate) fn change_email(
         groups::leave_all(context, groups::Scope::Tenant, user.profile.id, defaults)?;
     }
     erasure::give_up_address(context, user)?;
-    linked_accounts::unlink_address(context, user, email.as_deref())?;
+    linked_accounts::unlink_address(context, &user.profile, email.as_deref())?;
     proofs::revoke_tokens(context, user)?;
     user.profile.email = email;
     user.profile.email_verified = false;

@@ -127,7 +127,7 @@ pub struct User {
     pub is_self_registered: bool,
     /// True from a login that has missed an MFA group in the directory until the next run. The whole group may be gone.
     pub has_left_mfa_group: bool,
-    /// True until the next login, after a reset by mail or the loss of a link under the tenant's rule for second factors.
+    /// True from a reset that has kept a factor until the next login.
     pub needs_kept_factor: bool,
     /// True from the removal of the password by a reset until a login has reported it.
     pub password_removed: bool,

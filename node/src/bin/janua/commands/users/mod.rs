@@ -99,7 +99,7 @@ pub enum UsersCommand {
     /// Allow a suspended user to log in again, or approve a pending user
     #[command(after_help = "Example:\n  janua users reactivate ada@example.com --tenant acme")]
     Reactivate(User),
-    /// Remove the authenticator app, backup codes and required passkeys of a user, and end all sessions
+    /// Remove the authenticator app, backup codes and passkeys of a user, and end all sessions
     #[command(after_help = "Example:\n  janua users reset-mfa ada@example.com --tenant acme")]
     ResetMfa(User),
     /// End all login methods, second factors, sessions and grants of a user, and all that the user has issued
@@ -240,7 +240,7 @@ pub fn run(command: &UsersCommand, target: &Target) -> Result<(), Failure> {
             change(user, Method::POST, "/reactivate", |email| format!("Reactivated {email}."))
         }
         UsersCommand::ResetMfa(user) => change(user, Method::DELETE, "/mfa", |email| {
-            format!("{email} now has no authenticator app, backup codes or required passkeys.")
+            format!("{email} now has no authenticator app, backup codes or passkeys.")
         }),
         UsersCommand::Reset(user) => change(user, Method::POST, "/reset", |email| {
             format!(

@@ -11,7 +11,7 @@ use crate::features::passkeys::{
     AllowedUser, Assertion, Begin, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose, CredentialOwner,
 };
 use crate::frame::notice::NoticeKind;
-use crate::identity::sessions::LoginOutcome;
+use crate::identity::sessions::{LoginOutcome, VERIFICATION_TTL};
 use crate::identity::users::{DeleteOwnAccount, Passkey};
 
 const CODE: SecretHash = SecretHash([77; 32]);
@@ -20,6 +20,10 @@ const WRONG_CODE: Rejection = Rejection::InvalidMfaCode;
 
 fn totp(time_step: u64) -> Proof {
     Proof::Totp { generation: 1, time_step: Some(time_step) }
+}
+
+fn step_up(proof: Proof) -> StepUp {
+    StepUp { proof, policy: POLICY, cookie: new_cookie(None) }
 }
 
 fn passkey(number: u8) -> Passkey {
@@ -167,8 +171,7 @@ fn wrong_codes_use_up_a_token_and_lock_codes_for_the_user() {
     let locked = Rejection::AccountLocked { retry_after: POLICY.duration };
     assert_eq!(world.answer(temporary(2), 10, totp(101)), Err(locked.clone()));
     assert_eq!(world.answer(temporary(2), 10, Proof::BackupCode(CODE)), Err(locked.clone()));
-    let step_up = StepUp { proof: totp(101), policy: POLICY };
-    assert_eq!(world.propose_as(acting(1), step_up), Err(locked.clone()));
+    assert_eq!(world.propose_as(acting(1), step_up(totp(101))), Err(locked.clone()));
     let disable = Disable { verified: Some(1), proof: totp(101), policy: POLICY };
     assert_eq!(world.propose_as(acting(1), disable), Err(locked.clone()));
     // A valid password does not unlock codes.
@@ -329,8 +332,42 @@ fn a_deleted_account_leaves_no_factors() {
 #[test]
 fn a_code_that_has_raised_a_session_cannot_disable_the_app() {
     let mut world = World::with_app();
-    world.propose_as(acting(1), StepUp { proof: totp(101), policy: POLICY }).expect("a new code");
+    world.propose_as(acting(1), step_up(totp(101))).expect("a new code");
     let disable = |step| Disable { verified: Some(1), proof: totp(step), policy: POLICY };
     assert!(world.propose_as(acting(1), disable(101)).is_err());
     world.propose_as(acting(1), disable(102)).expect("a new code");
+}
+
+#[test]
+fn a_passkey_allows_sensitive_changes_for_fifteen_minutes_after_each_step_up() {
+    let mut world = World::new();
+    world.register(ALICE).expect("a session");
+    world.register(BOB).expect("a session");
+    let id = world.register_passkey(1).expect("a passkey").id;
+    let present = |world: &mut World, by: u8, counter: u8, purpose: CeremonyPurpose| {
+        let challenge = secret(ALICE, counter);
+        world.begin_ceremony(challenge, purpose);
+        let assertion = Assertion {
+            challenge,
+            user: user(ALICE),
+            id,
+            counter: counter.into(),
+            backed_up: false,
+            verifier: "{}".into(),
+        };
+        world.propose_as(acting(by), step_up(Proof::Passkey(assertion.into())))
+    };
+    let own = CeremonyPurpose::LogIn(AllowedUser::User(user(ALICE)));
+    for counter in [10, 20] {
+        world.pass(VERIFICATION_TTL - Duration::from_secs(1));
+        assert_eq!(world.enroll(), Ok(()));
+        world.pass(Duration::from_secs(1));
+        assert_eq!(world.enroll(), Err(Rejection::StepUpRequired));
+        assert_eq!(present(&mut world, ALICE, counter, own.clone()), Ok(()));
+    }
+
+    let of_a_login = CeremonyPurpose::SecondFactor(temporary(ALICE));
+    assert_eq!(present(&mut world, ALICE, 30, of_a_login), Err(Rejection::InvalidToken));
+    let of_anyone = CeremonyPurpose::LogIn(AllowedUser::Any);
+    assert_eq!(present(&mut world, BOB, 40, of_anyone), Err(Rejection::InvalidToken));
 }

@@ -5,11 +5,10 @@ use super::*;
 use crate::features::accounts::Create;
 use crate::features::mfa::{
     Disable, Disown, Enable, EnrollAtLogin, GUESSES, NewFactor, PrepareAppAtLogin, Proof,
-    RenewBackupCodes, VerifySecondFactor,
+    RenewBackupCodes, StepUp, VerifySecondFactor,
 };
 use crate::features::password_login::LogIn;
 use crate::features::password_reset::SendWelcome;
-use crate::features::upstream::LinkIdentity;
 use crate::frame::level::Bucket;
 use crate::frame::outbox::Channel;
 use crate::identity::device_tokens::RemoveDevice;
@@ -20,8 +19,7 @@ use crate::identity::sessions::{
 };
 use crate::identity::statistics;
 use crate::identity::users::RequiredAction;
-use crate::testing::fixtures::accounts::account;
-use crate::testing::fixtures::email_changes::{limit, request_change};
+use crate::testing::fixtures::email_changes::limit;
 
 const DAY: Duration = Duration::from_secs(86_400);
 
@@ -115,7 +113,12 @@ fn each_step_reads_the_current_factors_and_rules() {
 
 #[test]
 fn a_change_of_factors_ends_a_login_that_waits_at_the_terms() {
-    let renew = RenewBackupCodes { verified: Some(1), backup_codes: Vec::new() };
+    let renew = RenewBackupCodes {
+        verified: Some(1),
+        backup_codes: Vec::new(),
+        proof: None,
+        policy: POLICY,
+    };
     let replace = Enable {
         generation: 2,
         time_step: Some(101),
@@ -123,7 +126,7 @@ fn a_change_of_factors_ends_a_login_that_waits_at_the_terms() {
         policy: POLICY,
         cookie: new_cookie(None),
     };
-    let proof = Proof::Totp { generation: 1, time_step: Some(101) };
+    let proof = Proof::Totp { generation: 1, time_step: Some(102) };
     let disable = Disable { verified: Some(1), proof, policy: POLICY };
     for change in
         [request(acting(1), &renew), request(acting(1), &replace), request(acting(1), &disable)]
@@ -135,7 +138,9 @@ fn a_change_of_factors_ends_a_login_that_waits_at_the_terms() {
         let mut policy: LoginPolicy = world.get(()).expect("a policy");
         policy.login.mfa = MfaPolicy::Optional;
         world.change(|context| Ok(context.put((), &policy)?));
-        world.must_all([enroll(), change]);
+        let proof = Proof::Totp { generation: 1, time_step: Some(101) };
+        let step_up = StepUp { proof, policy: POLICY, cookie: new_cookie(None) };
+        world.must_all([request(acting(1), &step_up), enroll(), change]);
         assert_eq!(accept(world, 2, "1"), Err(Rejection::InvalidToken));
     }
 }
@@ -181,24 +186,16 @@ fn wrong_first_codes_use_up_the_login() {
 #[test]
 fn a_user_with_only_a_passkey_presents_it_and_keeps_it() {
     let world = &mut world_with_rule(None);
-    world.change(|context| Ok(context.put((user(1), passkey().id), &passkey())?));
+    world.store_passkey(ALICE);
     assert_eq!(steps(world.log_in(1, 2, 100)), Ok(vec![SecondFactor]));
     assert_eq!(prepare(world, 2), Err(Rejection::MfaRequired));
-    assert_eq!(world.send(enroll()), Err(Rejection::MfaRequired), "a session from before the rule");
+    world.change(|context| {
+        let session = context.get::<Session>((user(ALICE), session(ALICE)))?.expect("a session");
+        let stepped_up = Session { stepped_up: Some(context.now), ..session };
+        Ok(context.put::<Session>((stepped_up.user, stepped_up.id), &stepped_up)?)
+    });
     let remove = crate::features::passkeys::Remove { id: passkey().id };
     assert_eq!(world.propose_as(acting(1), remove), Err(Rejection::LastLoginMethod));
-}
-
-#[test]
-fn a_password_bypasses_no_passkey_by_another_address_or_a_trusted_provider() {
-    let world = &mut world_with_rule(None);
-    let mut policy: LoginPolicy = world.get(()).expect("a policy");
-    policy.mfa_providers.push("acme".into());
-    world.change(|context| Ok(context.put((), &policy)?));
-    world.change(|context| Ok(context.put((user(1), passkey().id), &passkey())?));
-    assert_eq!(world.propose_as(acting(1), request_change(10)).err(), Some(Rejection::MfaRequired));
-    let link = LinkIdentity { account: account(), tokens: None };
-    assert_eq!(world.propose_as(acting(1), link).err(), Some(Rejection::MfaRequired));
 }
 
 #[test]
@@ -208,6 +205,8 @@ fn an_owner_who_disowns_an_app_enrols_another_one() {
     let factors = world.get(user(1)).expect("an app");
     let factors = crate::features::mfa::Factors { unconfirmed: true, ..factors };
     world.change(|context| Ok(context.put(user(1), &factors)?));
+    let reset = User { needs_kept_factor: true, ..world.user(1) };
+    world.change(|context| Ok(reset.save(context)?));
     world.log_in(1, 2, 100).expect("steps");
     let disown = Disown { temp_token: temporary(2), new: new_session(2) };
     assert_eq!(steps(world.propose(disown)), Ok(vec![EnrollMfa]));

@@ -59,7 +59,12 @@ fn changes_of_accounts_have_events() {
         request(acting(1), &phones::Confirm { code: [1; 32] }),
         request(
             acting(1),
-            &RenewBackupCodes { verified: Some(1), backup_codes: vec![secret(1, 42)] },
+            &RenewBackupCodes {
+                verified: Some(1),
+                backup_codes: vec![secret(1, 42)],
+                proof: None,
+                policy: POLICY,
+            },
         ),
         request(acting(1), &passkeys::Rename { id: passkey().id, name: "Laptop".into() }),
     ]);

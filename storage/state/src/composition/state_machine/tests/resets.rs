@@ -3,10 +3,13 @@
 use janua_base::ids::MagicLinkId;
 
 use super::fixtures::{
-    confirm, enable, enroll, link, log_in_with_provider, register_passkey, reset, set_password,
+    confirm, enable, enroll, link, log_in_with_provider, passkey, register_passkey, reset,
+    set_password,
 };
 use super::*;
-use crate::features::accounts::{Action, EndSessions, Import, ImportedUser, Manage};
+use crate::features::accounts::{
+    Action, Credential, EndSessions, Import, ImportedUser, Manage, RemoveCredential,
+};
 use crate::features::magic_links::{MagicLink, Redeem};
 use crate::features::mfa::{Disown, Proof, VerifySecondFactor, replace_app};
 use crate::features::passkeys::CredentialOwner;
@@ -138,7 +141,9 @@ impl World {
 
     /// Checks that only the owner can sign in.
     fn assert_reset(&self, by: AddressProof, what: &str) {
-        assert_eq!((self.count::<Passkey>(), self.count::<CredentialOwner>()), (0, 0), "{what}");
+        let passkeys = self.list::<Passkey>(user(1));
+        assert!(passkeys.iter().all(|passkey| passkey.needs_first_factor), "{what}");
+        assert_eq!(self.count::<CredentialOwner>(), passkeys.len(), "{what}");
         assert_eq!((self.count::<PhoneCode>(), self.length(Channel::Sms)), (0, 0), "{what}");
         assert_eq!((self.count::<Identity>(), self.count::<IdentityOwner>()), (0, 0), "{what}");
         let owner = self.user(1);
@@ -152,10 +157,9 @@ impl World {
 
 #[test]
 fn everything_that_a_stranger_has_set_up_is_removed_when_the_owner_signs_in() {
-    let acts: [(&str, Vec<Request>); 4] = [
+    let acts: [(&str, Vec<Request>); 3] = [
         ("nothing", vec![]),
         ("a new password", vec![set_password(true)]),
-        ("a passkey", vec![register_passkey()]),
         ("a provider", vec![link()]),
     ];
     for (act, requests) in acts {
@@ -183,11 +187,12 @@ fn a_verification_link_alone_verifies_nothing_and_keeps_its_token() {
 }
 
 #[test]
-fn a_reset_by_mail_keeps_the_app_and_the_name() {
+fn a_reset_by_mail_keeps_the_factors_and_the_name() {
     for by in ALL {
         let mut world = World::with_stranger();
         world.stops_at_second_factor(by);
         world.assert_reset(by, &format!("{by:?}"));
+        assert!(world.user(1).profile.mfa_enabled && world.count::<Passkey>() == 1, "{by:?}");
         let name = world.user(1).profile.first_name;
         assert_eq!(name.as_deref(), Some("Mallory"), "the owner changes what is displayed");
     }
@@ -238,9 +243,9 @@ fn a_removed_password_is_reported_once_recorded_and_mailed() {
         assert!(!world.starts(AddressProof::MagicLink).password_removed, "{by:?}");
     }
     let mut world = World::unverified();
-    world.must(register_passkey());
+    world.must(link());
     world.starts(AddressProof::Reset);
-    assert!(world.has_notice(), "a removed passkey is news");
+    assert!(world.has_notice(), "a removed provider is news");
 }
 
 #[test]
@@ -266,9 +271,27 @@ fn the_owner_removes_an_app_of_a_stranger() {
         assert!(world.disown(OWNER).is_ok());
         assert!(!world.user(1).profile.mfa_enabled, "{by:?}");
         assert!(world.has_event("user.mfa_disabled"));
+        assert_eq!(world.count::<Passkey>(), 0, "{by:?}");
         assert_eq!(world.disown(OWNER), Err(Rejection::TokenUsed));
         world.assert_reset(by, &format!("{by:?}"));
     }
+}
+
+#[test]
+fn a_passkey_that_the_owner_adds_after_the_reset_cannot_be_disowned() {
+    let mut world = World::unverified();
+    world.must(register_passkey());
+    world.stops_at_second_factor(AddressProof::MagicLink);
+    let credential = Credential::Passkey(passkey().id);
+    world.must(request(Principal::Operator, &RemoveCredential { user: user(ALICE), credential }));
+    let link = magic_link(world.user(ALICE).generation());
+    world.issue(secret(ALICE, 70), &link);
+    started(world.redeem_link(secret(ALICE, 70), 63, 64));
+    world.store_passkey(ALICE);
+    world.require_mfa(None, 0);
+    world.issue(secret(ALICE, 71), &link);
+    assert!(requires_mfa(&world.redeem_link(secret(ALICE, 71), 65, 66)));
+    assert_eq!(world.disown(66), Err(Rejection::NotFound));
 }
 
 #[test]

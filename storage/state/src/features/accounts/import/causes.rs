@@ -200,7 +200,7 @@ fn requires_enrolment(line: &ImportedUser) -> bool {
 /// True if a login with the password needs a factor that the account has. A passkey counts only under a rule.
 fn has_second_factor(view: &View<'_>, user: &User) -> Result<bool, StorageError> {
     Ok(user.profile.mfa_enabled
-        || (user.count_factors(view)? > 0 && view.login_policy()?.requires_mfa(view, user)?))
+        || (user.has_factor(view)? && view.login_policy()?.requires_mfa(view, user)?))
 }
 
 /// True for a managed member of an organization that is closed, or was imported so.

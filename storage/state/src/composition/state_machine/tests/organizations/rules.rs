@@ -5,7 +5,6 @@ use std::net::IpAddr;
 use janua_base::ids::ConnectionId;
 use janua_base::pkce::Proof;
 
-use super::super::fixtures::{enroll, passkey};
 use super::*;
 use crate::features::upstream::RedeemCode;
 use crate::frame::command::ApplyError;
@@ -85,15 +84,6 @@ fn members_need_a_second_factor_where_it_is_required() {
         assert_eq!(authorize(&world, 1, methods, None), Ok(()), "{methods:?}");
     }
     assert!(world.refresh(1, 5).is_ok(), "the rule concerns actions in the organization");
-}
-
-#[test]
-fn a_password_adds_no_factor_beside_the_passkey_that_an_organization_requires() {
-    let mut world = World::with_organization(&[]);
-    configure(&mut world, |settings| settings.mfa_required = Some(true));
-    world.must(enroll());
-    world.change(|context| Ok(context.put((user(1), passkey().id), &passkey())?));
-    assert_eq!(world.send(enroll()), Err(Rejection::MfaRequired));
 }
 
 #[test]

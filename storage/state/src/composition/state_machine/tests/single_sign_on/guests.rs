@@ -1,7 +1,7 @@
 //! Logins of guests with the connection of an organization, and their restricted sessions.
 
 use super::super::browser_sessions::browser_login;
-use super::super::fixtures::{enable, enroll, passkey};
+use super::super::fixtures::{enable, enroll};
 use super::*;
 use crate::features::mfa::{self, VerifySecondFactor};
 use crate::features::upstream::LinkIdentity;
@@ -65,12 +65,11 @@ fn only_an_active_member_links_a_connection() {
 }
 
 #[test]
-fn a_password_links_no_connection_in_place_of_a_required_passkey() {
+fn a_user_with_a_passkey_presents_it_before_linking_a_connection() {
     let mut world = World::with_member(ADMIN);
-    world.change_settings(SettingsChanges { mfa_required: Some(true), ..Default::default() });
-    world.change(|context| Ok(context.put((user(1), passkey().id), &passkey())?));
+    world.store_passkey(ALICE);
     let link = LinkIdentity { account: guest(), tokens: None };
-    assert_eq!(world.propose_as(acting(1), link).err(), Some(Rejection::MfaRequired));
+    assert_eq!(world.propose_as(acting(1), link).err(), Some(Rejection::StepUpRequired));
 }
 
 #[test]

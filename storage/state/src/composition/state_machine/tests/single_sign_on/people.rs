@@ -1,9 +1,7 @@
 //! A person stays the same user while client, address and name change at the provider.
 
 use super::*;
-use crate::identity::organizations::access::Authentication;
-use crate::identity::organizations::{AddMember, Leave, Organization};
-use crate::identity::sessions::Method;
+use crate::identity::organizations::AddMember;
 
 fn alice_at(email: &str) -> Account {
     Account { email: Some(email.into()), ..employee(1, "alice") }
@@ -118,28 +116,4 @@ fn a_subject_of_an_earlier_client_does_not_sign_in_another_person() {
         let account = Account { subject: subject.into(), ..employee(1, name) };
         assert_eq!(world.enter(session, account).expect("a session").profile.id, user(number));
     }
-}
-
-#[test]
-fn a_membership_that_a_login_would_restore_protects_the_factors() {
-    let mut world = World::with_connections();
-    let id = organization(1);
-    world.enter(5, employee(1, "alice")).expect("a session");
-    world.store_passkey(5);
-    world.propose_as(acting(5), Leave { organization: id }).expect("an end");
-    let is_refused = |world: &World, method: Method| {
-        let alice = world.get::<User>(user(5)).expect("a user");
-        let login = Authentication { user: user(5), methods: &[method], connection: None };
-        world.view().lacks_protecting_passkey(&alice, login).expect("no fault")
-    };
-    assert!(!is_refused(&world, Method::Password));
-    let mut strict = world.get::<Organization>(id).expect("an organization");
-    strict.settings.mfa_required = true;
-    world.change(|context| Ok(context.put::<Organization>(id, &strict)?));
-    assert!(is_refused(&world, Method::Password));
-    let mut disabled = world.view().connections_of(id).expect("no fault").remove(0);
-    disabled.is_enabled = false;
-    world.change(|context| Ok(disabled.put(context)?));
-    assert!(is_refused(&world, Method::Password));
-    assert!(!is_refused(&world, Method::Passkey));
 }
