@@ -72,13 +72,18 @@ async fn a_passkey_is_a_second_factor() {
     let alice = node.register("alice").await;
     sign_in(&browser, &alice).await;
     browser.expect_heading("Your account").await;
+    let mut app = alice.enrol_app().await;
     let authenticator = browser.add_authenticator().await;
     browser.open("/ui/passkeys").await;
+    browser.press("Add a passkey").await;
+    browser.expect_heading("Two-step verification").await;
+    browser.fill("code", &app.code().await).await;
+    browser.press("Confirm").await;
+    browser.expect_heading("Passkeys").await;
     browser.press("Add a passkey").await;
     browser.expect_text("The passkey was added.").await;
     // Otherwise the passkey that the page offers in the address field would be used immediately.
     browser.set_user_verified(&authenticator, false).await;
-    let mut app = alice.enrol_app().await;
     browser.open("/ui/account").await;
     browser.press("Sign out").await;
     browser.expect_heading("You are signed out").await;

@@ -214,7 +214,7 @@ const begin = async (form) => {
   const fields = new FormData(form);
   fields.delete("credential");
   const answer = await fetch(form.dataset.begin, { method: "POST", body: new URLSearchParams(fields) });
-  // The session has ended, or its login is too old for this change.
+  // The session has ended, or needs a recent login or factor for this change.
   if ([401, 403].includes(answer.status) && form.dataset.again) location.assign(form.dataset.again);
   if (!answer.ok) throw new Error(String(answer.status));
   const options = (await answer.json()).data;

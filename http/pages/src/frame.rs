@@ -345,6 +345,13 @@ impl Frame {
         HostedFlow { return_page, ..self.flow.clone() }.to("/ui/sign-in")
     }
 
+    /// Returns the address of the page that asks for a factor, and returns to this page. It leads a user without a
+    /// factor to [`Self::sign_in_again`].
+    pub fn step_up(&self) -> String {
+        let return_page = self.path.map(str::to_owned);
+        HostedFlow { return_page, ..self.flow.clone() }.to(crate::step_up::PATH)
+    }
+
     /// True if the submitted form has errors.
     pub fn has_errors(&self) -> bool {
         self.form_errors.summary.is_some()

@@ -48,6 +48,7 @@ mod saml;
 pub mod sign_in;
 mod sign_up;
 mod single_sign_on;
+mod step_up;
 mod steps;
 pub mod time;
 pub mod upstream;
@@ -76,6 +77,7 @@ pub fn capability() -> Capability {
         password_reset::endpoints(),
         verify::endpoints(),
         mfa::endpoints(),
+        step_up::endpoints(),
         steps::endpoints(),
         passkeys::endpoints(),
         upstream::endpoints(),

@@ -28,6 +28,7 @@ use super::steps::{Pending, by_cookie, go_on, remember_label};
 use super::texts::fill;
 
 pub(super) const PATH: &str = "/ui/mfa";
+const BEGIN: &str = "/ui/mfa/passkey";
 const DISOWN: &str = "/ui/mfa/disown";
 
 /// The endpoints of the page.
@@ -36,36 +37,42 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Public, Limit::Free, show),
         post(PATH, Access::Public, Limit::Authentication, answer).serves_single_sign_on(by_cookie),
         post(DISOWN, Access::Public, Limit::Authentication, disown),
-        post("/ui/mfa/passkey", Access::Public, Limit::Authentication, begin)
-            .serves_single_sign_on(by_cookie),
+        post(BEGIN, Access::Public, Limit::Authentication, begin).serves_single_sign_on(by_cookie),
     ]
 }
 
+/// The form for a factor, at a login or a step-up.
 #[derive(Template)]
 #[template(path = "mfa.html")]
-struct MfaPage<'a> {
-    page: &'a Frame,
-    method: SecondFactor,
-    others: Vec<Anchor>,
-    can_disown: bool,
-    remember: Option<String>,
+pub(super) struct MfaPage<'a> {
+    pub page: &'a Frame,
+    /// Path that receives the form.
+    pub action: &'static str,
+    /// Path that returns the challenge for a passkey.
+    pub begin: &'static str,
+    pub method: SecondFactor,
+    pub others: Vec<Anchor>,
+    pub can_disown: bool,
+    pub remember: Option<String>,
+    /// The link for a user who presents no factor.
+    pub exit: Anchor,
 }
 
 /// Fields of the second-factor form.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct SecondFactorForm {
-    form_token: String,
+    pub form_token: String,
     /// Method: `totp`, `backup_code` or `passkey`.
-    method: String,
-    code: String,
+    pub method: String,
+    pub code: String,
     remember_device: String,
     /// Signed assertion of a passkey, as JSON.
-    credential: String,
+    pub credential: String,
 }
 
 /// Returns the chosen method, else the most convenient one.
-fn select(methods: &[SecondFactor], chosen: Option<&str>) -> SecondFactor {
+pub(super) fn select(methods: &[SecondFactor], chosen: Option<&str>) -> SecondFactor {
     let usual = [SecondFactor::Passkey, SecondFactor::Totp, SecondFactor::BackupCode];
     let chosen = usual.into_iter().filter(|method| Some(method.name()) == chosen);
     chosen.chain(usual).find(|method| methods.contains(method)).unwrap_or(SecondFactor::Totp)
@@ -93,18 +100,27 @@ async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, E
             go_on(&page, &call).await
         }
         Err(error) => {
-            let status = match method {
-                SecondFactor::Passkey => passkeys::add_passkey_error(&mut page, error)?,
-                // A new password does not remove this lock.
-                _ if error.code() == Code::AccountLocked => {
-                    let text = fill(&page.frame.t.codes_locked, "number", &minutes(&error));
-                    page.frame.form_errors = FormErrors::general(text);
-                    error.code().status()
-                }
-                _ => page.add_error(error)?,
-            };
+            let status = add_factor_error(&mut page, method, error)?;
             render(&page, status, &pending, method).await
         }
+    }
+}
+
+/// Adds the error of a factor to the page, and returns the status of the response.
+pub(super) fn add_factor_error(
+    page: &mut Page,
+    method: SecondFactor,
+    error: Error,
+) -> Result<StatusCode, Error> {
+    match method {
+        SecondFactor::Passkey => passkeys::add_passkey_error(page, error),
+        // A new password does not remove this lock.
+        _ if error.code() == Code::AccountLocked => {
+            let text = fill(&page.frame.t.codes_locked, "number", &minutes(&error));
+            page.frame.form_errors = FormErrors::general(text);
+            Ok(error.code().status())
+        }
+        _ => page.add_error(error),
     }
 }
 
@@ -167,18 +183,36 @@ async fn render(
     pending: &Pending,
     method: SecondFactor,
 ) -> Result<Raw, Error> {
-    let t = &page.frame.t;
-    let others = pending.methods.iter().filter(|other| **other != method).map(|other| {
+    let frame = &page.frame;
+    let template = MfaPage {
+        page: frame,
+        action: PATH,
+        begin: BEGIN,
+        method,
+        others: other_methods(frame, PATH, &pending.methods, method),
+        can_disown: Mfa::of(&page.owner).can_disown(&pending.token).await?,
+        remember: remember_label(page).await?,
+        exit: Anchor { address: frame.flow.to("/ui/sign-in"), label: frame.t.start_again.clone() },
+    };
+    page.show(status, &template)
+}
+
+/// Returns the links that show the page at `path` with another method.
+pub(super) fn other_methods(
+    frame: &Frame,
+    path: &str,
+    methods: &[SecondFactor],
+    shown: SecondFactor,
+) -> Vec<Anchor> {
+    let t = &frame.t;
+    let others = methods.iter().filter(|other| **other != shown).map(|other| {
         let label = match other {
             SecondFactor::Totp => t.mfa_use_totp.as_str(),
             SecondFactor::BackupCode => t.mfa_use_backup.as_str(),
             SecondFactor::Passkey => t.mfa_use_passkey.as_str(),
         };
-        let address = page.frame.flow.with(PATH, &format!("method={}", other.name()));
+        let address = frame.flow.with(path, &format!("method={}", other.name()));
         Anchor { address, label: label.into() }
     });
-    let others = others.collect();
-    let remember = remember_label(page).await?;
-    let can_disown = Mfa::of(&page.owner).can_disown(&pending.token).await?;
-    page.show(status, &MfaPage { page: &page.frame, method, others, can_disown, remember })
+    others.collect()
 }

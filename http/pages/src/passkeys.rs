@@ -23,7 +23,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use utoipa::ToSchema;
 
-use super::account::confirmation::needs_login;
+use super::account::confirmation::needs_reauthentication;
 use super::account::ignore_missing;
 use super::cookies::Cookie;
 use super::form_errors::FormErrors;
@@ -134,7 +134,7 @@ async fn act(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
         return match change(&call, &form).await {
             Ok(()) if form.action == "remove" => page.go_to_with(PATH, "done=removed").map(Raw),
             Ok(()) => page.go_to_with(PATH, "done=renamed").map(Raw),
-            Err(error) if needs_login(&error) => page.sign_in_again(),
+            Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
             Err(error) => {
                 let status = page.add_error(error)?;
                 render(&page, &call, status, None).await
@@ -146,7 +146,7 @@ async fn act(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
             let Raw(response) = continue_after_adding(&page, &call, cookie.as_ref()).await?;
             Ok(page.with_new_cookie(&call, response, cookie))
         }
-        Err(error) if needs_login(&error) => page.sign_in_again(),
+        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
         Err(error) => {
             let status = add_passkey_error(&mut page, error)?;
             render(&page, &call, status, None).await
@@ -182,9 +182,7 @@ async fn change(call: &Call, form: &PasskeyForm) -> Result<(), Error> {
     let context = call.context();
     let id = form.passkey.parse().map_err(|_| Error::not_found())?;
     if form.action == "remove" {
-        return ignore_missing(
-            Passkeys::of(&caller.tenant).remove(&context, caller, id, None).await,
-        );
+        return ignore_missing(Passkeys::of(&caller.tenant).remove(&context, caller, id).await);
     }
     let name = RequiredName::new(form.name.trim()).checked("name")?;
     Passkeys::of(&caller.tenant).rename(&context, caller, id, name).await?;

@@ -15,7 +15,7 @@ use janua_identity::sessions::RevokedSessions;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::account::confirmation::{current_password, needs_login};
+use super::account::confirmation::{current_password, needs_reauthentication};
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::{Page, see_other};
@@ -81,7 +81,7 @@ async fn set(call: Call, Form(form): Form<PasswordForm>) -> Result<Raw, Error> {
         Ok(revoked) if has_password => page.after_revocation(&call, revoked, "done=password"),
         Ok(RevokedSessions { cookie: Some(cookie), .. }) => page.signed_in(&call, &cookie).await,
         Ok(_) => page.continue_flow(&call, caller).await,
-        Err(error) if needs_login(&error) => page.sign_in_again(),
+        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
         Err(error) => {
             let status = page.add_change_error(error)?;
             render(&page, caller, status, !form.removed.is_empty())

@@ -63,6 +63,8 @@ pub struct Requirement<'a> {
     pub title: &'a str,
     pub lead: String,
     pub done: Option<&'a str>,
+    /// True if the step needs a factor that the user has, and may have lost.
+    needs_existing_factor: bool,
     /// The main button. Without it, the first link is the main one.
     pub submit: Option<Button<'a>>,
     pub links: Vec<Anchor>,
@@ -81,6 +83,7 @@ impl<'a> Requirement<'a> {
             title: "",
             lead: String::new(),
             done: None,
+            needs_existing_factor: false,
             submit: None,
             links: Vec::new(),
             exit: None,
@@ -93,6 +96,8 @@ impl<'a> Requirement<'a> {
         let t = &frame.t.openid;
         let link = |address, label: &str| Anchor { address, label: label.into() };
         let add_passkey = || link(frame.flow.to("/ui/passkeys"), &frame.t.passkey_add);
+        self.needs_existing_factor =
+            matches!(step, AccessStep::UseSecondFactor | AccessStep::UsePasskey);
         let (title, lead, links) = match step {
             AccessStep::Denied(cause) => {
                 let lead = match cause {

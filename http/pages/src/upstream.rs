@@ -30,6 +30,7 @@ use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use super::account::confirmation::needs_reauthentication;
 use super::frame::Frame;
 use super::hosted_flow::{HostedFlow, parameter};
 use super::icons::Icon;
@@ -417,10 +418,9 @@ async fn link(call: Call, Form(form): Form<ProviderForm>) -> Result<Raw, Error> 
     let context = call.context();
     let start = start(&page);
     let logins = UpstreamLogins::of(&caller.tenant);
-    match logins.start_link(&context, caller, &provider, start, None).await {
+    match logins.start_link(&context, caller, &provider, start, None).await.map_err(Error::from) {
         Ok(started) => redirect_to_provider(&page, &call, &started),
-        // The last login is too old to change the login methods.
-        Err(RequestError::Rejected(Rejection::ReauthenticationRequired, _)) => page.sign_in_again(),
-        Err(error) => Err(error.into()),
+        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
+        Err(error) => Err(error),
     }
 }

@@ -5,6 +5,7 @@ mod group_roles;
 mod invitations;
 mod limits;
 mod organization_forms;
+mod passkeys;
 mod removals;
 mod table;
 

@@ -10,11 +10,10 @@ use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{FieldValue, OneTimeCode, Password};
 use janua_identity::mfa::{Enrolment, Mfa};
-use janua_identity::reauthentication::Reauthentication;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::confirmation::{current_password, needs_login};
+use super::confirmation::{current_password, needs_reauthentication};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::page::Page;
@@ -70,7 +69,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn act(call: Call, Form(form): Form<AuthenticatorForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     match change(&mut page, &call, &form).await {
-        Err(error) if needs_login(&error) => page.sign_in_again(),
+        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
         // The state of the app has changed in the meantime.
         Err(error) if error.code() == Code::ResourceNotFound => page.go_to(PATH).map(Raw),
         Err(error) => {
@@ -100,12 +99,8 @@ async fn change(page: &mut Page, call: &Call, form: &AuthenticatorForm) -> Resul
         "renew" => {
             let password = current_password(caller, &form.current_password)?;
             let code = code.checked("code")?;
-            // A wrong password must not consume the code.
-            Reauthentication::of(tenant)
-                .verify_identity(&context, caller, password.clone())
-                .await?;
-            Mfa::of(tenant).step_up(&context.for_step(), caller, code.expose()).await?;
-            (Mfa::of(tenant).renew_backup_codes(&context, caller, password).await?, None)
+            let code = Some(code.expose());
+            (Mfa::of(tenant).renew_backup_codes(&context, caller, password, code).await?, None)
         }
         "disable" => {
             let password = current_password(caller, &form.current_password)?;

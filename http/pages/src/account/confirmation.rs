@@ -1,4 +1,5 @@
-//! Confirmation of the visitor's identity before a sensitive change. It is the current password, or a recent login.
+//! Confirmation of the visitor's identity before a sensitive change. It is the current password, a recent login or a
+//! factor.
 
 use http::StatusCode;
 use janua_actors::runtime::SessionCaller;
@@ -24,8 +25,8 @@ pub fn current_password(
     given.checked(FIELD).map(Some)
 }
 
-/// True if the visitor must sign in again before the change.
-pub fn needs_login(error: &Error) -> bool {
+/// True if the visitor must sign in again or present a factor before the change.
+pub fn needs_reauthentication(error: &Error) -> bool {
     matches!(error.code(), Code::ReauthenticationRequired | Code::MfaRequired)
 }
 
@@ -33,6 +34,14 @@ impl Page {
     /// Redirects to the login page, which explains the reason and returns to this page.
     pub fn sign_in_again(&self) -> Result<Raw, Error> {
         see_other(&self.frame.sign_in_again()).map(Raw)
+    }
+
+    /// Redirects to the page that resolves an error for which [`needs_reauthentication`] is true.
+    pub fn reauthenticate(&self, error: &Error) -> Result<Raw, Error> {
+        if error.code() == Code::MfaRequired {
+            return see_other(&self.frame.step_up()).map(Raw);
+        }
+        self.sign_in_again()
     }
 
     /// Adds the error of a sensitive change to the page, and returns the status of the response.

@@ -14,7 +14,7 @@ use janua_identity::users::{MAX_EVENTS, Users};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::confirmation::{current_password, needs_login};
+use super::confirmation::{current_password, needs_reauthentication};
 use crate::cookies::Cookie;
 use crate::frame::Frame;
 use crate::page::Page;
@@ -81,7 +81,7 @@ async fn delete(call: Call, Form(form): Form<DeleteAccountForm>) -> Result<Raw, 
             Cookie::Session(page.owner.id()).clear(&call.app, &mut response);
             Ok(Raw(response))
         }
-        Err(error) if needs_login(&error) => page.sign_in_again(),
+        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
         Err(error) => {
             let status = page.add_change_error(error)?;
             render(&page, &call, status).await

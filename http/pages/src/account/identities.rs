@@ -13,7 +13,7 @@ use janua_state::identity::linked_accounts::Identity;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::confirmation::needs_login;
+use super::confirmation::needs_reauthentication;
 use super::ignore_missing;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
@@ -72,7 +72,7 @@ async fn unlink(call: Call, Form(form): Form<IdentityForm>) -> Result<Raw, Error
         UpstreamLogins::of(&caller.tenant).unlink(&context, caller, &form.identity, None).await;
     match ignore_missing(unlinked) {
         Ok(()) => page.go_to_with(PATH, "done=1").map(Raw),
-        Err(error) if needs_login(&error) => page.sign_in_again(),
+        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
         Err(error) => {
             let status = page.add_error(error)?;
             render(&page, &call, status, None).await

@@ -16,7 +16,7 @@ use janua_state::identity::users::{AccountField, Changes, Profile};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::confirmation::needs_login;
+use super::confirmation::needs_reauthentication;
 use crate::form::optional;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
@@ -80,7 +80,7 @@ async fn act(call: Call, Form(form): Form<ProfileForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     match change(&call, &form).await {
         Ok(done) => page.go_to_with(PATH, &format!("done={done}")).map(Raw),
-        Err(error) if needs_login(&error) => page.sign_in_again(),
+        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
         Err(error) => {
             let status = page.add_error(error)?;
             render(&page, &call, status, form).await
