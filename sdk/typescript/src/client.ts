@@ -169,6 +169,19 @@ export class JanuaClient {
   }
 
   /**
+   * Confirms the session with a passkey, after a sensitive change has failed with `mfa_required`. If the user cancels,
+   * it throws the browser's `NotAllowedError`.
+   *
+   * It needs the access token of a session.
+   * @throws JanuaError with the codes of `users.me.mfa.beginStepUp` and `stepUp`.
+   */
+  async stepUpWithPasskey({ signal }: { signal?: AbortSignal } = {}) {
+    const { mfa } = this.users.me;
+    const credential = await getCredential(await mfa.beginStepUp({ signal }), { signal });
+    return mfa.stepUp({ credential }, { signal });
+  }
+
+  /**
    * True if the stored access token has a permission. It sends no request, and needs no `await`. It neither refreshes
    * nor verifies the token, so use it only to show or hide parts of a page.
    *

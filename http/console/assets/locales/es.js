@@ -1067,7 +1067,7 @@ export default {
   'Removes all your texts in this language, also those of emails.': 'Elimina todos tus textos en este idioma, también los de los correos.',
   'Removes its workloads, and ends all tokens of their applications.': 'Quita sus cargas de trabajo y termina todos los tokens de sus aplicaciones.',
   'Removes name, logos, colour and links.': 'Elimina el nombre, los logotipos, el color y los enlaces.',
-  'Removes the app, backup codes and required passkeys, and emails the user.': 'Quita la app, los códigos de respaldo y las llaves de acceso obligatorias, y avisa al usuario por correo.',
+  'Removes the app, backup codes and all passkeys, and emails the user.': 'Quita la app, los códigos de respaldo y todas las llaves de acceso, y avisa al usuario por correo.',
   'Removes the certificate from the metadata, and deletes its private key.': 'Quita el certificado de los metadatos y elimina su clave privada.',
   'Removes the password, passkeys, authenticator app and linked providers.': 'Elimina la contraseña, las llaves de acceso, la app de autenticación y los proveedores vinculados.',
   'Rename': 'Renombrar',

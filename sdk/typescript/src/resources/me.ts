@@ -204,13 +204,23 @@ export class SecondFactors extends Resource {
   }
 
   /**
-   * Confirms a second factor in the current session, before an action that requires it.
+   * Confirms the current session with a code or a passkey, before a sensitive change.
    *
    * `POST /users/me/mfa/step-up` needs the access token of a session.
    * @throws JanuaError with `invalid_mfa_code`, `insufficient_permissions`, `account_locked` or a common code.
    */
-  stepUp(code: Body<'POST /users/me/mfa/step-up'>, options?: CallOptions) {
-    return this.request('POST /users/me/mfa/step-up', { body: code }, options);
+  stepUp(factor: Body<'POST /users/me/mfa/step-up'>, options?: CallOptions) {
+    return this.request('POST /users/me/mfa/step-up', { body: factor }, options);
+  }
+
+  /**
+   * Returns the options for `navigator.credentials.get`, for a step-up with a passkey.
+   *
+   * `POST /users/me/mfa/step-up/challenge` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
+  beginStepUp(options?: CallOptions) {
+    return this.request('POST /users/me/mfa/step-up/challenge', {}, options);
   }
 }
 
@@ -291,7 +301,7 @@ export class Passkeys extends Resource {
    * @throws JanuaError with `invalid_credentials`, `insufficient_permissions`, `mfa_required`, `password_expired`,
    * `resource_not_found`, `last_login_method`, `account_locked` or a common code.
    */
-  delete(credentialId: string, confirmation?: Body<'DELETE /passkeys/{credentialId}'>, options?: CallOptions) {
-    return this.request('DELETE /passkeys/{credentialId}', { path: { credentialId }, body: confirmation }, options);
+  delete(credentialId: string, options?: CallOptions) {
+    return this.request('DELETE /passkeys/{credentialId}', { path: { credentialId } }, options);
   }
 }

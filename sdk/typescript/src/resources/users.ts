@@ -145,7 +145,7 @@ export class Users extends Resource {
   }
 
   /**
-   * Removes the authenticator app, backup codes and required passkeys of a user, and revokes all sessions.
+   * Removes the authenticator app, backup codes and passkeys of a user, and revokes all sessions.
    *
    * `DELETE /users/{userId}/mfa` needs the permission `users:support`.
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.

@@ -106,7 +106,7 @@ test('in a browser', { concurrency: 3 }, async (context) => {
     assert.deepEqual(result, ['/react?code=own#top', 'janua.session']);
   });
 
-  inPage('a passkey is registered and signs in with one call each', '/', async (page, account) => {
+  inPage('a passkey is registered, signs in and steps up with one call each', '/', async (page, account) => {
     const devtools = await page.context().newCDPSession(page);
     await devtools.send('WebAuthn.enable');
     const device = { protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true };
@@ -118,6 +118,7 @@ test('in a browser', { concurrency: 3 }, async (context) => {
         await janua.auth.logout();
         await janua.signInWithPasskey(options);
       }
+      await janua.stepUpWithPasskey();
       return (await janua.passkeys.list()).passkeys.map(({ name }) => name);
     }, account.email);
     assert.deepEqual(result, ['Laptop']);

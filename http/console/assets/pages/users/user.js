@@ -69,7 +69,7 @@ function Overview({ id, tenant }) {
   const parent = { href: link('users'), label: t('Users') };
   if (!query.data) return html`<${Page} title=${t('User')} parent=${parent}><${Pending} query=${query} /><//>`;
 
-  const { user, sessions, organizations } = query.data;
+  const { user, mfa, passkeys, sessions, organizations } = query.data;
   // The sessions of applications end with that of their browser, and share its row.
   const logins = sessions.filter(({ browserSessionId }) => !sessions.some(({ id }) => id === browserSessionId));
   const actions = userActions({ ...user, sessionCount: logins.length }, tenant.settings);
@@ -83,6 +83,8 @@ function Overview({ id, tenant }) {
     Boolean(user.email) &&
     !user.ldapConnectionId &&
     [actions.sendWelcome, actions.createPasswordLink].map((one) => actionButton(one, 'plain small'));
+  const hasFactor = mfa.totp.enabled || passkeys.length > 0;
+  const resetFactors = hasFactor && actionButton(actions.resetSecondFactor, 'plain small');
   const hasLink = user.email ? mailKinds(user, tenant.settings).length > 0 : !user.ldapConnectionId;
   return html`
     <${Page} title=${name} lead=${lead} picture=${picture} parent=${parent} actions=${hasLink && actionButton(user.email ? actions.sendMail : actions.createPasswordLink)}>
@@ -101,7 +103,7 @@ function Overview({ id, tenant }) {
       <//>
       <${FormCard} action=${actions.edit} />
       <${FormCard} action=${actions.editMetadata} />
-      <${Card} title=${t('Login methods')} actions=${passwordLinks}><ul class="list">${loginMethods(query.data, actions)}</ul><//>
+      <${Card} title=${t('Login methods')} actions=${[passwordLinks, resetFactors]}><ul class="list">${loginMethods(query.data, actions)}</ul><//>
       <${FormCard} action=${actions.editRequiredActions} />
       <${Card} title=${t('Sessions')} actions=${endSessions}>
         ${table({
@@ -174,12 +176,7 @@ function loginMethods({ user, mfa, passkeys, identities }, actions) {
           user.passwordMigration ? t('At the former server') : user.hasPassword ? t('Set') : t('Not set'),
           actions.setPassword,
         ),
-    method(
-      'phone',
-      t('Authenticator app'),
-      mfa.totp.enabled ? codes : t('Not set'),
-      mfa.totp.enabled && actions.resetSecondFactor,
-    ),
+    method('phone', t('Authenticator app'), mfa.totp.enabled ? codes : t('Not set'), false),
     passkeys.map((passkey) =>
       method('key', `${t('Passkey')}: ${passkey.name}`, lastUse(passkey.lastUsedAt), actions.removePasskey(passkey)),
     ),
@@ -339,7 +336,7 @@ function userActions(user, settings) {
       role: 'support',
       label: t('Reset second factor'),
       isDestructive: true,
-      description: `${t('Removes the app, backup codes and required passkeys, and emails the user.')} ${endsSessions}`,
+      description: `${t('Removes the app, backup codes and all passkeys, and emails the user.')} ${endsSessions}`,
       success: t('Second factor removed.'),
     }),
     endSessions: action({

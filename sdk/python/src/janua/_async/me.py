@@ -239,13 +239,21 @@ class AsyncSecondFactors(AsyncResource):
             models.BackupCodes, "POST", "/users/me/mfa/backup-codes", encode(params.PasswordRequest, fields)
         )
 
-    async def step_up(self, **fields: Unpack[params.CodeRequest]) -> models.SteppedUp:
-        """Verify a second factor again, for actions that require it.
+    async def step_up(self, **fields: Unpack[params.StepUpRequest]) -> models.SteppedUp:
+        """Confirm the session with a code or a passkey, before a sensitive change.
 
         `POST /users/me/mfa/step-up` needs the access token of a session.
         Raises `APIError` with `invalid_mfa_code`, `insufficient_permissions`, `account_locked` or a common code.
         """
-        return await self._call(models.SteppedUp, "POST", "/users/me/mfa/step-up", encode(params.CodeRequest, fields))
+        return await self._call(models.SteppedUp, "POST", "/users/me/mfa/step-up", encode(params.StepUpRequest, fields))
+
+    async def begin_step_up(self) -> models.RequestOptions:
+        """Start a step-up with a passkey.
+
+        `POST /users/me/mfa/step-up/challenge` needs the access token of a session.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
+        return await self._call(models.RequestOptions, "POST", "/users/me/mfa/step-up/challenge")
 
 
 class AsyncPasskeys(AsyncResource):
@@ -269,14 +277,14 @@ class AsyncPasskeys(AsyncResource):
             models.Passkey, "PATCH", f"/passkeys/{segment(credential_id)}", encode(params.RenameRequest, fields)
         )
 
-    async def delete(self, credential_id: str, **fields: Unpack[params.RemovePasskeyRequest]) -> None:
+    async def delete(self, credential_id: str) -> None:
         """Remove a passkey of the current user.
 
         `DELETE /passkeys/{credentialId}` needs the access token of a session.
         Raises `APIError` with `invalid_credentials`, `insufficient_permissions`, `mfa_required`, `password_expired`,
         `resource_not_found`, `last_login_method`, `account_locked` or a common code.
         """
-        await self._run("DELETE", f"/passkeys/{segment(credential_id)}", encode(params.RemovePasskeyRequest, fields))
+        await self._run("DELETE", f"/passkeys/{segment(credential_id)}")
 
 
 class AsyncSessions(AsyncResource):
