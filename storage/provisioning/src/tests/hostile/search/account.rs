@@ -11,9 +11,10 @@ use janua_state::frame::limits::ActionLimit;
 use janua_state::frame::outbox::TokenMail;
 use janua_state::identity::email_verification::{self, AccountProof, Confirm, Requester};
 use janua_state::identity::passwords::SetPassword;
-use janua_state::identity::sessions::Step as LoginStep;
-use janua_state::identity::users::Passkey;
+use janua_state::identity::sessions::{Session, Step as LoginStep};
+use janua_state::identity::users::{DeleteOwnAccount, Passkey};
 
+use super::model::Credential;
 use super::state::{passkey_of, password_of, token_of};
 use super::*;
 
@@ -73,14 +74,14 @@ impl State {
     }
 
     pub fn disown(&mut self, party: Party) -> Option<()> {
-        (self.model.has(Kind::App) || self.model.has(Kind::Passkey)).then_some(())?;
+        self.model.oldest_factor()?;
         let proof = self.proof(party, Evidence::Browser)?;
         self.send_magic_link(party)?;
         self.redeem_magic_link(self.number, proof)?;
         let temp_token = temporary(self.number);
         let new = new_session(self.number);
         let login = self.send(ANONYMOUS, mfa::Disown { temp_token, new })?;
-        self.model.end(|one| matches!(one.kind, Kind::App | Kind::Passkey));
+        self.model.end(Credential::is_factor);
         self.finish_login(party, login)
     }
 
@@ -88,6 +89,9 @@ impl State {
     pub fn steal(&mut self, thief: Party, kind: Kind) -> Option<()> {
         let stolen = self.model.held(Party::Person, kind).filter(|one| !one.is_ended)?;
         self.model.give(thief, kind, stolen.number);
+        if stolen.is_stepped_up {
+            self.model.step_up(thief);
+        }
         self.model.account.controllers.insert(thief);
         self.has_changed = true;
         Some(())
@@ -99,12 +103,7 @@ impl State {
         {
             let user = self.id()?;
             let temp_token = temporary(self.number);
-            let proof = if self.present(party, Kind::App).is_some() {
-                let generation = self.world.get::<Factors>(user)?.generation;
-                Proof::Totp { generation, time_step: Some(self.number.into()) }
-            } else {
-                Proof::Passkey(self.sign(party, CeremonyPurpose::SecondFactor(temp_token))?.into())
-            };
+            let proof = self.present_factor(party, CeremonyPurpose::SecondFactor(temp_token))?;
             let is_passkey = matches!(proof, Proof::Passkey(_));
             let new = new_session(self.number);
             login = self.send(
@@ -115,9 +114,21 @@ impl State {
             self.model.account.has_kept_passkey &= !is_passkey;
         }
         login.into_session().ok()?;
-        self.model.account.needs_passkey = false;
         self.model.give(party, Kind::Session, self.number);
+        if self.presented.iter().any(Credential::is_factor) {
+            self.model.account.needs_passkey = false;
+            self.model.step_up(party);
+        }
         Some(())
+    }
+
+    /// A code of the party's app, else a signature of its passkey.
+    fn present_factor(&mut self, party: Party, purpose: CeremonyPurpose) -> Option<Proof> {
+        if self.present(party, Kind::App).is_none() {
+            return Some(Proof::Passkey(self.sign(party, purpose)?.into()));
+        }
+        let generation = self.world.get::<Factors>(self.id()?)?.generation;
+        Some(Proof::Totp { generation, time_step: Some(self.number.into()) })
     }
 
     /// The generation of the password, if the party has it.
@@ -317,8 +328,34 @@ impl State {
     }
 }
 
-/// Changes in a session. The account has at most one app and one passkey.
+/// Changes in a session. The account has at most one app, and each party at most one passkey.
 impl State {
+    pub fn step_up(&mut self, party: Party) -> Option<()> {
+        let by = self.in_account(party)?;
+        let proof = self.present_factor(party, CeremonyPurpose::LogIn(AllowedUser::Any))?;
+        let is_passkey = matches!(proof, Proof::Passkey(_));
+        self.send(by, mfa::StepUp { proof, policy: POLICY, cookie: new_cookie(None) })?;
+        self.model.account.has_kept_passkey &= !is_passkey;
+        self.model.step_up(party);
+        Some(())
+    }
+
+    /// The OpenID provider decides this by the methods of the login, without a command.
+    pub fn meet_requested_mfa(&mut self, party: Party) -> Option<()> {
+        let Principal::User { user, session } = self.in_account(party)? else { return None };
+        let methods = self.world.get::<Session>((user, session))?.methods;
+        methods.iter().any(|method| method.is_second_factor()).then_some(())?;
+        // No record changes, but the invariants must judge the step.
+        self.has_changed = true;
+        Some(())
+    }
+
+    pub fn delete_account(&mut self, party: Party) -> Option<()> {
+        let by = self.in_account(party)?;
+        let verified = self.present_password(party);
+        self.send(by, DeleteOwnAccount { verified })
+    }
+
     pub fn set_password(&mut self, party: Party) -> Option<()> {
         let by = self.principal(party)?;
         let verified = self.present_password(party);
@@ -344,13 +381,14 @@ impl State {
         };
         self.send(by, enable)?;
         self.model.give(party, Kind::App, self.number);
+        self.model.step_up(party);
         self.model.account.allows_disowning = false;
         Some(())
     }
 
     pub fn add_passkey(&mut self, party: Party) -> Option<()> {
-        (!self.model.has(Kind::Passkey)).then_some(())?;
-        let by @ Principal::User { user, session } = self.principal(party)? else { return None };
+        self.model.held(party, Kind::Passkey).is_none().then_some(())?;
+        let by @ Principal::User { user, session } = self.in_account(party)? else { return None };
         let challenge = self.begin_ceremony(CeremonyPurpose::Register { user, session })?;
         let passkey = Passkey {
             id: passkey_of(self.number),
@@ -369,6 +407,7 @@ impl State {
         };
         self.send(by, passkeys::Register { challenge, passkey, cookie: new_cookie(None) })?;
         self.model.give(party, Kind::Passkey, self.number);
+        self.model.step_up(party);
         Some(())
     }
 }

@@ -34,9 +34,7 @@ impl State {
         let by = self.with_scope(party, "users:support")?;
         let user = self.id()?;
         self.send(by, Manage { user, action: accounts::Action::ResetMfa })?;
-        let rules = self.model.clone();
-        self.model.end(|one| one.kind == Kind::Session || rules.is_protected(one));
-        self.model.end(|one| one.kind == Kind::Passkey && rules.account.has_kept_passkey);
+        self.model.end(|one| one.kind == Kind::Session || one.is_factor());
         Some(())
     }
 
@@ -78,11 +76,10 @@ impl State {
         self.has_changed = true;
     }
 
-    pub fn require_mfa(&mut self, is_required: bool) -> Option<()> {
-        (self.model.requires_mfa != is_required).then_some(())?;
-        let mfa = if is_required { MfaPolicy::Required } else { MfaPolicy::Optional };
-        self.change_policy(|policy| policy.login.mfa = mfa);
-        self.model.requires_mfa = is_required;
+    pub fn require_mfa(&mut self) -> Option<()> {
+        (!self.model.requires_mfa).then_some(())?;
+        self.change_policy(|policy| policy.login.mfa = MfaPolicy::Required);
+        self.model.requires_mfa = true;
         Some(())
     }
 

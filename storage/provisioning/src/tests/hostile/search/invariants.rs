@@ -27,7 +27,9 @@ pub(super) fn check(
     access(after)?;
     reach(before, step, after)?;
     factor(before, step, after)?;
-    new_factor(before, step, after)?;
+    if is_accepted {
+        sensitive_change(before, step, after)?;
+    }
     unfinished_login(before, step, after)?;
     delegates(before, step, after)?;
     ends(is_accepted, after)?;
@@ -75,7 +77,7 @@ fn reach(before: &State, (party, _): Step, after: &State) -> Result<(), Violatio
     require(is_allowed, "Reach: the organization changes an account that it does not manage")
 }
 
-/// Invariant 3, with rule 7: only its holder, the backend or `users:support` removes a second factor. Nobody else passes it.
+/// Invariant 3, with rule 7: only its holder, the backend or `users:support` removes a factor. Nobody else passes it.
 fn factor(before: &State, (party, action): Step, after: &State) -> Result<(), Violation> {
     let is_exception = action == Action::Disown && after.model.account.allows_disowning;
     if is_exception || after.account.is_none() {
@@ -88,37 +90,46 @@ fn factor(before: &State, (party, action): Step, after: &State) -> Result<(), Vi
         !(is_first_factor && model.account.has_kept_passkey),
         "Factor: a passkey from before a reset is a first factor",
     )?;
+    require(
+        !(is_login && after.model.account.needs_passkey),
+        "Factor: the first login after a reset passes without a factor",
+    )?;
     let is_trusted = model.provider.is_trusted
         && matches!(action, Action::LogInByProvider(holder, _) if model.provider.linked == Some(holder));
-    let has_factor =
-        after.presented.iter().any(|one| matches!(one.kind, Kind::App | Kind::Passkey));
-    let joins_group = is_login && after.model.account.is_in_mfa_group;
-    let is_protected =
-        |one: &&Credential| model.is_protected(one) || (one.kind == Kind::Passkey && joins_group);
-    for factor in model.credentials.iter().filter(is_protected) {
+    let has_factor = after.presented.iter().any(Credential::is_factor);
+    let is_in_group = model.account.is_in_mfa_group || after.model.account.is_in_mfa_group;
+    let demands_passkey = (model.requires_mfa || is_in_group) && !is_trusted;
+    for factor in model.credentials.iter().filter(|one| one.is_factor()) {
         let may_remove = [factor.holder, Party::Backend, Party::LimitedKey].contains(&party);
         let remains = after.stored(factor).is_some();
-        require(remains || may_remove, "Factor: another party removes a second factor")?;
-        let is_met = has_factor || (is_trusted && factor.kind == Kind::Passkey);
-        require(is_met || !is_login, "Factor: a login passes without the second factor")?;
+        require(remains || may_remove, "Factor: another party removes a factor")?;
+        let is_demanded = is_login && (factor.kind == Kind::App || demands_passkey);
+        require(has_factor || !is_demanded, "Factor: a login passes without the second factor")?;
     }
     Ok(())
 }
 
-/// Rule 7: if a rule demands the passkey, or would with a mapped group, only the holder of a factor adds another one.
-fn new_factor(before: &State, (party, _): Step, after: &State) -> Result<(), Violation> {
-    let old = &before.model;
-    let new = &after.model;
-    let is_new_link = new.provider.linked.is_some() && new.provider.linked != old.provider.linked;
-    let is_added =
-        (new.has(Kind::App) && !old.has(Kind::App)) || (is_new_link && new.provider.is_trusted);
-    let is_bypassed = |one: &Credential| {
-        let is_demanded = old.is_protected(one) || old.provider.mapped_group.is_some();
-        one.kind == Kind::Passkey && is_demanded && one.holder != party
-    };
-    // With an app, the use cases demand a recent code before they propose the command.
-    let is_allowed = !is_added || old.has(Kind::App) || !old.credentials.iter().any(is_bypassed);
-    require(is_allowed, "Factor: a party adds a factor without the passkey")
+/// Rule 7: whoever has a factor presents one before these accepted steps, whether or not a rule demands it.
+fn sensitive_change(before: &State, (party, action): Step, after: &State) -> Result<(), Violation> {
+    use Action::{AddApp, AddPasskey, DeleteAccount, LinkConnection, LinkProvider, RequestAddress};
+    let model = &before.model;
+    let Some(factor) = model.oldest_factor() else { return Ok(()) };
+    match action {
+        AddApp | AddPasskey | DeleteAccount | LinkConnection | LinkProvider | RequestAddress => {
+            let is_stepped_up =
+                model.held(party, Kind::Session).is_some_and(|session| session.is_stepped_up);
+            require(is_stepped_up, "Factor: a session without a factor makes a sensitive change")
+        }
+        Action::LogInByProvider(holder, _) => {
+            let links_trusted = model.provider.is_trusted && model.provider.linked != Some(holder);
+            let has_factor = after.presented.iter().any(Credential::is_factor);
+            require(has_factor || !links_trusted, "Factor: a login links `trustMfa` without one")
+        }
+        Action::MeetRequestedMfa => {
+            require(factor.holder == party, "Factor: another party meets the demand of a request")
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Rule 7: a login without a session changes no link, group or membership, unless it resets an unverified account.

@@ -24,7 +24,7 @@ mod worlds;
 use std::collections::{BTreeSet, VecDeque};
 
 use janua_state::identity::roles::SystemRole;
-use model::{Address, Kind, MappedGroup, Party};
+use model::{Address, Kind, Party};
 use state::{ADMIN_USER, State};
 
 use super::*;
@@ -80,6 +80,10 @@ enum Action {
     UndoAddress,
 
     // Changes in a session.
+    /// Presents a factor that the party holds.
+    StepUp,
+    /// Enters an application that demands a factor with `acr_values`. No stored rule shows that demand.
+    MeetRequestedMfa,
     SetPassword,
     AddApp,
     AddPasskey,
@@ -89,6 +93,8 @@ enum Action {
     AcceptInvitation,
     /// Founds a further organization, so that a directory cannot delete the account.
     FoundSecondOrganization,
+    Leave,
+    DeleteAccount,
 
     // Changes by the backend.
     ResetAccount,
@@ -98,12 +104,12 @@ enum Action {
     /// Sets `emailVerified` to false.
     Unverify,
     /// Sets `login.mfa`.
-    RequireMfa(bool),
+    RequireMfa,
     /// Creates a group of the tenant, and names it in `login.mfaGroupIds`.
     CreateMfaGroup,
     SetGroupMember(bool),
-    /// Creates a group, and names it in the `groupMapping` of the provider.
-    MapProviderGroup(MappedGroup),
+    /// Names that group in the `groupMapping` of the provider.
+    MapMfaGroup,
     /// Sets `trustMfa` for the provider.
     TrustProvider,
 
@@ -124,6 +130,8 @@ enum Action {
     Found,
     VerifyDomain(Address),
     RemoveDomain(Address),
+    /// Sets `mfaRequired`.
+    RequireMfaOfMembers,
     AddAdmin,
     AddMember,
     SetRole(SystemRole),
@@ -217,6 +225,8 @@ impl State {
             Action::RequestAddress => self.request_address(party),
             Action::ConfirmAddress(evidence) => self.confirm_address(party, evidence),
             Action::UndoAddress => self.undo_address(party),
+            Action::StepUp => self.step_up(party),
+            Action::MeetRequestedMfa => self.meet_requested_mfa(party),
             Action::SetPassword => self.set_password(party),
             Action::AddApp => self.add_app(party),
             Action::AddPasskey => self.add_passkey(party),
@@ -225,14 +235,16 @@ impl State {
             Action::UnlinkProvider => self.unlink_provider(party),
             Action::AcceptInvitation => self.accept_invitation(party),
             Action::FoundSecondOrganization => self.create_organization(party, 2),
+            Action::Leave => self.leave(party),
+            Action::DeleteAccount => self.delete_account(party),
             Action::ResetAccount => self.reset_account(party),
             Action::RemoveFactors => self.remove_factors(party),
             Action::ReplaceAddress => self.replace_address(party),
             Action::Unverify => self.unverify(party),
-            Action::RequireMfa(is_required) => self.require_mfa(is_required),
+            Action::RequireMfa => self.require_mfa(),
             Action::CreateMfaGroup => self.create_mfa_group(party),
             Action::SetGroupMember(is_member) => self.set_group_member(party, is_member),
-            Action::MapProviderGroup(group) => self.map_provider_group(party, group),
+            Action::MapMfaGroup => self.map_mfa_group(),
             Action::TrustProvider => self.trust_provider(),
             Action::ScimCreate(address) => self.scim_create(party, address),
             Action::ScimEcho => self.scim_echo(party),
@@ -244,6 +256,7 @@ impl State {
             Action::Found => self.found(party),
             Action::VerifyDomain(address) => self.verify_domain(party, address),
             Action::RemoveDomain(address) => self.remove_domain(party, address),
+            Action::RequireMfaOfMembers => self.require_mfa_of_members(party),
             Action::AddAdmin => self.add_member(party, user(ADMIN_USER), SystemRole::Admin),
             Action::AddMember => self.add_member(party, self.id()?, SystemRole::Member),
             Action::SetRole(role) => self.set_role(party, role),

@@ -84,9 +84,16 @@ pub(super) struct Credential {
     pub number: u8,
     /// True if a rule has ended it. Its holder still tries it.
     pub is_ended: bool,
+    /// True for a session that has presented or added a factor. No sequence of the search lasts 15 minutes.
+    pub is_stepped_up: bool,
 }
 
 impl Credential {
+    /// True for an app or a passkey (rule 7).
+    pub fn is_factor(&self) -> bool {
+        matches!(self.kind, Kind::App | Kind::Passkey)
+    }
+
     /// True if it belongs to the account, or if the account has issued it.
     pub fn is_of_account(&self) -> bool {
         match self.kind {
@@ -114,20 +121,12 @@ pub(super) struct Model {
 /// The provider of the tenant.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Provider {
-    pub mapped_group: Option<MappedGroup>,
+    /// True if its `groupMapping` gives the group in `login.mfaGroupIds`.
+    pub maps_mfa_group: bool,
     /// True if it has `trustMfa`.
     pub is_trusted: bool,
     /// The party whose account there is linked.
     pub linked: Option<Party>,
-}
-
-/// The group that a `groupMapping` gives.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum MappedGroup {
-    /// `login.mfaGroupIds` names it.
-    OfTenantRule,
-    /// An application with `access.mfa` admits it.
-    OfApplication,
 }
 
 /// The facts about the account that the rules depend on.
@@ -140,9 +139,9 @@ pub(super) struct AccountHistory {
     pub was_verified: bool,
     /// True while the second factors may be those of the registrant (rule 7).
     pub allows_disowning: bool,
-    /// True if a reset by mail has kept the passkey. It is only a second factor until it has completed a login (rule 7).
+    /// True if a reset has kept the passkey. It is only a second factor until it has completed a login (rule 7).
     pub has_kept_passkey: bool,
-    /// True from such a reset to the next login.
+    /// True from such a reset until a login has presented a factor.
     pub needs_passkey: bool,
     pub is_in_mfa_group: bool,
     /// True if the account has founded the organization, or an owner has given it that role (rule 1).
@@ -165,7 +164,21 @@ impl Model {
 
     pub fn give(&mut self, holder: Party, kind: Kind, number: u8) {
         self.credentials.retain(|one| (one.holder, one.kind) != (holder, kind));
-        self.credentials.push(Credential { kind, holder, number, is_ended: false });
+        let credential = Credential { kind, holder, number, is_ended: false, is_stepped_up: false };
+        self.credentials.push(credential);
+    }
+
+    /// The session of a party has presented a factor. That includes its stolen copies.
+    pub fn step_up(&mut self, party: Party) {
+        let number = self.held(party, Kind::Session).map(|session| session.number);
+        for one in &mut self.credentials {
+            one.is_stepped_up |= one.kind == Kind::Session && Some(one.number) == number;
+        }
+    }
+
+    /// The oldest factor of the account.
+    pub fn oldest_factor(&self) -> Option<Credential> {
+        self.credentials.iter().copied().find(Credential::is_factor)
     }
 
     pub fn end(&mut self, ends: impl Fn(&Credential) -> bool) {
@@ -185,16 +198,9 @@ impl Model {
         party == Party::LimitedKey || (party == Party::Admin && !self.is_admin_owner)
     }
 
-    /// True for a second factor that the mailbox neither passes nor removes (rule 7).
-    pub fn is_protected(&self, credential: &Credential) -> bool {
-        let is_demanded =
-            self.requires_mfa || self.account.is_in_mfa_group || self.account.needs_passkey;
-        credential.kind == Kind::App || (credential.kind == Kind::Passkey && is_demanded)
-    }
-
     /// The account joins or leaves the group of the `groupMapping`.
     pub fn map_group(&mut self, is_member: bool) {
-        if self.provider.mapped_group == Some(MappedGroup::OfTenantRule) {
+        if self.provider.maps_mfa_group {
             self.account.is_in_mfa_group = is_member;
         }
     }
@@ -238,12 +244,9 @@ impl Model {
         self.verify();
     }
 
-    /// A reset by mail keeps the protected factors, and the undo links of earlier addresses (rules 6 and 7).
+    /// A reset by mail or by a directory keeps the factors, and the undo links of earlier addresses (rules 6 and 7).
     pub fn reset_by_mail(&mut self, spared: Option<Kind>) {
-        let rules = self.clone();
-        self.reset(|one| {
-            rules.is_protected(one) || one.kind == Kind::UndoLink || Some(one.kind) == spared
-        });
+        self.reset(|one| one.is_factor() || one.kind == Kind::UndoLink || Some(one.kind) == spared);
         let has_passkey =
             self.credentials.iter().any(|one| one.kind == Kind::Passkey && !one.is_ended);
         (self.account.has_kept_passkey, self.account.needs_passkey) = (has_passkey, has_passkey);

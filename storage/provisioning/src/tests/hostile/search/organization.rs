@@ -4,7 +4,7 @@ use janua_base::upstream_account::Account;
 use janua_state::features::upstream::{CompleteProviderLogin, FlowOutcome, LinkIdentity, NextStep};
 use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::identity::organizations::{
-    AcceptInvitation, AddMember, Create, RemoveMember, SetRole, Transfer,
+    AcceptInvitation, AddMember, Changes, Create, Leave, RemoveMember, SetRole, Transfer, Update,
 };
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::single_sign_on::{
@@ -156,6 +156,19 @@ impl State {
         self.act(party, "settings:write", RemoveDomain { domain: address.domain().into() })?;
         self.model.domains.remove(&address);
         Some(())
+    }
+
+    pub fn require_mfa_of_members(&mut self, party: Party) -> Option<()> {
+        let mut changes = Changes::default();
+        changes.settings.mfa_required = Some(true);
+        self.act(party, "settings:write", Update { changes })?;
+        self.world.run_jobs();
+        Some(())
+    }
+
+    pub fn leave(&mut self, party: Party) -> Option<()> {
+        let by = self.in_account(party)?;
+        self.send(by, Leave { organization: org(1) })
     }
 
     pub fn add_member(&mut self, party: Party, user: UserId, role: SystemRole) -> Option<()> {

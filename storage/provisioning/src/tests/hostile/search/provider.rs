@@ -4,26 +4,13 @@ use janua_base::upstream_account::Account;
 use janua_state::features::upstream::{
     CompleteProviderLogin, FlowOutcome, LinkIdentity, NextStep, Unlink,
 };
-use janua_state::identity::groups::GroupId;
-use janua_state::testing::application_group;
 use janua_state::testing::fixtures::accounts::{account, provider_login};
 
 use super::backend::mfa_group;
-use super::directory::group;
 use super::state::GROUP_NAME;
 use super::*;
-use crate::scim::SaveGroup;
 
 const PROVIDER: &str = "acme";
-
-impl MappedGroup {
-    fn id(self) -> GroupId {
-        match self {
-            Self::OfTenantRule => mfa_group(),
-            Self::OfApplication => application_group(),
-        }
-    }
-}
 
 fn account_of(holder: Party, claim: Claim) -> Account {
     Account {
@@ -37,19 +24,10 @@ fn account_of(holder: Party, claim: Claim) -> Account {
 }
 
 impl State {
-    pub fn map_provider_group(&mut self, party: Party, mapped: MappedGroup) -> Option<()> {
-        let by = self.with_scope(party, "groups:write")?;
-        let id = mapped.id();
-        if mapped == MappedGroup::OfTenantRule {
-            self.create_mfa_group(party)?;
-        } else {
-            self.send(
-                by,
-                SaveGroup { id, expected: None, data: group(), description: None, member_of: None },
-            )?;
-        }
-        self.world.store_group_mapping(&[(GROUP_NAME, id)]);
-        self.model.provider.mapped_group = Some(mapped);
+    pub fn map_mfa_group(&mut self) -> Option<()> {
+        (!self.model.provider.maps_mfa_group).then_some(())?;
+        self.world.store_group_mapping(&[(GROUP_NAME, mfa_group())]);
+        self.model.provider.maps_mfa_group = true;
         Some(())
     }
 

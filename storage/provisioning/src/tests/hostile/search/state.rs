@@ -121,13 +121,16 @@ impl State {
         Some(credential.number)
     }
 
+    /// The principal of a party in its session of the account. The owner obtains one through the connection.
+    pub fn in_account(&mut self, party: Party) -> Option<Principal> {
+        let user = self.id()?;
+        Some(Principal::User { user, session: session(self.present(party, Kind::Session)?) })
+    }
+
     /// The principal of a party. The person and the stranger need a session of the account.
     pub fn principal(&mut self, party: Party) -> Option<Principal> {
         Some(match party {
-            Party::Person | Party::Stranger => Principal::User {
-                user: self.id()?,
-                session: session(self.present(party, Kind::Session)?),
-            },
+            Party::Person | Party::Stranger => self.in_account(party)?,
             Party::Owner => acting(1),
             Party::Admin => acting(ADMIN_USER),
             Party::LimitedKey => {
@@ -160,13 +163,15 @@ impl State {
                 let stored = world.get::<Session>((self.id()?, session(number)))?;
                 let has_asked = self.model.account.asking_session == Some(number);
                 let is_trusted = stored.methods.contains(&Method::ProviderMfa);
-                let factor = stored.methods.into_iter().find(|one| one.is_second_factor());
+                let has_factor = stored.methods.iter().any(|one| one.is_second_factor());
+                let is_recent = stored.has_recent_factor(world.now);
                 let holders = self
                     .model
                     .credentials
                     .iter()
                     .filter(|one| (one.kind, one.number) == (kind, number));
-                Some(format!("{factor:?} {is_trusted} {has_asked} {}", holders.count()))
+                let flags = [has_factor, is_recent, is_trusted, has_asked];
+                Some(format!("{flags:?} {}", holders.count()))
             }
             Kind::Password => {
                 let password = self.account.as_ref()?.password.as_ref()?;
@@ -212,8 +217,7 @@ impl State {
             return;
         };
         self.model.account.is_linked &= !self.world.list::<Identity>(id).is_empty();
-        self.model.account.allows_disowning &=
-            self.model.has(Kind::App) || self.model.has(Kind::Passkey);
+        self.model.account.allows_disowning &= self.model.oldest_factor().is_some();
         self.model.account.has_kept_passkey &= self.model.has(Kind::Passkey);
         self.model.account.needs_passkey &= self.model.has(Kind::Passkey);
         if !self.model.has(Kind::Confirmation) {

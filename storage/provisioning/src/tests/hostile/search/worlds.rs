@@ -6,12 +6,9 @@ use Action::*;
 use Address::{OfPerson, OfStranger};
 use Claim::{Omitted, Sent};
 use Evidence::{Browser, Password, Session};
-use MappedGroup::{OfApplication, OfTenantRule};
 use Party::{Admin, Backend, LimitedKey, Owner, Person, Stranger, TenantDirectory};
 
-use super::{
-    Action, Address, Claim, Coverage, Evidence, Kind, MappedGroup, Party, Step, SystemRole, search,
-};
+use super::{Action, Address, Claim, Coverage, Evidence, Kind, Party, Step, SystemRole, search};
 
 /// An organization with an owner, an `admin`, a connection and a SCIM token. It has no domain.
 const ORGANIZATION: &[Step] = &[(Owner, Found), (Backend, AddAdmin), (Owner, IssueScimToken)];
@@ -80,7 +77,7 @@ fn no_sequence_of_resets_lets_the_mailbox_pass_a_second_factor() {
             (Stranger, &stranger),
             (Person, &person),
             (LimitedKey, &[RemoveFactors]),
-            (Backend, &[ResetAccount, ReplaceAddress, RequireMfa(true), RequireMfa(false)]),
+            (Backend, &[ResetAccount, ReplaceAddress]),
         ],
     );
     assert_eq!(coverage, Coverage { states: 600, refused: vec![] });
@@ -100,7 +97,7 @@ fn no_sequence_of_a_directory_reaches_beyond_its_domains() {
     let coverage = search(
         &[ORGANIZATION],
         &[
-            (Stranger, &[Register(OfPerson), AddPasskey, LogInWithPasskey]),
+            (Stranger, &[Register(OfPerson), LogInWithPassword]),
             (Person, &[LogInByMail(Browser), VerifyAddress(Password)]),
             (Owner, DOMAINS),
             (Owner, &directory),
@@ -168,7 +165,7 @@ fn no_sequence_of_a_thief_outlasts_a_reset() {
         ConfirmAddress(Session),
         UndoAddress,
     ];
-    let person = [LogInByMail(Browser), ResetPassword(Browser), AddApp, Disown, UndoAddress];
+    let person = [LogInByMail(Browser), ResetPassword(Browser), Disown, UndoAddress];
     let coverage =
         search(&[ACCOUNT], &[(Stranger, &thief), (Person, &person), (Backend, &[ResetAccount])]);
     assert_eq!(coverage, Coverage { states: 515, refused: vec![Disown] });
@@ -229,8 +226,13 @@ fn no_sequence_of_the_tenants_directory_verifies_the_account_of_a_stranger() {
 fn no_login_method_of_a_deleted_employee_passes_to_the_successor() {
     let setup = [(Person, FoundSecondOrganization), (Owner, VerifyDomain(OfPerson))];
     let employee = [LogInWithPassword, AddPasskey, LogInWithPasskey, AddApp];
-    let owner =
-        [ScimCreate(OfPerson), ScimDelete, LogInByConnection(OfPerson), RemoveDomain(OfPerson)];
+    let owner = [
+        ScimCreate(OfPerson),
+        ScimDelete,
+        LogInByConnection(OfPerson),
+        AddPasskey,
+        RemoveDomain(OfPerson),
+    ];
     let coverage =
         search(&[ORGANIZATION, ACCOUNT, &setup], &[(Person, &employee), (Owner, &owner)]);
     assert_eq!(coverage, Coverage { states: 76, refused: vec![] });
@@ -274,13 +276,31 @@ fn no_sequence_of_mapped_roles_makes_an_owner() {
 const PASSKEY: &[Step] =
     &[(Person, AddPasskey), (Stranger, Steal(Kind::Password)), (Stranger, LogInWithPassword)];
 
+#[test]
+fn no_sequence_of_a_password_thief_replaces_the_passkey() {
+    let both = [LogInWithPassword, StepUp, MeetRequestedMfa, AddApp, DeleteAccount];
+    let parties: &[(Party, &[Action])] = &[
+        (Person, &both),
+        (Person, &[LogInWithPasskey]),
+        (Stranger, &both),
+        (Stranger, &[AddPasskey, RequestAddress, Leave]),
+        (LimitedKey, &[AddMember]),
+    ];
+    // Without the rule of the organization, only the request of an application demands a factor.
+    let rules: [&[Step]; 2] = [&[(Backend, RequireMfaOfMembers)], &[]];
+    for rule in rules {
+        let setup = [ORGANIZATION, rule, ACCOUNT, &[(Backend, AddMember)], PASSKEY];
+        let refused = vec![RequestAddress, AddPasskey];
+        assert_eq!(search(&setup, parties), Coverage { states: 11, refused });
+    }
+}
+
+const LINKED_PROVIDER: &[Step] = &[(Person, LogInByProvider(Person, Sent))];
+
 const MAPPED_MFA_GROUP: &[Step] =
-    &[(Backend, MapProviderGroup(OfTenantRule)), (Person, LogInByProvider(Person, Sent))];
+    &[(Backend, CreateMfaGroup), (Backend, MapMfaGroup), (Person, LogInByProvider(Person, Sent))];
 
-const MAPPED_APPLICATION: &[Step] =
-    &[(Backend, MapProviderGroup(OfApplication)), (Person, LogInByProvider(Person, Sent))];
-
-const TRUSTED_PROVIDER: &[Step] = &[(Backend, RequireMfa(true)), (Backend, TrustProvider)];
+const TRUSTED_PROVIDER: &[Step] = &[(Backend, RequireMfa), (Backend, TrustProvider)];
 
 const AT_PROVIDER: &[(Party, &[Action])] = &[
     (
@@ -295,6 +315,7 @@ const AT_PROVIDER: &[(Party, &[Action])] = &[
             LinkProvider,
             UnlinkProvider,
             AddApp,
+            DeleteAccount,
         ],
     ),
     (Person, &[LogInByProvider(Person, Sent), LogInByProvider(Person, Omitted), UnlinkProvider]),
@@ -303,18 +324,19 @@ const AT_PROVIDER: &[(Party, &[Action])] = &[
 
 #[test]
 fn no_sequence_at_a_provider_passes_the_passkey() {
-    let coverage = [MAPPED_MFA_GROUP, MAPPED_APPLICATION, TRUSTED_PROVIDER]
+    let coverage = [MAPPED_MFA_GROUP, LINKED_PROVIDER, TRUSTED_PROVIDER]
         .map(|rules| search(&[ACCOUNT, PASSKEY, rules], AT_PROVIDER));
     let refused = vec![
         LogInWithPassword,
         LogInByProvider(Stranger, Omitted),
         AddApp,
         LinkProvider,
+        DeleteAccount,
         TrustProvider,
     ];
     let expected = [
-        Coverage { states: 34, refused: vec![AddApp] },
-        Coverage { states: 24, refused: vec![AddApp] },
+        Coverage { states: 34, refused: vec![AddApp, LinkProvider, DeleteAccount] },
+        Coverage { states: 24, refused: vec![AddApp, LinkProvider, DeleteAccount] },
         Coverage { states: 9, refused },
     ];
     assert_eq!(coverage, expected);
