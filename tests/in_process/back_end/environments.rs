@@ -30,7 +30,7 @@ async fn the_key_of_an_application_selects_its_tenant() {
     let shop = json!({ "name": "Shop", "sdk": { "origin": "https://shop.example.com" } });
     let key = text(&data(product.send(&staging, "POST /clients", shop).await)["secretKey"]);
     let tenant = data(product.send(&key, "GET /auth/tenant", Value::Null).await);
-    assert_eq!(tenant, json!({ "id": "staging" }));
+    assert_eq!(tenant["id"], "staging");
     assert_eq!(product.get("/auth/tenant").await["id"], "default");
     assert_eq!(product.send(&format!("{key}x"), "GET /auth/tenant", Value::Null).await.status, 401);
 }

@@ -80,7 +80,7 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::ResourceNotFound, Code::TenantSuspended]),
         get("/auth/tenant", Access::Public, Limit::Api, identify)
             .counted_for(CountedFor::NobodyOnReload)
-            .describes("Get the id and the colour of the tenant that the API key selects"),
+            .describes("Get the id and the branding of the tenant that the API key selects"),
         get("/admin/tenants", Access::OperatorOr(Role::Viewer), Limit::Api, list)
             .describes("List or search the tenants; an administrator sees those of the own roles"),
         post("/admin/tenants", Access::Operator, Limit::Api, create)
@@ -111,10 +111,26 @@ fn endpoints() -> Vec<Endpoint> {
 
 /// The tenant of a request.
 #[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct SelectedTenant {
     /// Id of the tenant, as in the claim `tid` and in the parameter `tenant` of hosted pages.
     #[schema(example = "default")]
     id: String,
+    /// Name of the product, as the hosted pages show it.
+    #[schema(example = "Acme Cloud")]
+    name: String,
+    /// URL of the product's logo. Absent without a logo.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "https://example.com/logo.svg")]
+    logo_url: Option<String>,
+    /// URL of the logo for dark mode. Absent without `branding.darkLogoUrl`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "https://example.com/logo-dark.svg")]
+    dark_logo_url: Option<String>,
+    /// URL at which an organization changes its plan. Absent without `branding.upgradeUrl`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "https://app.example.com/billing")]
+    upgrade_url: Option<String>,
     /// The tenant's colour for your own components. Absent without `branding.primaryColor`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -138,12 +154,22 @@ pub struct TenantColors {
 
 async fn identify(call: Call, _: Empty) -> Result<Data<SelectedTenant>, Error> {
     let tenant = call.tenant()?;
-    let colors = tenant.settings().await?.branding.colour().map(|colour| TenantColors {
+    let settings = tenant.settings().await?;
+    let branding = &settings.branding;
+    let colors = branding.colour().map(|colour| TenantColors {
         accent: colour.to_string(),
         on_accent: colour.ink().to_string(),
         link: colour.link(),
     });
-    Ok(Data(SelectedTenant { id: tenant.id().to_string(), colors }))
+    let given = |url: &str| (!url.is_empty()).then(|| url.to_owned());
+    Ok(Data(SelectedTenant {
+        id: tenant.id().to_string(),
+        name: settings.brand().into(),
+        logo_url: branding.logos().map(|(light, _)| light.into()),
+        dark_logo_url: given(&branding.dark_logo_url),
+        upgrade_url: branding.upgrade_url.as_deref().and_then(given),
+        colors,
+    }))
 }
 
 async fn jwks(call: Call, _: Empty) -> Result<Raw, Error> {
