@@ -40,7 +40,7 @@ async fn a_personal_access_key_is_created_verified_rotated_and_revoked() {
     assert_eq!(create().await.data(), created.data());
     let id = created.text_of("id");
     let key = created.text_of("key");
-    let expected = json!({ "valid": true, "keyId": id, "userId": admin.id, "organizationId": organization, "permissions": ["content:read"] });
+    let expected = json!({ "valid": true, "keyId": id, "userId": admin.id, "organizationId": organization, "permissions": ["content:read"], "features": [] });
     assert_eq!(verify(&node, &key, None).await.data(), &expected);
     janua_tests::wait::until("the user has a mail", async || {
         let mails = node.mails_to(&admin.email).await;

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use janua_access_keys_state::{
-    AccessKey, AccessKeyId, Authority, Create, KeySettings, NewSecret, Owner, Rotate,
+    AccessKey, AccessKeyId, Authority, Create, KeyRights, KeySettings, NewSecret, Owner, Rotate,
 };
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
@@ -12,7 +12,6 @@ use janua_actors::tenant::TenantRef;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::permission::Permission;
 use janua_state::identity::applications::ApplicationId;
 use janua_state::identity::users::User;
 use zeroize::Zeroizing;
@@ -80,7 +79,7 @@ impl<'a> AccessKeys<'a> {
         Ok(owner.keys(&view, self.tenant.node().clock.now())?)
     }
 
-    /// Returns a valid key with its present permissions. It only reads, so every replica can run it.
+    /// Returns a valid key with its present rights. It only reads, so every replica can run it.
     ///
     /// The key must also pass the access rule of `application`, whose own key has sent the request.
     pub async fn verify(
@@ -88,7 +87,7 @@ impl<'a> AccessKeys<'a> {
         hash: SecretHash,
         address: Option<IpAddr>,
         application: Option<ApplicationId>,
-    ) -> Result<Option<(AccessKey, Vec<Permission>)>, RequestError> {
+    ) -> Result<Option<(AccessKey, KeyRights)>, RequestError> {
         if !self.settings().await?.is_enabled {
             return Ok(None);
         }
@@ -101,7 +100,7 @@ impl<'a> AccessKeys<'a> {
         {
             return Ok(None);
         }
-        Ok(key.verify(&view, address, now)?.map(|permissions| (key, permissions)))
+        Ok(key.verify(&view, address, now)?.map(|rights| (key, rights)))
     }
 
     /// Generates a secret. It ends with the CRC-32 of the text before it, for secret scanners and the SDKs.

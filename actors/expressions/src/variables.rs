@@ -112,7 +112,8 @@ impl Field {
             }
             Self::Roles => texts(21, 32),
             Self::Permissions => texts(600, 81),
-            Self::Amr | Self::Features => texts(8, 8),
+            Self::Amr => texts(8, 8),
+            Self::Features => texts(53, 64),
             Self::Scopes => texts(207, 128),
         }
     }

@@ -26,7 +26,7 @@ pub struct Branding {
     pub terms_url: String,
     /// URL of the privacy policy.
     pub privacy_url: String,
-    /// URL of the page at which an organization gets more seats.
+    /// URL of the page at which an organization gets more seats or features.
     pub upgrade_url: Option<String>,
 }
 

@@ -74,6 +74,9 @@ struct ValidAccessKey {
     /// The present permissions, without wildcards.
     #[schema(value_type = Vec<String>, example = json!(["content:read"]))]
     permissions: Vec<Permission>,
+    /// The features of the key's organization; empty without one.
+    #[schema(example = json!(["app:reports"]))]
+    features: Vec<String>,
 }
 
 /// Any other key, without the reason.
@@ -109,12 +112,13 @@ async fn verify(
     };
     let user = verified.as_ref().and_then(|(key, _)| key.authority.user().or(key.author_id()));
     let result = match verified {
-        Some((key, permissions)) => AccessKeyVerification::Valid(ValidAccessKey {
+        Some((key, rights)) => AccessKeyVerification::Valid(ValidAccessKey {
             valid: true,
             key_id: key.id,
             user_id: key.authority.user(),
             organization_id: key.authority.organization(),
-            permissions,
+            permissions: rights.permissions,
+            features: rights.features.names(),
         }),
         None => {
             // Strangers must not fill the cache with invented keys.

@@ -190,7 +190,10 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
         "branding.termsUrl",
         "URL of your terms of service, to which the hosted pages link; empty for none.",
     ),
-    ("branding.upgradeUrl", "URL at which an organization gets more seats; `null` for none."),
+    (
+        "branding.upgradeUrl",
+        "URL at which an organization gets more seats or features; `null` for none.",
+    ),
     (
         "defaultGroupIds",
         "Ids of up to 20 groups that a new account joins, unless an import or an organization \

@@ -27,7 +27,7 @@ pub struct Organization {
     pub slug: String,
     /// The organization's id in your own database.
     pub external_id: Option<String>,
-    /// The granted features: `sso`, `scim` and `webhooks`.
+    /// The granted features: `sso`, `scim`, `webhooks`, and your own, such as `app:reports`.
     pub features: Vec<String>,
     /// Maximum number of seats; `None` for no limit.
     pub max_members: Option<u32>,
@@ -99,7 +99,7 @@ setters!(NewOrganization, OrganizationChanges => {
     slug(&str) = "slug";
     /// Sets the organization's id in your own database. It is unique in the tenant.
     external_id(&str) = "externalId";
-    /// Sets all granted features: `sso`, `scim` and `webhooks`.
+    /// Sets all granted features: `sso`, `scim`, `webhooks`, and your own, such as `app:reports`.
     features(&[&str]) = "features";
     /// Limits the number of seats; `None` removes the limit.
     max_members(Option<u32>) = "maxMembers";

@@ -17,6 +17,7 @@ use janua_state::frame::event_type::{DetailType, EventType};
 use janua_state::frame::permission::{Permission, entry};
 pub use key::{AccessKey, Author, Authority, Owner};
 pub use settings::KeySettings;
+pub use verification::KeyRights;
 
 /// Permits lists and the verification.
 pub const READ: &Permission = &Permission::new("access_keys:read");

@@ -77,7 +77,7 @@ fn with_role(role: RoleId) -> Authority {
 
 fn verify(world: &World, number: u8) -> Option<Vec<Permission>> {
     let key = AccessKey::live(&world.view(), token(number), world.now).expect("no fault")?;
-    key.verify(&world.view(), None, world.now).expect("no fault")
+    Some(key.verify(&world.view(), None, world.now).expect("no fault")?.permissions)
 }
 
 fn set_role(world: &mut World, role: RoleId) {

@@ -1,4 +1,4 @@
-//! The permissions that a key grants now.
+//! The rights that a key grants now.
 
 use std::net::IpAddr;
 
@@ -7,6 +7,7 @@ use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::feature_set::GrantedFeatures;
 use janua_state::frame::permission::Permission;
 use janua_state::frame::view::View;
 use janua_state::identity::applications::{ApplicationId, KeyHolder, PersonalKey};
@@ -17,6 +18,15 @@ use janua_state::identity::roles::{Grants, RoleId};
 use janua_state::identity::users::{Status, User};
 
 use crate::{AccessKey, Authority, KeySettings, WRITE};
+
+/// The present rights of a valid key. A key without an organization has none.
+#[derive(Debug, Default)]
+pub struct KeyRights {
+    /// The permissions in its organization, without wildcards.
+    pub permissions: Vec<Permission>,
+    /// The features of its organization.
+    pub features: GrantedFeatures,
+}
 
 /// Finds a personal key that is valid for a request from this IP address.
 pub(crate) fn personal_key(
@@ -36,13 +46,13 @@ pub(crate) fn personal_key(
 }
 
 impl AccessKey {
-    /// Returns the permissions of a request from this IP address, without wildcards; `None` if the key is invalid.
+    /// Returns the rights of a request from this IP address; `None` if the key is invalid.
     pub fn verify(
         &self,
         view: &View<'_>,
         address: Option<IpAddr>,
         now: Timestamp,
-    ) -> Result<Option<Vec<Permission>>, StorageError> {
+    ) -> Result<Option<KeyRights>, StorageError> {
         match self.check(view, now, |ranges| access::allows_address(ranges, address)) {
             Err(ApplyError::Storage(error)) => Err(error),
             checked => Ok(checked.ok()),
@@ -71,17 +81,17 @@ impl AccessKey {
         }
     }
 
-    /// Returns the permissions, or the rule that rejects the key. `is_within` judges `allowedIpRanges`.
+    /// Returns the rights, or the rule that rejects the key. `is_within` judges `allowedIpRanges`.
     pub(crate) fn check(
         &self,
         view: &View<'_>,
         now: Timestamp,
         is_within: impl FnOnce(&[String]) -> bool,
-    ) -> Result<Vec<Permission>, ApplyError> {
+    ) -> Result<KeyRights, ApplyError> {
         if let Some(user) = self.authority.user() {
             self.require_account(view, user, now)?;
         }
-        let Some(id) = self.authority.organization() else { return Ok(Vec::new()) };
+        let Some(id) = self.authority.organization() else { return Ok(KeyRights::default()) };
         let organization = view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
         if !is_within(&organization.settings.allowed_ip_ranges) {
             return Err(Rejection::IpNotAllowed.into());
@@ -99,7 +109,7 @@ impl AccessKey {
                     view.active_author(id, author)?.filter(|(_, held)| held.include(WRITE));
                 author.ok_or(Rejection::InsufficientPermissions)?
             }
-            (None, None) => return Ok(permissions),
+            (None, None) => return Ok(KeyRights { permissions, features: organization.features }),
         };
         let login = self.login_of(member.user);
         // The connection of another organization has lost the domain by which it signed in as the author.
@@ -109,7 +119,7 @@ impl AccessKey {
         }
         access::require_methods(view, &organization, login)?;
         permissions.retain(|permission| held.include(permission));
-        Ok(permissions)
+        Ok(KeyRights { permissions, features: organization.features })
     }
 
     /// Rejects a personal key if a session with its login could not continue.

@@ -6,7 +6,6 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_expressions::{Field, FieldSet, Value, Variables};
-use janua_state::frame::feature_set::Feature;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{GroupRole, is_in_claims};
 use janua_state::identity::organizations::Organization;
@@ -139,9 +138,7 @@ impl ClaimInputs<'_> {
             Field::SubscriptionStatus => {
                 organization.map(|it| it.subscription_status.as_str().into())
             }
-            Field::Features => {
-                organization.map(|it| Value::texts(it.features.iter().map(Feature::name)))
-            }
+            Field::Features => organization.map(|it| Value::texts(it.features.names())),
             Field::OrganizationMetadata => organization.map(|it| parse_metadata(&it.metadata)),
             Field::Roles => grants.map(|it| Value::texts(it.roles().map(RoleId::name))),
             Field::Permissions => {

@@ -21,7 +21,6 @@ use janua_http::response::pagination::{Filtered, ListId, PageInfo};
 use janua_http::response::serialize;
 use janua_http::types::fields::{self, FieldValue};
 use janua_identity::organizations::{AccessToken, OrganizationInfo, Organizations};
-use janua_state::frame::feature_set::Feature;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations as storage;
 use janua_state::identity::roles::RoleId;
@@ -30,7 +29,7 @@ use utoipa::ToSchema;
 
 use self::lists::OrganizationQuery;
 pub use self::members::Member;
-use self::requests::{CreateOrganizationRequest, OrganizationFeature, UpdateOrganizationRequest};
+use self::requests::{CreateOrganizationRequest, UpdateOrganizationRequest};
 
 const READ: &Permission = &Permission::new("organizations:read");
 const WRITE: &Permission = &Permission::new("organizations:write");
@@ -346,9 +345,10 @@ pub struct ServerFields {
     #[serde(serialize_with = "serialize::object")]
     #[schema(value_type = Object, example = json!({ "region": "eu" }))]
     metadata: String,
-    /// Features that members may set up, besides those of the tenant setting `organizations.selfService`.
-    #[schema(value_type = Vec<OrganizationFeature>)]
-    features: Vec<Feature>,
+    /// Features of the organization's plan: your own, which begin with `app:`, and those that its members may set up
+    /// besides the tenant setting `organizations.selfService`.
+    #[schema(example = json!(["sso", "app:reports"]))]
+    features: Vec<String>,
     /// Maximum number of members; `null` for no limit.
     #[schema(example = 50)]
     max_members: Option<u32>,
@@ -362,7 +362,7 @@ impl ServerFields {
         Self {
             external_id: organization.external_id.clone(),
             metadata: organization.metadata.clone(),
-            features: organization.features.iter().collect(),
+            features: organization.features.names(),
             max_members: organization.max_members,
             seats_used,
         }

@@ -4,24 +4,13 @@ use garde::Validate;
 use janua_http::error::Error;
 use janua_http::request::json;
 use janua_http::types::fields::{
-    self, Domain, Domains, ExternalId, FieldValue, IpRanges, Metadata, Name, PictureUrl,
+    self, Domain, Domains, ExternalId, Features, FieldValue, IpRanges, Metadata, Name, PictureUrl,
     RequiredName, Slug,
 };
-use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::identity::organizations::{Changes, SettingsChanges};
 use janua_state::space::MAX_QUOTA;
 use serde::Deserialize;
 use utoipa::ToSchema;
-
-/// A feature that owners can set up only if the tenant has granted it.
-#[derive(Deserialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum OrganizationFeature {
-    Sso,
-    Scim,
-    #[serde(rename = "webhooks")]
-    EventDelivery,
-}
 
 /// Request to create an organization.
 #[derive(Default, Deserialize, Validate, ToSchema)]
@@ -63,10 +52,10 @@ pub struct CreateOrganizationRequest {
     /// Custom data, which members can read. Only a server sets it.
     #[garde(dive)]
     metadata: Option<Metadata>,
-    /// Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server sets them.
-    #[garde(skip)]
-    #[schema(value_type = Option<Vec<OrganizationFeature>>)]
-    features: Option<Vec<Feature>>,
+    /// Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+    /// Only a server sets them.
+    #[garde(dive)]
+    features: Option<Features>,
     /// Maximum number of members; `null` for no limit. The default is the tenant setting `organizations.maxMembers`.
     /// Only a server sets it.
     #[serde(default, deserialize_with = "json::nullable")]
@@ -118,11 +107,11 @@ pub struct UpdateOrganizationRequest {
     #[serde(default, deserialize_with = "json::clearable")]
     #[garde(dive)]
     metadata: Option<Metadata>,
-    /// Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them.
+    /// Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+    /// The list replaces the previous one. Only a server changes it.
     #[serde(default, deserialize_with = "json::clearable")]
-    #[garde(skip)]
-    #[schema(value_type = Option<Vec<OrganizationFeature>>)]
-    features: Option<Vec<Feature>>,
+    #[garde(dive)]
+    features: Option<Features>,
     /// Maximum number of members; `null` for no limit. Only a server changes it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(inner(inner(range(min = 1))))]
@@ -205,7 +194,7 @@ impl TryFrom<CreateOrganizationRequest> for Changes {
             storage_quota: Some(body.storage_quota),
             external_id: Some(body.external_id.value()?),
             metadata: body.metadata.value()?,
-            features: body.features.map(Features::from_iter),
+            features: body.features.value()?,
             max_members: body.max_members,
             settings: body.settings.unwrap_or_default().try_into()?,
         })
@@ -226,7 +215,7 @@ impl TryFrom<UpdateOrganizationRequest> for Changes {
             storage_quota: body.storage_quota,
             external_id: body.external_id.value()?,
             metadata: body.metadata.value()?,
-            features: body.features.map(Features::from_iter),
+            features: body.features.value()?,
             max_members: body.max_members,
             settings: body.settings.unwrap_or_default().try_into()?,
         })

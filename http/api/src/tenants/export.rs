@@ -134,7 +134,7 @@ fn organization_line(exported: &ExportedOrganization) -> Value {
         "subscriptionStatus": organization.subscription_status,
         "storageQuota": organization.storage_quota,
         "metadata": serde_json::from_str::<Value>(&organization.metadata).ok(),
-        "features": Vec::from_iter(organization.features.iter().map(|feature| feature.name())),
+        "features": organization.features.names(),
         "maxMembers": organization.max_members,
         "createdAt": organization.created,
         "domains": Vec::from_iter(domains),

@@ -21,6 +21,7 @@
 mod claims;
 mod contact;
 mod data;
+mod features;
 mod field;
 mod ids;
 mod names;
@@ -33,6 +34,7 @@ mod secrets;
 pub use self::claims::{ClaimFailure, CustomClaim};
 pub use self::contact::{Email, Locale, Phone, Username, email_or_username};
 pub use self::data::{Binary, Confirmation, Image, Metadata, OptionalBinary, Time};
+pub use self::features::Features;
 pub(crate) use self::field::SCHEMA_PREFIX;
 pub use self::field::{Field, FieldValue, check};
 pub use self::ids::{ExternalId, ExternalUserId, TenantId, UserId};

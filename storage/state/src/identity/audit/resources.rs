@@ -153,7 +153,7 @@ fn organization(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
         .with("storageUsed", storage.used)
         .with("subscriptionStatus", organization.subscription_status)
         .with("externalId", organization.external_id)
-        .with("features", organization.features.iter().collect::<Vec<_>>())
+        .with("features", organization.features.names())
         .with_json("metadata", organization.metadata)
         .with("maxMembers", organization.max_members)
         .with("seatsUsed", view.seats_used(id)?);

@@ -37,7 +37,7 @@ impl View<'_> {
         }
         let organization = self.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
         let self_service = self.self_service()?.unwrap_or(default_self_service);
-        Ok(organization.features.union(self_service))
+        Ok(organization.features.built_in.union(self_service))
     }
 
     /// The setting `organizations.selfService`, if the tenant has set it.

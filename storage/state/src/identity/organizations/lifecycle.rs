@@ -11,7 +11,7 @@ use super::{
 };
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::feature_set::Features;
+use crate::frame::feature_set::GrantedFeatures;
 use crate::identity::pictures::{self, OrganizationLogo, is_present_upload};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::User;
@@ -58,7 +58,7 @@ pub struct Changes {
     pub external_id: Option<Option<String>>,
     /// A JSON object in text form, which replaces the old one.
     pub metadata: Option<String>,
-    pub features: Option<Features>,
+    pub features: Option<GrantedFeatures>,
     pub max_members: Option<Option<u32>>,
     /// Settings of the organization.
     pub settings: SettingsChanges,
@@ -118,7 +118,8 @@ impl Command for Create {
         }
         space::organizations::set_quota(context, id, organization.storage_quota)?;
         organization.created = context.now;
-        let defaults = (None, "{}", Features::default(), seats::initial_max(context)?);
+        let no_features = GrantedFeatures::default();
+        let defaults = (None, "{}", &no_features, seats::initial_max(context)?);
         organization.set_server_fields(context, defaults)?;
         context.put::<SlugOwner>(&organization.slug, &SlugOwner(id))?;
         context.put::<Organization>(id, &organization)?;
@@ -197,7 +198,7 @@ impl Command for Update {
 }
 
 /// The fields that only a server sets: external id, metadata, features and the maximum number of members.
-type ServerFields<'a> = (Option<&'a str>, &'a str, Features, Option<u32>);
+type ServerFields<'a> = (Option<&'a str>, &'a str, &'a GrantedFeatures, Option<u32>);
 
 impl Organization {
     /// The plan of an organization that was created without one.
@@ -214,7 +215,7 @@ impl Organization {
     }
 
     fn server_fields(&self) -> ServerFields<'_> {
-        (self.external_id.as_deref(), &self.metadata, self.features, self.max_members)
+        (self.external_id.as_deref(), &self.metadata, &self.features, self.max_members)
     }
 
     /// Rejects a user who changes these fields, and updates the index of external ids.
@@ -230,7 +231,7 @@ impl Organization {
             return Err(Rejection::ServerFields.into());
         }
         let (former_id, _, former_features, _) = before;
-        if self.features != former_features {
+        if self.features != *former_features {
             context.require_privilege()?;
         }
         if let Some(former) = former_id {

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::frame::command::{ApplyError, ImpersonalReply, Rejection, Reply};
 use crate::frame::context::ApplyContext;
-use crate::frame::feature_set::Features;
+use crate::frame::feature_set::GrantedFeatures;
 use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::permission::Permissions;
 use crate::frame::record::{Bound, Record, Restoration};
@@ -45,8 +45,8 @@ pub struct Organization<Text = String> {
     pub external_id: Option<Text>,
     /// A JSON object in text form.
     pub metadata: Text,
-    /// The features that its members may set up, besides those of the tenant's `organizations.selfService`.
-    pub features: Features,
+    /// The features that the backend has granted to it.
+    pub features: GrantedFeatures<Text>,
     /// Maximum size of its records in bytes; `None` for the default of the tenant.
     pub storage_quota: Option<u64>,
     /// The number of its seats; `None` for no limit.
