@@ -78,7 +78,16 @@ const RULES = [
 function featureFields(shared) {
   const names = FEATURES.filter(({ value }) => shared.includes(value)).map(({ label }) => label);
   const hint = names.length ? t('Every organization already has: {names}.', { names: names.join(', ') }) : undefined;
-  return [{ name: 'features', label: t('Owners can set up'), type: 'checks', choices: FEATURES, hint }];
+  return [
+    { name: 'local.builtIn', label: t('Owners can set up'), type: 'checks', choices: FEATURES, hint },
+    {
+      name: 'local.features',
+      label: t('Features of your product'),
+      type: 'lines',
+      placeholder: 'app:reports',
+      hint: t('One per line. Each begins with app:, and the guards of your application can require it.'),
+    },
+  ];
 }
 
 /**
@@ -113,6 +122,18 @@ export function Settings({ organization, tenant }) {
       fields,
       success: t('Saved {name}.', { name }),
     });
+  // The API has one list, which the form shows as two fields.
+  const granted = {
+    builtIn: organization.features.filter((feature) => !feature.startsWith('app:')),
+    features: organization.features.filter((feature) => feature.startsWith('app:')),
+  };
+  const features = {
+    ...section(t('Features'), featureFields(tenant.settings.organizations.selfService)),
+    current: { local: granted },
+    body: (/** @type {Values} */ { local }) => ({
+      features: [...(local?.builtIn ?? granted.builtIn), ...(local?.features ?? granted.features)],
+    }),
+  };
   const remove = action({
     operation: 'DELETE /organizations/{orgId}',
     path: { orgId },
@@ -130,7 +151,7 @@ export function Settings({ organization, tenant }) {
   });
   return html`
     <${FormCard} action=${section(t('Profile'), [...PROFILE, quotaField(organization)])} />
-    <${FormCard} action=${section(t('Features'), featureFields(tenant.settings.organizations.selfService))} />
+    <${FormCard} action=${features} />
     <${FormCard} action=${section(t('Rules'), RULES)} />
     ${actionCard(t('Danger zone'), [remove])}`;
 }

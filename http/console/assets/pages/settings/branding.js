@@ -15,7 +15,7 @@ const FIELDS = [
   { name: 'settings.branding.faviconUrl', label: t('Favicon URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.branding.termsUrl', label: t('Terms URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.branding.privacyUrl', label: t('Privacy policy URL'), type: 'url', placeholder: 'https://' },
-  { name: 'settings.branding.upgradeUrl', label: t('URL for more seats'), type: 'url', placeholder: 'https://' },
+  { name: 'settings.branding.upgradeUrl', label: t('URL for plan upgrades'), type: 'url', placeholder: 'https://' },
 ];
 
 export const brandingPlaces = () => placesOf({ title: t('Brand'), fields: FIELDS });
