@@ -3,6 +3,7 @@
 
 mod actor;
 mod browser;
+mod guards;
 mod registry;
 mod rights;
 mod rotation;
@@ -20,6 +21,7 @@ use janua_state::identity::sessions::{Expire, Session};
 use janua_state::identity::users::{Activity, RecordActivity, Status, User};
 
 pub use self::browser::{MAX_COOKIE_LIFETIME, SessionCookie, parse_cookie};
+pub use self::guards::{AcceptedClients, GroupCheck, Overview};
 pub(crate) use self::registry::SessionActors;
 pub use self::rights::{PresentRights, SessionRights};
 pub use self::tokens::{LoggedIn, Tokens};

@@ -1,7 +1,6 @@
 //! The current rights of a session, for an application that holds its access token or its refresh token.
 
 use std::net::IpAddr;
-use std::sync::Arc;
 
 use janua_base::dependencies;
 use janua_base::ids::OrganizationId;
@@ -13,7 +12,7 @@ use janua_state::identity::organizations::Organization;
 use janua_state::identity::organizations::access::SessionRequest;
 use janua_state::identity::sessions::{Claims, Session, TokenUse};
 
-use super::{ActiveSession, Usage};
+use super::Usage;
 use crate::error::RequestError;
 use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
@@ -28,7 +27,6 @@ pub struct PresentRights {
 
 /// All rights of a session in one organization, with a token for them.
 pub struct SessionRights {
-    pub active: Arc<ActiveSession>,
     /// The organization in which the session acts.
     pub organization: Option<Organization>,
     /// The permissions in that organization, also if they are too long for the token.
@@ -39,20 +37,16 @@ pub struct SessionRights {
 }
 
 impl TenantRef {
-    /// Checks the session of a refresh token for an authenticated server, and rotates nothing.
-    ///
-    /// Invariant: with a `named` organization, the rights are of that one or of none. The application selects its data by it.
+    /// Authenticates the session of a refresh token for an authenticated server, and rotates nothing.
     ///
     /// Decision: a confidential client needs no rotation (RFC 9700 §4.14.2). Only its refreshes detect a stolen token.
     ///
     /// # Errors
-    /// `InvalidToken` for a replaced token, the rejections of an ended session, and those of [`SessionCaller::present_rights`].
-    pub async fn session_rights(
+    /// `InvalidToken` for a replaced token, and the rejections of an ended session.
+    pub async fn authenticate_refresh_token(
         &self,
         token: &Secret,
-        named: Option<OrganizationId>,
-        address: IpAddr,
-    ) -> Result<SessionRights, RequestError> {
+    ) -> Result<SessionCaller, RequestError> {
         let token = self.refresh_token(token)?.presented();
         let now = self.node().clock.now();
         let stored = self.view(&self.read().await?).session_of_token(&token)?;
@@ -60,30 +54,7 @@ impl TenantRef {
             return Err(Rejection::InvalidToken.into());
         }
         let active = self.check(token.user, token.session, Usage::Activity).await?;
-        let mut session = active.session.clone();
-        if named.is_some() {
-            if active.restriction.is_some() && active.restriction != named {
-                return Err(Rejection::RestrictedSession.into());
-            }
-            (session.organization, session.is_personal) = (named, false);
-        }
-        let expires = now.after_ms(self.settings().await?.tokens.access_ttl * 1000);
-        let (mut claims, mut organization) =
-            self.present_claims(&session, address, expires).await?;
-        if named.is_some() && claims.organization != named {
-            session.is_personal = true;
-            (claims, organization) = self.present_claims(&session, address, expires).await?;
-        }
-        let permissions =
-            claims.grants.expand(&self.view(&self.read().await?).known_permissions()?);
-        let access_token = self.access_token(&claims, false).await?;
-        Ok(SessionRights {
-            active,
-            organization,
-            permissions,
-            access_token,
-            expires: claims.expires,
-        })
+        Ok(SessionCaller { tenant: self.clone(), active, token_expires: None })
     }
 
     /// Reads the claims that a refresh from this IP address would give, and the organization that they name.
@@ -105,6 +76,42 @@ impl TenantRef {
 }
 
 impl SessionCaller {
+    /// Returns all rights of the session for a request from this IP address.
+    ///
+    /// Invariant: with a `named` organization, the rights are of that one or of none. The application selects its data by it.
+    ///
+    /// Invariant: the new token expires no later than a presented access token. Otherwise its thief could renew it for ever.
+    ///
+    /// # Errors
+    /// Those of [`Self::present_rights`].
+    pub async fn rights(
+        &self,
+        named: Option<OrganizationId>,
+        address: IpAddr,
+    ) -> Result<SessionRights, RequestError> {
+        let tenant = &self.tenant;
+        let mut session = self.active.session.clone();
+        if named.is_some() {
+            if self.active.restriction.is_some() && self.active.restriction != named {
+                return Err(Rejection::RestrictedSession.into());
+            }
+            (session.organization, session.is_personal) = (named, false);
+        }
+        let now = tenant.node().clock.now();
+        let expires = now.after_ms(tenant.settings().await?.tokens.access_ttl * 1000);
+        let expires = self.token_expires.map_or(expires, |presented| presented.min(expires));
+        let (mut claims, mut organization) =
+            tenant.present_claims(&session, address, expires).await?;
+        if named.is_some() && claims.organization != named {
+            session.is_personal = true;
+            (claims, organization) = tenant.present_claims(&session, address, expires).await?;
+        }
+        let permissions =
+            claims.grants.expand(&tenant.view(&tenant.read().await?).known_permissions()?);
+        let access_token = tenant.access_token(&claims, false).await?;
+        Ok(SessionRights { organization, permissions, access_token, expires: claims.expires })
+    }
+
     /// Compares the caller's access token with the one that a refresh from this IP address would issue.
     ///
     /// Invariant: a replacement expires no later than the presented token. Only a refresh token extends access.

@@ -6,6 +6,7 @@ use super::{TokenDigest, VerifiedToken, key_of};
 use crate::error::{RequestError, VerifiedCredentials};
 use crate::runtime::{Runtime, SessionCaller};
 use crate::session::Usage;
+use crate::tenant::TenantRef;
 
 impl Runtime {
     /// Authenticates the holder of an access token. Signature, expiry and session must be valid.
@@ -67,6 +68,26 @@ impl Runtime {
         let now = self.node().clock.now();
         let verified = cached.keys.verify(token, &kid, now).ok_or(otherwise)?;
         self.node().tokens.add(digest, verified.expires, now);
+        Ok(verified)
+    }
+
+    /// Verifies an access token that the backend of a tenant has received. Its session may have ended.
+    ///
+    /// # Errors
+    /// `InvalidToken` for anything but an unexpired access token of one of that tenant's sessions.
+    pub async fn verify_in(
+        &self,
+        tenant: &TenantRef,
+        token: &str,
+    ) -> Result<VerifiedToken, RequestError> {
+        // This comes first, because the key of another tenant would send the request to the leader of that tenant.
+        if key_of(token).is_none_or(|key| key.tenant != tenant.number()) {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let verified = self.verify(token).await?;
+        if verified.expires <= self.node().clock.now() {
+            return Err(Rejection::InvalidToken.into());
+        }
         Ok(verified)
     }
 

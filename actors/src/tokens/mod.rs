@@ -11,7 +11,7 @@ mod signatures;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 pub use cache::{TokenCache, TokenDigest};
-use janua_base::ids::{SessionId, TenantNumber, UserId};
+use janua_base::ids::{OrganizationId, SessionId, TenantNumber, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_services::jwt::Jwt;
 use janua_state::frame::acting_party::ActingParty;
@@ -155,6 +155,15 @@ struct ReadClaims {
     sub: String,
     sid: String,
     exp: u64,
+}
+
+/// Returns the claim `org` of a token that has been verified.
+pub fn organization_of(token: &str) -> Option<OrganizationId> {
+    #[derive(Deserialize)]
+    struct Named {
+        org: String,
+    }
+    Jwt::new(token).claims::<Named>()?.org.parse().ok()
 }
 
 /// Returns the claims with the `iat`, `exp` and `jti` of a token.

@@ -3,8 +3,11 @@
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::error::RequestError;
-use janua_actors::session::Tokens;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::session::{AcceptedClients, Tokens, Usage};
 use janua_actors::tenant::TenantRef;
+use janua_actors::tokens::organization_of;
+use janua_base::ids::OrganizationId;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -16,14 +19,16 @@ use janua_http::error::{Code, Detail, Error, RESTRICTED_SESSION};
 use janua_http::limits::visitors::CountedFor;
 use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json, OptionalJson, Schemas};
+use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Done, Raw};
 use janua_http::response::pagination::{ListId, PageInfo};
 use janua_http::response::serialize;
 use janua_http::streams::{event_stream, session_stream};
 use janua_http::types::fields::{FieldValue, Token};
 use janua_http::types::resources::{
-    CheckedSession, CurrentUser, OwnSessions, Session, SessionWithRights,
+    CheckedSession, CurrentUser, OwnSessions, Session, SessionOverview, SessionWithRights,
 };
+use janua_identity::organizations::Organizations;
 use janua_identity::sessions::Sessions;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -79,7 +84,7 @@ pub fn capability() -> Capability {
             .errors(RESTRICTED_SESSION),
         post("/sessions/check", Access::Public, Limit::Api, check)
             .with_impersonation(true)
-            .describes("With a secret key, get the current rights of a refresh token's session; the token stays valid")
+            .describes("With a secret key, get the current rights of the session of a refresh token or an access token; the token stays valid")
             .reads()
             .counted_for(CountedFor::Session)
             .errors(&[
@@ -129,18 +134,73 @@ pub struct LogOutRequest {
     refresh_key: Option<String>,
 }
 
-/// Request to check the session of a refresh token.
+/// Request to check a session. It has either `refreshToken` or `accessToken`.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "refreshToken": "rt_1_…" })))]
 pub struct CheckSessionRequest {
     /// Latest refresh token of the session.
     #[garde(dive)]
-    refresh_token: Token,
-    /// The organization to act in; by default that of the session. The response never names another one.
+    refresh_token: Option<Token>,
+    /// An access token that your API has received. Tokens of the OpenID provider are refused.
+    #[garde(skip)]
+    #[schema(example = "eyJhbGciOiJFUzI1NiIs…")]
+    access_token: Option<String>,
+    /// The organization to act in; by default that of the access token, else that of the session. The response never
+    /// names another one.
     #[garde(length(chars, max = 100))]
     #[schema(max_length = 100, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
+    /// Names of the tenant's groups. The response lists those that the user has.
+    #[garde(length(max = 20))]
+    #[schema(max_items = 20, example = json!(["staff"]))]
+    groups: Option<Vec<String>>,
+    /// Client IDs of the applications whose access tokens you accept, besides the application of your secret key.
+    #[garde(length(max = 20))]
+    #[schema(max_items = 20, example = json!(["shop"]))]
+    accept_clients: Option<Vec<String>>,
+    /// True if you accept an access token without the claim `client_id`, such as one from `POST /auth/login`.
+    #[garde(skip)]
+    allow_tokens_without_client: Option<bool>,
+    /// True adds the data of the organization switcher to the response.
+    #[garde(skip)]
+    overview: Option<bool>,
+}
+
+/// The credential in a [`CheckSessionRequest`].
+enum CheckedToken<'a> {
+    Refresh(Secret),
+    Access(&'a str, AcceptedClients),
+}
+
+impl CheckSessionRequest {
+    fn token(&self) -> Result<CheckedToken<'_>, Error> {
+        let invalid = |field, rule| Err(Error::invalid(vec![Detail::new(field, rule)]));
+        let accepted = AcceptedClients {
+            client_ids: self.accept_clients.clone().unwrap_or_default(),
+            allows_no_client: self.allow_tokens_without_client == Some(true),
+        };
+        match (self.refresh_token.value()?, self.access_token.as_deref()) {
+            (None, None) => invalid("refreshToken", "is required, unless you send accessToken"),
+            (Some(_), Some(_)) => invalid("accessToken", "must not be sent with refreshToken"),
+            (None, Some(token)) => Ok(CheckedToken::Access(token, accepted)),
+            (Some(_), None) if !accepted.client_ids.is_empty() => {
+                invalid("acceptClients", "requires accessToken")
+            }
+            (Some(_), None) if accepted.allows_no_client => {
+                invalid("allowTokensWithoutClient", "requires accessToken")
+            }
+            (Some(token), None) => Ok(CheckedToken::Refresh(token)),
+        }
+    }
+}
+
+/// Query of `GET /sessions/current`.
+#[derive(Deserialize, Validate, ToSchema)]
+struct CurrentSessionQuery {
+    /// True adds the data of the organization switcher to the response.
+    #[garde(skip)]
+    overview: Option<bool>,
 }
 
 async fn refresh(
@@ -156,16 +216,67 @@ async fn check(
     call: Call,
     Json(body): Json<CheckSessionRequest>,
 ) -> Result<SessionWithRights, Error> {
+    let token = body.token()?;
     // Otherwise the thief of a token would obtain access tokens without the rotation that detects the theft.
     if !call.caller.is_server() {
         let message = "Only a server may do this; send a secret key as X-API-Key: jsk_…";
         return Err(Error::new(Code::InsufficientPermissions, message));
     }
-    let token = body.refresh_token.value()?;
-    let named = body.organization_id.map(|id| id.parse().map_err(|_| Code::OrganizationNotFound));
-    let tenant = issuer_of(&call, &token).await?;
-    let rights = tenant.session_rights(&token, named.transpose()?, call.client).await?;
-    Ok(SessionWithRights(CurrentUser::of(&tenant, rights.active.clone()), rights))
+    let named = body.organization_id.as_deref().map(str::parse::<OrganizationId>).transpose();
+    let named = named.map_err(|_| Code::OrganizationNotFound)?;
+    let (caller, named) = match token {
+        CheckedToken::Refresh(token) => {
+            let tenant = issuer_of(&call, &token).await?;
+            (tenant.authenticate_refresh_token(&token).await?, named)
+        }
+        CheckedToken::Access(token, accepted) => {
+            let caller = holder_of(&call, token, &accepted).await?;
+            (caller, named.or_else(|| organization_of(token)))
+        }
+    };
+    Ok(SessionWithRights {
+        user: CurrentUser::of(&caller.tenant, caller.active.clone()),
+        rights: caller.rights(named, call.client).await?,
+        groups: caller.check_groups(body.groups.as_deref().unwrap_or_default()).await?,
+        overview: overview_of(&caller, body.overview).await?,
+    })
+}
+
+/// Returns the session of an access token that belongs to the application of the request's key, or to an accepted one.
+async fn holder_of(
+    call: &Call,
+    token: &str,
+    accepted: &AcceptedClients,
+) -> Result<SessionCaller, Error> {
+    let runtime = call.app.runtime()?;
+    let verified = runtime.verify_in(call.tenant()?, token).await?;
+    let caller = runtime.caller_of_verified_token(verified, Usage::Activity).await?;
+    let own = call.caller.api_key.as_ref().and_then(|it| it.key.application);
+    let login = caller.active.session.admitted_login();
+    let is_own = login.is_some_and(|login| Some(login.application.id) == own);
+    if is_own || accepted.accepts(caller.client_id()) {
+        return Ok(caller);
+    }
+    let message = match caller.client_id() {
+        Some(_) => {
+            "The access token belongs to another application; to accept it, add its client_id to acceptClients"
+        }
+        None => {
+            "The access token has no client_id; to accept such tokens, set allowTokensWithoutClient"
+        }
+    };
+    Err(Error::invalid_token().with_message(message))
+}
+
+async fn overview_of(
+    caller: &SessionCaller,
+    is_requested: Option<bool>,
+) -> Result<Option<SessionOverview>, Error> {
+    if is_requested != Some(true) {
+        return Ok(None);
+    }
+    let overview = Organizations::of(&caller.tenant).overview(caller).await?;
+    Ok(Some(SessionOverview::of(&caller.tenant, overview)))
 }
 
 /// Returns the tenant of a refresh token. The key of an application accepts only the tokens of that application.
@@ -214,12 +325,16 @@ async fn list(call: Call, _: Empty) -> Result<Data<OwnSessions>, Error> {
     Ok(Data(OwnSessions { sessions: page.items }))
 }
 
-async fn current(call: Call, _: Empty) -> Result<ForUser<CheckedSession>, Error> {
+async fn current(
+    call: Call,
+    Query(query): Query<CurrentSessionQuery>,
+) -> Result<ForUser<CheckedSession>, Error> {
     let caller = call.session()?;
     let token = access_token(&call.headers).ok_or_else(Error::invalid_token)?;
     let rights = caller.present_rights(token, call.client).await?;
     let user = CurrentUser::of(&caller.tenant, caller.active.clone());
-    Ok(ForUser(CheckedSession(user, rights), caller.user().to_string()))
+    let overview = overview_of(caller, query.overview).await?;
+    Ok(ForUser(CheckedSession { user, rights, overview }, caller.user().to_string()))
 }
 
 async fn stream(call: Call, _: Empty) -> Result<Raw, Error> {

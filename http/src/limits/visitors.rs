@@ -2,13 +2,15 @@
 //!
 //! Invariant: a visitor exhausts neither the limit of the application's secret key, nor that of its IP address.
 
+use std::net::IpAddr;
+
 use http::header::CACHE_CONTROL;
 use janua_base::refresh_token::RefreshToken;
 use janua_base::secret::SecretHash;
 use serde::Deserialize;
 
 use super::RateLimitSubject;
-use super::key::Key;
+use super::key::{Key, Network};
 use crate::app::App;
 use crate::caller::{self, Caller, Credential};
 use crate::endpoint::Endpoint;
@@ -24,7 +26,7 @@ use crate::response::output::{Output, Response};
 pub enum CountedFor {
     /// The secret key; in the bucket `auth`, the IP address of its client.
     Server,
-    /// The session of the access token, or of `refreshToken` in the body.
+    /// The session of the access token, or of `refreshToken` or `accessToken` in the body.
     Session,
     /// Only the session, and not also its user. A thief with another session must not block the endpoint.
     OwnSession,
@@ -88,11 +90,12 @@ impl Endpoint {
     }
 }
 
-/// Selects the counter of a request.
+/// Selects the counter of a request. `client` is the IP address of the visitor, if a server has stated it.
 pub(crate) async fn counter<B: Stream>(
     app: &App,
     endpoint: &Endpoint,
     request: &RequestHead,
+    client: IpAddr,
     body: &mut RequestBody<B>,
     resolved: &Result<Caller, Error>,
     context: &RequestContext<'_>,
@@ -123,7 +126,12 @@ pub(crate) async fn counter<B: Stream>(
         (CountedFor::Session, Credential::Session(_)) => Counter::Caller,
         (CountedFor::Session, _) if endpoint.is_token_check => Counter::Caller,
         (CountedFor::Session, _) => {
-            of_refresh_token(&body).map_or(Counter::Caller, Counter::Visitor)
+            let key = match of_refresh_token(&body) {
+                // Boxed to keep the future small, because few requests have an access token in their body.
+                None => Box::pin(of_access_token(app, caller, &body, client)).await,
+                key => key,
+            };
+            key.map_or(Counter::Caller, Counter::Visitor)
         }
         (CountedFor::Login, _) => of_code(&body).map_or(Counter::Caller, Counter::Visitor),
         (CountedFor::NobodyOnReload, _) if is_reload() => Counter::Nobody,
@@ -150,6 +158,23 @@ fn of_refresh_token(body: &[u8]) -> Option<Key> {
     }
     let Body { refresh_token } = serde_json::from_slice(body).ok()?;
     of_secret(RefreshToken::family_part(refresh_token)?)
+}
+
+/// Returns the counter of the token's session, or of the visitor's network for an invalid token. The claims of a forged
+/// token select no counter, because anybody could then exhaust the limit of a session whose id they have seen.
+async fn of_access_token(app: &App, caller: &Caller, body: &[u8], client: IpAddr) -> Option<Key> {
+    #[derive(Deserialize)]
+    #[serde(rename_all = "camelCase")]
+    struct Body {
+        access_token: String,
+    }
+    let Body { access_token } = serde_json::from_slice(body).ok()?;
+    let backend = caller.api_key.as_ref()?;
+    let runtime = app.runtime().ok()?;
+    Some(match runtime.verify_in(&backend.tenant, &access_token).await {
+        Ok(verified) => Key::Session(verified.session),
+        Err(_) => Key::ClientAt(*backend.key.id.as_bytes(), Network::of(client)),
+    })
 }
 
 fn of_code(body: &[u8]) -> Option<Key> {

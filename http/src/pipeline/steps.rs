@@ -40,7 +40,8 @@ pub(super) async fn run<B: Stream>(
     context: &mut RequestContext<'_>,
 ) -> Result<Response, Error> {
     let (resolved, client) = identify(app, endpoint, request, body, context).await;
-    let mut counter = visitors::counter(app, endpoint, request, body, &resolved, context).await;
+    let mut counter =
+        visitors::counter(app, endpoint, request, client, body, &resolved, context).await;
     if counter == Counter::Caller
         && is_single_sign_on(app, endpoint, &parameters, request, body, &resolved).await
     {

@@ -27,6 +27,11 @@ pub type BoxedBody = UnsyncBoxBody<Bytes, Broken>;
 pub struct Mount(pub(super) Weak<Server>);
 
 impl Mount {
+    /// True if both lead to the same server.
+    pub fn is_same(&self, other: &Self) -> bool {
+        self.0.ptr_eq(&other.0)
+    }
+
     /// Returns the response to a request from `peer`; 503 once the server stops.
     ///
     /// The request runs as a task of the server, which can therefore complete or cancel it at a shutdown.

@@ -7,6 +7,7 @@ mod invitations;
 mod lifecycle;
 mod lockout;
 mod members;
+mod overview;
 mod search;
 mod selection;
 pub mod steps;

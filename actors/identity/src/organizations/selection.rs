@@ -70,7 +70,8 @@ impl Organizations<'_> {
         Ok(selected.await?.reply)
     }
 
-    /// Returns the current rights of a session in its selected organization.
+    /// Returns the current rights of a session in the organization that its access token has `named`, else in its
+    /// selected one.
     ///
     /// Invariant: no other organization takes the place of the selected one. A user's only organization is therefore
     /// selected at its first use, and counts only once that is stored.
@@ -78,13 +79,15 @@ impl Organizations<'_> {
         self,
         context: &Context,
         caller: &SessionCaller,
+        named: Option<OrganizationId>,
     ) -> Result<Standing, RequestError> {
         let standing = {
             let records = self.tenant.read().await?;
             let request = caller.request_from(context.ip);
-            read_standing(&self.tenant.view(&records), request, caller.active.restriction)?
+            read_standing(&self.tenant.view(&records), request, caller.active.restriction, named)?
         };
         if let Standing::Member(organization, _) = &standing
+            && named.is_none()
             && caller.active.session.organization.is_none()
         {
             match Box::pin(self.select(&context.for_step().by(caller), organization.id)).await {
@@ -101,6 +104,7 @@ fn read_standing(
     view: &View<'_>,
     request: SessionRequest<'_>,
     restriction: Option<OrganizationId>,
+    named: Option<OrganizationId>,
 ) -> Result<Standing, ApplyError> {
     let session = request.session;
     match session.require_login_rules(view, request.now) {
@@ -110,7 +114,7 @@ fn read_standing(
     let selected = view
         .default_organization(session.user, session.organization)?
         .filter(|id| !session.is_personal && session.organization.is_none_or(|own| own == *id));
-    let Some(id) = restriction.or(selected) else { return Ok(Standing::Unselected) };
+    let Some(id) = restriction.or(named).or(selected) else { return Ok(Standing::Unselected) };
     match access::authorize(view, id, request, None) {
         Ok(member) => {
             let organization =

@@ -11,7 +11,7 @@ mod session;
 mod user;
 mod user_status;
 
-pub use self::current_session::{CheckedSession, SessionWithRights};
+pub use self::current_session::{CheckedSession, SessionOverview, SessionWithRights};
 pub use self::current_user::CurrentUser;
 pub use self::export::Exported;
 pub use self::login_blocker::LoginBlocker;

@@ -2,8 +2,7 @@
 
 use janua_base::error::StorageError;
 
-use super::index::ids_with;
-use super::{Group, GroupId, IndexedAttribute, ROLE_PREFIX, Scope};
+use super::{Group, ROLE_PREFIX};
 use crate::frame::view::View;
 use crate::identity::users::User;
 
@@ -59,9 +58,8 @@ impl View<'_> {
         let own = GroupRole::new(Some(client), "").group();
         let own = groups.iter().filter(|group| group.name.starts_with(&own));
         let mut ids = Vec::from_iter(own.map(|group| group.id));
-        for name in others.iter().map(|name| name.to_lowercase()) {
-            let found = ids_with(self, Scope::Tenant, IndexedAttribute::GroupName, &name)?;
-            ids.extend(found.into_iter().map(GroupId::from_bytes));
+        for name in others {
+            ids.extend(self.group_named(name)?);
         }
         let visible = self.with_given_groups(&ids)?;
         groups.retain(|group| visible.contains(&group.id));

@@ -171,6 +171,12 @@ impl View<'_> {
         Ok(mapped_by(&settings["oauth"][provider]).collect())
     }
 
+    /// Finds the tenant's group with a name, ignoring case.
+    pub fn group_named(&self, name: &str) -> Result<Option<GroupId>, StorageError> {
+        let ids = ids_with(self, Scope::Tenant, IndexedAttribute::GroupName, &name.to_lowercase())?;
+        Ok(ids.into_iter().next().map(GroupId::from_bytes))
+    }
+
     /// The ids of a user's direct groups and of the inherited ones, even if they give no access yet.
     pub fn group_ids_of(&self, user: UserId) -> Result<[Vec<GroupId>; 2], StorageError> {
         let direct = TenantGroupIds::read(self, user)?;
