@@ -6,6 +6,7 @@ mod audit_page;
 mod configuration;
 mod document_keys;
 mod environments;
+mod guards;
 mod keys;
 mod lookups;
 mod permissions;

@@ -100,6 +100,14 @@ impl Tenant {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_organization_arrives_with_the_features_of_its_plan() {
+    let tenant = Tenant(TestServer::new().await);
+    let features = json!(["sso", "app:reports"]);
+    assert_eq!(tenant.line(acme(&json!({ "features": features }))).await, "created");
+    assert_eq!(tenant.get("/organizations/ACME").await["features"], features);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_product_arrives_with_its_rights_and_the_same_input_writes_nothing() {
     let tenant = Tenant::with_product().await;
     let organization = tenant.get("/organizations/ACME").await;

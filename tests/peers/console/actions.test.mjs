@@ -281,6 +281,9 @@ test('organization', async () => {
   await open(`${path}/settings`);
   await save('Rules', { 'Require a second factor': true });
   assert.equal((await api(`GET /${path}`)).settings.mfaRequired, true);
+  await save('Features', { 'Features of your product': 'app:reports' });
+  await save('Features', { Webhooks: true });
+  assert.deepEqual((await api(`GET /${path}`)).features.slice(-2), ['webhooks', 'app:reports']);
   await visitor.see('of 32 MiB');
   await page.getByLabel('Unit').first().selectOption('GiB');
   await save('Profile', { 'Storage quota': '1.5' });
