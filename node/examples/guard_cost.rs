@@ -15,10 +15,11 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let janua = builder.http_address("127.0.0.1:0".parse()?).temporary().await?;
     let ada = janua.sign_in("ada@example.com").await?;
     ada.client().organizations().create(NewOrganization::named("Acme")).await?;
+    let guard = janua.require("billing:read").allow_tokens_without_client();
     let app = Router::new()
         .route("/plain", get(async || "ok"))
-        .route("/guard", get(async || "ok").layer(janua.require("billing:read")))
-        .route("/extractor", get(async |_: Session| "ok").layer(janua.require("billing:read")));
+        .route("/guard", get(async || "ok").layer(guard.clone()))
+        .route("/extractor", get(async |_: Session| "ok").layer(guard));
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
     let node = janua.http_address();
     let application = listener.local_addr()?;

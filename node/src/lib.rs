@@ -17,7 +17,7 @@
 //! | task | start at |
 //! |---|---|
 //! | define your permissions, such as `projects:write` | [`Builder::configuration`], [`api::Roles`] |
-//! | protect a route by a login or a permission | [`Guard`], [`Session`], [`Caller`] |
+//! | protect a page or an API by a login, a permission, a group or a feature | [`Guard`], [`Session`], [`Caller`] |
 //! | add the user button and the organization switcher | [`Node::router`] |
 //! | manage users, organizations and members; follow events | [`api`] |
 //! | test your routes | [`TemporaryNode`] |

@@ -115,6 +115,26 @@ impl Node {
         self.sessions.require(permission)
     }
 
+    /// Returns a [`Guard`] that admits the members of one of the tenant's groups; see [`Guard::and_group`].
+    ///
+    /// # Panics
+    ///
+    /// The name is empty.
+    #[track_caller]
+    pub fn require_group(&self, group: &str) -> Guard {
+        self.sessions.require_group(group)
+    }
+
+    /// Returns a [`Guard`] that admits users whose organization has a feature; see [`Guard::and_feature`].
+    ///
+    /// # Panics
+    ///
+    /// No feature can have this name.
+    #[track_caller]
+    pub fn require_feature(&self, feature: &str) -> Guard {
+        self.sessions.require_feature(feature)
+    }
+
     /// Returns a [`Guard`] that admits every signed-in user, with or without an organization.
     pub fn require_login(&self) -> Guard {
         self.sessions.require_login()
@@ -139,6 +159,10 @@ impl Node {
     /// | `GET /auth/session` | returns the user, the organizations and the permissions as JSON |
     /// | `GET /auth/elements.js` | returns the script of the user button and the organization switcher |
     ///
+    /// They serve the tenant of your guards, also one from [`Sessions::in_tenant`]. With guards in several tenants, they
+    /// serve the default tenant if it has a guard, and otherwise that of the first guard. [`Sessions::router`] names the
+    /// tenant instead. A logout ends the browser's session in each tenant that has a guard.
+    ///
     /// The first three end at the path in the parameter `returnTo`, by default `/`. These lines add the elements to a page:
     ///
     /// ```html
@@ -148,7 +172,7 @@ impl Node {
     /// ```
     #[cfg(feature = "axum")]
     pub fn router<S>(&self) -> axum::Router<S> {
-        self.sessions.router()
+        self.sessions.router_of_guards()
     }
 
     /// Returns the [typed calls](crate::api) of your backend in the tenant with this id or slug. The first tenant is

@@ -81,6 +81,10 @@ pub struct TestUser {
 
 impl TestUser {
     /// Returns the value of the header `Authorization` for requests of this user.
+    ///
+    /// It stands for the cookie of a browser, so the guards of this node accept it without
+    /// [`allow_tokens_without_client`](crate::Sessions::allow_tokens_without_client). Like each token, it acts in the
+    /// organization that it names, if the user had one at the login.
     pub fn authorization(&self) -> String {
         format!("Bearer {}", self.access_token)
     }
@@ -177,8 +181,10 @@ impl TemporaryNode {
             failed(format!("the login of {email} needs a further step, such as a second factor"))
         };
         let access_token = token.ok_or_else(has_steps)?;
-        let session = sessions.check_token(&access_token, Ipv4Addr::LOCALHOST.into()).await;
+        let of_logins = sessions.clone().allow_tokens_without_client();
+        let session = of_logins.check_token(&access_token, Ipv4Addr::LOCALHOST.into()).await;
         let session = session.map_err(failed)?;
+        sessions.0.test_sessions.lock().insert(session.id.clone());
         let client = Tenant::new(sessions.client().in_session(&session.user.id, &session.id));
         Ok(TestUser { id: session.user.id, email: email.into(), password, access_token, client })
     }

@@ -33,7 +33,7 @@ pub struct Session {
     /// The organization in which the session acts. Select your data by it, never by an id from the request.
     ///
     /// It is `None` if the user has selected none, has been removed, or fails one of its rules, such as `mfaRequired`.
-    /// Another organization never takes its place. Behind a guard with a permission, it is always present.
+    /// Another organization never takes its place. Behind a guard with a permission or a feature, it is always present.
     pub organization: Option<SessionOrganization>,
     /// Id of the only organization in which the session may act; see [`Sessions::allow_restricted`](crate::Sessions::allow_restricted).
     pub restricted_to: Option<String>,
@@ -107,6 +107,19 @@ impl Session {
     /// permission that the tenant has not [defined](crate::api::Roles::define_permission).
     pub fn has(&self, permission: &str) -> bool {
         self.reply.has(permission)
+    }
+
+    /// True if the session's organization has a feature, such as `app:reports`. It is false without an organization.
+    pub fn has_feature(&self, feature: &str) -> bool {
+        self.reply.has_feature(feature)
+    }
+
+    /// Returns the [features](crate::api::Organization::features) of the session's organization.
+    pub fn features(&self) -> &[String] {
+        match &self.reply.rights {
+            Rights::Member { features, .. } => features,
+            _ => &[],
+        }
     }
 
     /// Returns the [keys](crate::api::Role::key) of the user's roles in the organization, such as `admin`.
@@ -184,12 +197,19 @@ pub struct AccessKey {
     pub organization_id: Option<String>,
     /// The present permissions, without wildcards.
     pub permissions: Vec<String>,
+    /// The features of the key's organization; empty without one.
+    pub features: Vec<String>,
 }
 
 impl AccessKey {
     /// True if the key has a permission in its organization.
     pub fn has(&self, permission: &str) -> bool {
         self.permissions.iter().any(|held| held == permission)
+    }
+
+    /// True if the key's organization has a feature.
+    pub fn has_feature(&self, feature: &str) -> bool {
+        self.features.iter().any(|held| held == feature)
     }
 }
 
@@ -234,6 +254,14 @@ impl Caller {
         match self {
             Self::Session(session) => session.has(permission),
             Self::AccessKey(key) => key.has(permission),
+        }
+    }
+
+    /// True if that organization has a feature.
+    pub fn has_feature(&self, feature: &str) -> bool {
+        match self {
+            Self::Session(session) => session.has_feature(feature),
+            Self::AccessKey(key) => key.has_feature(feature),
         }
     }
 }

@@ -26,8 +26,8 @@ fn demand_login(visitor: &Visitor, head: &Parts) -> Rejection {
 /// Returns the caller, if there is one. An unknown result is an error, so an outage signs nobody out.
 fn optional(head: &Parts) -> Result<Option<Caller>, Rejection> {
     let visitor = visitor(head)?;
-    match &visitor.credential {
-        Credential::Refused(error) if error.is_transient() => Err(reject(error, head)),
+    match visitor.credential() {
+        Credential::Refused(error) if error.is_transient() => Err(reject(&error, head)),
         _ => Ok(visitor.caller()),
     }
 }

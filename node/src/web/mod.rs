@@ -3,6 +3,7 @@
 #[cfg(feature = "axum")]
 mod extractors;
 mod guard;
+mod page;
 mod rejection;
 pub(crate) mod requests;
 #[cfg(feature = "axum")]

@@ -1,7 +1,6 @@
 //! The responses of guards: a redirect, a page for a person, or the error format of the API.
 
 use std::fmt;
-use std::sync::Arc;
 use std::time::Duration;
 
 use http::header::{
@@ -10,14 +9,11 @@ use http::header::{
 use http::{HeaderMap, HeaderValue, Response, StatusCode};
 use janua_http::error::Code;
 
-use super::requests;
+use super::{page, requests};
 use crate::api::ApiError;
 
 /// `Cache-Control` of a response for one visitor.
 pub(super) const PRIVATE: HeaderValue = HeaderValue::from_static("private, no-store");
-
-/// A function that renders the page for status 403 from its message, which is already escaped.
-pub(super) type ForbiddenPage = Arc<dyn Fn(&str) -> String + Send + Sync>;
 
 /// The response with which an extractor refuses a request. It is the response of a [`Guard`](crate::Guard).
 pub struct Rejection(Box<Response<String>>);
@@ -30,16 +26,11 @@ impl Rejection {
         Self(Box::new(response))
     }
 
-    /// Creates the response for an error: a page if the request accepts one, else JSON.
-    pub(crate) fn of(error: &ApiError, request: &HeaderMap, page: Option<&ForbiddenPage>) -> Self {
+    /// Creates the response for an error: a page if the request accepts one, else JSON. `page` replaces the plain page.
+    pub(crate) fn of(error: &ApiError, request: &HeaderMap, page: Option<String>) -> Self {
         let status = error.status();
         let (media_type, body) = if requests::accepts_page(request) {
-            let message = error.to_string().replace('&', "&amp;").replace('<', "&lt;");
-            let page = match page.filter(|_| status == StatusCode::FORBIDDEN) {
-                Some(page) => page(&message),
-                None => default_page(status, &message),
-            };
-            ("text/html; charset=utf-8", page)
+            ("text/html; charset=utf-8", page.unwrap_or_else(|| page::plain(error)))
         } else {
             ("application/json", error.envelope().to_string())
         };
@@ -48,9 +39,7 @@ impl Rejection {
         headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
         headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
         headers.extend(error.retry_after().map(|wait| (RETRY_AFTER, wait.as_secs().into())));
-        if status == StatusCode::UNAUTHORIZED {
-            headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
-        }
+        headers.extend(challenge(status, request).map(|value| (WWW_AUTHENTICATE, value)));
         Self(Box::new(response))
     }
 
@@ -70,6 +59,32 @@ impl fmt::Debug for Rejection {
     }
 }
 
+/// The reason for which a guard does not admit a request.
+pub(super) enum Denial {
+    /// The user lacks the permission with this name.
+    Permission(String),
+    /// The user is not in the group with this name.
+    Group(String),
+    /// The organization lacks the feature with this name.
+    Feature(String),
+    Other(ApiError),
+}
+
+impl Denial {
+    /// Returns the error of the response.
+    pub fn error(&self) -> ApiError {
+        match self {
+            Self::Permission(name) => forbidden(format!("You need the permission {name}.")),
+            Self::Group(name) => forbidden(format!("You must be a member of the group {name}.")),
+            Self::Feature(name) => {
+                let message = format!("Your plan does not include the feature {name}.");
+                ApiError::of(Code::FeatureNotEnabled, message)
+            }
+            Self::Other(error) => error.clone(),
+        }
+    }
+}
+
 fn private(status: StatusCode, body: String) -> Response<String> {
     let mut response = Response::new(body);
     *response.status_mut() = status;
@@ -77,18 +92,26 @@ fn private(status: StatusCode, body: String) -> Response<String> {
     response
 }
 
-fn default_page(status: StatusCode, message: &str) -> String {
-    let title = if status.is_client_error() { "No access" } else { "Something went wrong" };
-    format!(
-        r#"<!doctype html>
-<html lang="en">
-<meta name="viewport" content="width=device-width">
-<meta name="color-scheme" content="light dark">
-<title>{title}</title>
-<main style="max-width: 30rem; margin: 20vh auto; padding: 1rem; font: 1rem/1.5 system-ui, sans-serif">
-<h1>{title}</h1><p>{message}</p><p><a href="/">Back to the home page</a></p>
-</main>"#
-    )
+/// Returns the header `WWW-Authenticate` of an error (RFC 6750 §3).
+fn challenge(status: StatusCode, request: &HeaderMap) -> Option<HeaderValue> {
+    let has_token = requests::bearer(request).is_some();
+    let text = match status {
+        StatusCode::UNAUTHORIZED if has_token => r#"Bearer error="invalid_token""#,
+        StatusCode::UNAUTHORIZED => "Bearer",
+        StatusCode::FORBIDDEN if has_token => r#"Bearer error="insufficient_scope""#,
+        _ => return None,
+    };
+    Some(HeaderValue::from_static(text))
+}
+
+pub(super) fn invalid_token() -> ApiError {
+    let message = "The access token is invalid or expired, or its session has ended.";
+    ApiError::of(Code::InvalidToken, message)
+}
+
+/// Returns the error for an access key at a route that admits only users.
+pub(super) fn needs_user() -> ApiError {
+    forbidden("This route needs a login.")
 }
 
 pub(super) fn needs_login() -> ApiError {

@@ -30,11 +30,15 @@ pub(crate) fn peer(extensions: &Extensions) -> Option<IpAddr> {
     extensions.get().map(SocketAddr::ip)
 }
 
-/// Returns the header `Authorization` and its token, if it has the scheme `Bearer` (RFC 6750 §2.1).
+/// Returns the header `Authorization` and its token, if it has the scheme `Bearer` (RFC 6750 §2.1). The token may be
+/// empty: a script that has lost its token must not continue with the cookie of whoever uses the browser.
 pub(crate) fn bearer(headers: &HeaderMap) -> Option<(&HeaderValue, &[u8])> {
-    let line = headers.get(AUTHORIZATION)?;
-    let (scheme, token) = line.as_bytes().split_at_checked("bearer ".len())?;
-    scheme.eq_ignore_ascii_case(b"bearer ").then(|| (line, token.trim_ascii()))
+    headers.get_all(AUTHORIZATION).iter().find_map(|line| {
+        let (scheme, token) = line.as_bytes().split_at_checked("bearer".len())?;
+        let is_bearer = scheme.eq_ignore_ascii_case(b"bearer")
+            && token.first().is_none_or(u8::is_ascii_whitespace);
+        is_bearer.then(|| (line, token.trim_ascii()))
+    })
 }
 
 /// True for a request of the application's own pages, and for a link from elsewhere. `Origin: null` can come from any
@@ -88,13 +92,18 @@ pub(super) fn is_navigation(headers: &HeaderMap) -> bool {
         }
 }
 
-/// Returns the path and query of a page that a browser opens. Such a request can continue after a redirect.
+/// Returns the path and query of a page that a browser opens. Such a request can continue after a redirect, unlike one
+/// with a token: a login would not replace that token.
 pub(super) fn requested_page(head: &Parts) -> Option<&str> {
     let uri = &head.uri;
     // A nested router sees only the rest of the path.
     #[cfg(feature = "axum")]
     let uri = head.extensions.get::<axum::extract::OriginalUri>().map_or(uri, |it| &it.0);
-    let is_page = is_read(head) && accepts_page(&head.headers) && is_navigation(&head.headers);
+    let headers = &head.headers;
+    let is_page = is_read(head)
+        && accepts_page(headers)
+        && is_navigation(headers)
+        && bearer(headers).is_none();
     is_page.then(|| uri.path_and_query().map_or("/", |path| path.as_str()))
 }
 

@@ -2,21 +2,21 @@
 
 use axum::Router;
 use axum::body::{Body, to_bytes};
-use axum::extract::{Request, State};
+use axum::extract::{FromRef, Request, State};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get, post};
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, COOKIE, SET_COOKIE, X_CONTENT_TYPE_OPTIONS};
 use http::request::Parts;
-use http::{HeaderValue, Method, StatusCode};
+use http::{HeaderValue, StatusCode};
 use janua_http::browser::cookies;
 use janua_http::error::Code;
 use janua_pages::cookies::Cookie;
 use janua_pages::hosted_flow::{HostedFlow, parameter};
-use janua_state::identity::pictures::PictureId;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tower_service::Service as _;
 
+use super::page::Branding;
 use super::rejection::{self, PRIVATE, Rejection};
 use super::requests;
 use super::visitor::{Credential, Visitor, client_address};
@@ -32,13 +32,45 @@ const MAX_LOGOUT_BYTES: usize = 16 * 1024;
 
 const NO_SNIFF: HeaderValue = HeaderValue::from_static("nosniff");
 
+/// The state of the routes.
+#[derive(Clone)]
+struct Routes {
+    sessions: Sessions,
+    /// True if the routes serve the tenant of the first guard, unless that of `sessions` has a guard too.
+    follows_guards: bool,
+}
+
+/// Selects the tenant at each request, because the application may create its guards after the router.
+impl FromRef<Routes> for Sessions {
+    fn from_ref(routes: &Routes) -> Self {
+        let sessions = &routes.sessions;
+        let guarded = sessions.0.guarded_tenants.lock();
+        match guarded.first() {
+            Some(first) if routes.follows_guards && !guarded.contains(&sessions.0.tenant) => {
+                sessions.with_tenant(first.clone())
+            }
+            _ => sessions.clone(),
+        }
+    }
+}
+
 impl Sessions {
-    /// Returns the router of [`Node::router`](crate::Node::router), whose routes below `/auth` serve this tenant.
+    /// Returns the router of [`Node::router`](crate::Node::router), whose routes below `/auth` serve this tenant, with
+    /// these options.
     pub fn router<S>(&self) -> Router<S> {
+        self.stateless_router().with_state(Routes { sessions: self.clone(), follows_guards: false })
+    }
+
+    /// Returns the router whose routes below `/auth` serve the tenant of the application's guards.
+    pub(crate) fn router_of_guards<S>(&self) -> Router<S> {
+        self.stateless_router().with_state(Routes { sessions: self.clone(), follows_guards: true })
+    }
+
+    fn stateless_router(&self) -> Router<Routes> {
         let service = Service::new(self.0.mount.clone(), self.0.peer_of);
         let prefix = self.prefix();
         // Without a prefix, the API has these paths too.
-        let shared = |route: MethodRouter<Self>| match prefix {
+        let shared = |route: MethodRouter<Routes>| match prefix {
             "" => route.fallback_service(service.clone()),
             _ => route,
         };
@@ -48,11 +80,10 @@ impl Sessions {
             .route("/auth/switch", post(switch))
             .route("/auth/session", get(show_session))
             .route("/auth/elements.js", get(elements));
-        let routes = match prefix {
+        match prefix {
             "" => routes.fallback_service(service),
             _ => routes.nest_service(prefix, service),
-        };
-        routes.with_state(self.clone())
+        }
     }
 
     /// Returns the path of the public URL; empty if it has none.
@@ -144,15 +175,31 @@ async fn end_session(sessions: &Sessions, head: &Parts) -> Result<Response, ApiE
     if requests::is_foreign_change(head, &sessions.0.origin) {
         return Err(rejection::foreign_change());
     }
-    let tenant = sessions.end(&head.headers, client_address(sessions, head)?).await?;
+    let address = client_address(sessions, head)?;
+    let mut ended = Vec::from_iter(sessions.end(&head.headers, address).await?);
     let mut response = Rejection::redirect(&sessions.return_url(head)).into_response();
     // Beside a token, the cookie belongs to another session.
-    let Some(tenant) = tenant.filter(|_| requests::bearer(&head.headers).is_none()) else {
+    if requests::bearer(&head.headers).is_some() {
         return Ok(response);
-    };
+    }
+    // The application has one logout. Without this, the guards of its other tenants would still admit the browser.
+    let mut others = sessions.0.guarded_tenants.lock().clone();
+    others.retain(|tenant| *tenant != sessions.0.tenant);
+    for other in others {
+        match sessions.with_tenant(other).end(&head.headers, address).await {
+            Ok(tenant) => ended.extend(tenant),
+            // A deleted or suspended tenant admits nobody, and must not prevent the logout from the others.
+            Err(error) if error.status().is_client_error() && !error.is_transient() => {}
+            Err(error) => return Err(error),
+        }
+    }
     let is_https = sessions.0.is_https;
-    let removal = cookies::set(&Cookie::Session(&tenant).name(is_https), "", 0, is_https);
-    response.headers_mut().extend(removal.map(|line| (SET_COOKIE, line)));
+    for tenant in ended {
+        let removal = cookies::set(&Cookie::Session(&tenant).name(is_https), "", 0, is_https);
+        if let Some(line) = removal {
+            response.headers_mut().append(SET_COOKIE, line);
+        }
+    }
     Ok(response)
 }
 
@@ -174,14 +221,16 @@ async fn switch(State(sessions): State<Sessions>, head: Parts) -> Response {
 async fn show_session(State(sessions): State<Sessions>, head: Parts) -> Response {
     let view = async {
         let visitor = Visitor::of(&sessions, &head).await?;
-        let mut view = match (visitor.caller(), visitor.credential) {
-            (Some(Caller::Session(session)), _) => view_of(&sessions, &session).await,
+        let mut view = match (visitor.caller(), visitor.credential()) {
+            (Some(Caller::Session(session)), _) => {
+                let overview = sessions.overview::<Overview>(&head.headers, visitor.address).await;
+                view_of(&sessions, &session, overview.ok().as_deref())
+            }
             (_, Credential::Refused(error)) if error.is_transient() => return Err(error),
             _ => json!({ "user": null }),
         };
-        let tenant = sessions.client().call(Method::GET, "/auth/tenant").send().await;
-        if let Ok(SelectedTenant { colors: Some(colors) }) = tenant {
-            view["colors"] = colors;
+        if let Some(colors) = Branding::of(&sessions).await.and_then(|branding| branding.colors) {
+            view["colors"] = json!(colors);
         }
         let json = HeaderValue::from_static("application/json");
         let headers =
@@ -191,14 +240,8 @@ async fn show_session(State(sessions): State<Sessions>, head: Parts) -> Response
     respond(&head, view.await)
 }
 
-/// The reply of `GET /auth/tenant`.
-#[derive(Deserialize)]
-struct SelectedTenant {
-    colors: Option<Value>,
-}
-
 /// An organization as the elements show it.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Serialize, Deserialize)]
 struct ShownOrganization {
     #[serde(flatten)]
     names: SessionOrganization,
@@ -206,54 +249,33 @@ struct ShownOrganization {
     logo: Option<String>,
 }
 
-/// The reply of `GET /organizations`.
+/// The `overview` of a session's check.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct OwnOrganizations {
+struct Overview {
     organizations: Vec<ShownOrganization>,
-    can_create: Option<bool>,
+    invitation_count: u32,
+    can_create_organization: bool,
 }
 
-/// The reply of `GET /users/me/invitations`.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct OwnInvitations {
-    total_count: u32,
-}
-
-/// Returns the session as the elements show it. If a list fails, the user stays signed in.
-async fn view_of(sessions: &Sessions, session: &Session) -> Value {
-    let client = session.client();
+/// Returns the session as the elements show it. If the overview has failed, the user stays signed in, and keeps the
+/// organization.
+fn view_of(sessions: &Sessions, session: &Session, overview: Option<&Overview>) -> Value {
     let current = session.organization.clone().map(|names| ShownOrganization { names, logo: None });
-    let (mut own, invitations) = if session.restricted_to.is_some() {
-        // A restricted session can read only its own organization.
-        let organizations = current.iter().cloned().collect();
-        (Some(OwnOrganizations { organizations, can_create: Some(false) }), None)
-    } else {
-        // A user has at most 100 memberships.
-        let own = client.call(Method::GET, "/organizations?limit=100").send().await;
-        let invitations = client.call(Method::GET, "/users/me/invitations?limit=1").send().await;
-        (own.ok(), invitations.ok())
-    };
-    // Only this server is asked for a logo. Any other would see who views the page.
-    let tenant_url = format!("{}/tenants/{}", sessions.0.public_url, sessions.0.tenant);
-    for ShownOrganization { logo, .. } in own.iter_mut().flat_map(|own| &mut own.organizations) {
-        *logo =
-            logo.as_deref().and_then(PictureId::of_url).map(|id| tenant_url.clone() + &id.path());
-    }
-    let mut listed = own.iter().flat_map(|own| &own.organizations);
+    let organizations = overview.map(|overview| &overview.organizations);
+    let mut listed = organizations.into_iter().flatten();
     let listed = listed.find(|one| Some(&one.names) == session.organization.as_ref());
     let flow = HostedFlow { tenant: Some(sessions.0.tenant.clone()), ..HostedFlow::default() };
     let mut view = json!({
         "user": session.user,
         "organization": listed.or(current.as_ref()),
-        "organizations": own.as_ref().map(|own| &own.organizations),
+        "organizations": organizations,
         "permissions": session.permissions(),
-        "invitationCount": invitations.map_or(0, |it: OwnInvitations| it.total_count),
+        "invitationCount": overview.map_or(0, |overview| overview.invitation_count),
         "accountUrl": sessions.page_url("/ui/account", &flow),
     });
-    if let Some(can_create) = own.and_then(|own| own.can_create) {
-        view["canCreateOrganization"] = can_create.into();
+    if overview.is_some_and(|overview| !overview.can_create_organization) {
+        view["canCreateOrganization"] = false.into();
     }
     view
 }

@@ -18,9 +18,11 @@ use crate::sessions::{AccessKey, Caller, CheckReply, SessionError, Sessions};
 /// The extension that a guard adds to a request.
 #[derive(Clone)]
 pub(super) struct Visitor {
+    /// The options of the innermost guard so far.
     pub sessions: Sessions,
     pub address: IpAddr,
-    pub credential: Credential,
+    /// The result of the check, before those options apply.
+    found: Credential,
     /// True if a guard has admitted the access key. Otherwise no handler receives it.
     pub is_key_admitted: bool,
 }
@@ -36,6 +38,19 @@ pub(super) enum Credential {
     Refused(ApiError),
 }
 
+impl From<SessionError> for Credential {
+    fn from(error: SessionError) -> Self {
+        match error {
+            SessionError::Invalid => Self::None,
+            SessionError::Restricted => Self::Refused(rejection::restricted()),
+            SessionError::OtherClient | SessionError::NoClient => {
+                Self::Refused(ApiError::of(Code::InvalidToken, error.to_string()))
+            }
+            SessionError::Unavailable => Self::Refused(rejection::unavailable()),
+        }
+    }
+}
+
 /// The reply of `POST /access-keys/verify`.
 #[derive(Deserialize)]
 struct Verification {
@@ -47,7 +62,7 @@ impl Visitor {
     /// Checks the credential of a request.
     pub async fn of(sessions: &Sessions, head: &Parts) -> Result<Self, ApiError> {
         let address = client_address(sessions, head)?;
-        let credential = match requests::bearer(&head.headers) {
+        let found = match requests::bearer(&head.headers) {
             Some((_, key)) if key.starts_with(b"jak_") => {
                 // Boxed to keep the future small, because most requests have a session.
                 let verified = Box::pin(verify_key(sessions, key, address)).await;
@@ -56,24 +71,42 @@ impl Visitor {
             _ if requests::is_foreign_change(head, &sessions.0.origin) => {
                 Credential::Refused(rejection::foreign_change())
             }
-            _ => match sessions.check_headers(&head.headers, address).await {
+            _ => match sessions.find_session(&head.headers, address).await {
                 Ok(reply) => Credential::Session(reply),
-                Err(SessionError::Invalid) => Credential::None,
-                Err(SessionError::Restricted) => Credential::Refused(rejection::restricted()),
-                Err(SessionError::Unavailable) => Credential::Refused(rejection::unavailable()),
+                Err(error) => error.into(),
             },
         };
-        Ok(Self { sessions: sessions.clone(), address, credential, is_key_admitted: false })
+        Ok(Self { sessions: sessions.clone(), address, found, is_key_admitted: false })
+    }
+
+    /// Returns the visitor for a further guard of the request; `None` if that guard has another tenant or node.
+    ///
+    /// Invariant: the guards of one tenant share one check, and each applies its own options to it. With a second check,
+    /// a switch in another tab could give the handler an organization in which the first guard has checked nothing.
+    pub fn for_guard(self, sessions: &Sessions) -> Option<Self> {
+        let is_same = self.sessions.0.tenant == sessions.0.tenant
+            && self.sessions.0.mount.is_same(&sessions.0.mount);
+        is_same.then(|| Self { sessions: sessions.clone(), ..self })
+    }
+
+    /// Returns the credential, as far as the options of the guard accept it.
+    pub fn credential(&self) -> Credential {
+        if let Credential::Session(reply) = &self.found
+            && let Err(error) = self.sessions.admit(reply)
+        {
+            return error.into();
+        }
+        self.found.clone()
     }
 
     /// Returns the session, or an access key that a guard has admitted.
     pub fn caller(&self) -> Option<Caller> {
-        match &self.credential {
+        match self.credential() {
             Credential::Session(reply) => {
-                Some(Caller::Session(self.sessions.session(reply.clone(), self.address)))
+                Some(Caller::Session(self.sessions.session(reply, self.address)))
             }
             Credential::AccessKey(key) if self.is_key_admitted => {
-                Some(Caller::AccessKey(AccessKey::clone(key)))
+                Some(Caller::AccessKey(AccessKey::clone(&key)))
             }
             _ => None,
         }
@@ -81,9 +114,10 @@ impl Visitor {
 
     /// Returns the error for a visitor without a session; for a page, the redirect to the sign-in page instead.
     pub fn demand_login(&self, head: &Parts) -> Result<Rejection, ApiError> {
-        match &self.credential {
-            Credential::Refused(error) => Err(error.clone()),
-            Credential::AccessKey(_) => Err(rejection::forbidden("This route needs a login.")),
+        match self.credential() {
+            Credential::Refused(error) => Err(error),
+            Credential::AccessKey(_) => Err(rejection::needs_user()),
+            _ if requests::bearer(&head.headers).is_some() => Err(rejection::invalid_token()),
             _ => match requests::requested_page(head) {
                 Some(page) => Ok(Rejection::redirect(&self.sessions.sign_in_url(page))),
                 None => Err(rejection::needs_login()),
