@@ -121,6 +121,41 @@ async fn an_administrator_connects_no_provider() {
 }
 
 #[tokio::test]
+async fn a_restricted_session_has_no_group_and_sees_no_other_organization() {
+    let (node, dns) = scene().await;
+    let (acme, issuer, connection) = connected(&node, &dns, "acme").await;
+    let guest = node.register("guest").await;
+    let claims = json!({ "sub": "guest" });
+    let call = async |method: Method, path: &str, body: Value| {
+        let response = answer(node.server(method, path).json(&body)).await;
+        assert!(response.status < 300, "{}", response.text);
+        response.data().clone()
+    };
+    call(Method::PATCH, &format!("/users/{}", guest.id), json!({ "emailVerified": true })).await;
+    node.adds_member(&acme.id, &guest, "member").await;
+    link(&guest.session, &issuer, &connection, &claims).await;
+    let staff = call(Method::POST, "/groups", json!({ "name": "staff" })).await;
+    call(Method::PUT, &format!("/groups/{}/members/{}", id(&staff), guest.id), json!({})).await;
+    call(Method::POST, "/organizations", json!({ "name": "Private", "ownerId": guest.id })).await;
+    let entered = sign_in(&node, &issuer, &connection, &claims).await.expect("a code");
+    let restricted = Session::of(&node.api, entered.expect_ok(200).data());
+
+    for (session, groups, organizations) in
+        [(&guest.session, json!(["staff"]), 2), (&restricted, json!([]), 1)]
+    {
+        let body = json!({
+            "accessToken": session.access_token,
+            "allowTokensWithoutClient": true,
+            "groups": ["staff"],
+            "overview": true,
+        });
+        let checked = call(Method::POST, "/sessions/check", body).await;
+        assert_eq!(checked["groups"], groups);
+        assert_eq!(checked["overview"]["organizations"].as_array().unwrap().len(), organizations);
+    }
+}
+
+#[tokio::test]
 async fn an_embedded_node_accepts_a_restricted_session_only_on_request() {
     let (node, dns) = scene().await;
     let (acme, issuer, connection) = connected(&node, &dns, "acme").await;
@@ -135,14 +170,14 @@ async fn an_embedded_node_accepts_a_restricted_session_only_on_request() {
     let builder = janua::Node::builder().set("node.data_dir", node.data_dir().display());
     let builder = builder.set("cluster.shards", node.setup().setting("cluster.shards").unwrap());
     let embedded = builder.set("cluster.listen", "127.0.0.1:0").start().await.expect("a node");
-    let sessions = embedded.sessions();
+    let sessions = embedded.sessions().allow_tokens_without_client();
     let client = [127, 0, 0, 1].into();
     assert_eq!(sessions.check_token(&token, client).await, Err(janua::SessionError::Restricted));
     let session = sessions.allow_restricted().check_token(&token, client).await.expect("a session");
     assert_eq!(session.organization.as_ref().map(|own| &own.id), Some(&acme.id));
     assert_eq!(session.restricted_to.as_ref(), Some(&acme.id));
     let tenant = embedded.tenant("default");
-    let sessions = embedded.sessions().allow_restricted();
+    let sessions = embedded.sessions().allow_tokens_without_client().allow_restricted();
     let changes = janua::api::OrganizationChanges::default().allowed_ip_ranges(&["127.0.0.0/8"]);
     tenant.organizations().update(&acme.id, changes).await.expect("a change");
     assert!(sessions.check_token(&token, client).await.is_ok());

@@ -50,7 +50,7 @@ async fn expect_immediate_revocations(applications: &[Application]) {
         let user = User::register(application.api.clone(), &format!("user-{number}")).await;
         let (_, browser) = application.sign_in(&user.email, "/").await;
         let expect_everywhere = async |expected| {
-            for sessions in applications.iter().map(|other| other.node.sessions()) {
+            for sessions in applications.iter().map(|other| other.sessions()) {
                 let by_token = sessions.check_token(&user.session.access_token, CLIENT).await;
                 assert_eq!(by_token.map(|session| session.user.id), expected);
                 assert_eq!(
@@ -78,8 +78,8 @@ async fn every_application_of_two_clusters_sees_a_revocation_at_once() {
 
     let alice = User::register(replicated[0].api.clone(), "alice").await;
     let token = &alice.session.access_token;
-    assert_eq!(single[2].node.sessions().check_token(token, CLIENT).await, Err(Invalid));
-    let sessions = replicated[2].node.sessions();
+    assert_eq!(single[2].sessions().check_token(token, CLIENT).await, Err(Invalid));
+    let sessions = replicated[2].sessions();
     replicated[0].node.shutdown().await.unwrap();
     assert!(sessions.check_token(token, CLIENT).await.is_ok());
     replicated[1].node.shutdown().await.unwrap();
@@ -95,7 +95,7 @@ async fn calls_rights_and_events_work_at_a_node_without_the_tenant() {
     for (number, application) in applications.iter().enumerate() {
         let user = User::register(application.api.clone(), &format!("user-{number}")).await;
         let tenant = application.node.tenant("default");
-        let sessions = application.node.sessions();
+        let sessions = application.sessions();
         let check =
             async || sessions.check_token(&user.session.access_token, CLIENT).await.unwrap();
         let mut events = tenant.events().types(&["organization.deleted"]).start().await.unwrap();

@@ -44,7 +44,7 @@ async fn a_guard_follows_each_change_of_a_members_rights_at_once() {
     expect("/projects", "insufficient_permissions").await;
     expect("/profile", "none").await;
     product.backend.sessions(&ada.id).revoke_all().await.unwrap();
-    expect("/profile", "authentication_required").await;
+    expect("/profile", "invalid_token").await;
     expect("/", "anonymous").await;
 }
 
@@ -105,7 +105,7 @@ async fn a_logout_ends_a_session_that_a_rule_rejects() {
     assert_eq!(log_out(&[cookie, ("authorization", "Bearer wrong")]).await.status, 401);
     assert_eq!(count().await, 2);
     product.configure(json!({ "login": { "mfa": "required" } })).await;
-    assert_eq!(outcome(&product.get(&ada, "/profile").await), "authentication_required");
+    assert_eq!(outcome(&product.get(&ada, "/profile").await), "invalid_token");
     assert!(!log_out(&[cookie, token]).await.expect_http(303).headers.contains_key("set-cookie"));
     assert_eq!(count().await, 1);
     assert!(log_out(&[cookie]).await.expect_http(303).headers.contains_key("set-cookie"));
@@ -249,6 +249,8 @@ async fn a_refusal_is_a_page_for_a_person() {
     assert_eq!(browser.page.status, 403);
     browser.expect_heading("No access");
     browser.expect_text("You need the permission projects:write.</p>");
+    browser.expect_text("Ask an administrator of Acme for access.");
+    browser.expect_text("Signed in as ada@example.com in Acme");
     browser.browse(ORIGIN, "/billing").await;
     browser.expect_heading("Sorry");
 }

@@ -52,17 +52,14 @@ async fn a_node_starts_again_after_its_shutdown() {
     stream.text().await.expect("the stream ends without an error");
     let response = first.api.me(token).await;
     assert_eq!((response.status, response.code()), (503, "service_unavailable"));
-    assert_eq!(
-        first.node.sessions().check_token(token, CLIENT).await,
-        Err(SessionError::Unavailable)
-    );
+    assert_eq!(first.sessions().check_token(token, CLIENT).await, Err(SessionError::Unavailable));
     assert!(first.directory.path().join("clean").exists());
 
     // The stopped node and its service still exist.
     let same_port = |builder: janua::Builder| builder.set("cluster.listen", &address);
     let second = Application::in_directory(first.directory, same_port).await;
     assert!(second.node.keys().is_none());
-    assert_eq!(second.node.sessions().check_token(token, CLIENT).await.unwrap().user.id, alice.id);
+    assert_eq!(second.sessions().check_token(token, CLIENT).await.unwrap().user.id, alice.id);
 }
 
 #[tokio::test]

@@ -10,7 +10,10 @@ mod mounted;
 mod operation;
 mod pages;
 mod product;
+mod requirements;
 mod sessions;
+mod tenants;
+mod tokens;
 mod versions;
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -20,7 +23,7 @@ use axum::Router;
 use axum::extract::ConnectInfo;
 use http::{HeaderMap, HeaderName};
 use janua::serve::data_dir::has_data;
-use janua::{Builder, Node};
+use janua::{Builder, Node, Sessions};
 use janua_tests::Response;
 use janua_tests::node::Api;
 use janua_tests::users::PASSWORD;
@@ -84,13 +87,18 @@ impl Application {
         Self { node, root: Api::new(&url), api: Api::new(&format!("{url}/auth")), directory }
     }
 
+    /// Returns the session check. It accepts the tokens of logins through the API.
+    fn sessions(&self) -> Sessions {
+        self.node.sessions().allow_tokens_without_client()
+    }
+
     fn operator_token(&self) -> &str {
         self.node.keys().unwrap().operator_token()
     }
 
     /// Signs in on the hosted page. Returns the last response, and the headers of the browser's next request.
     async fn sign_in(&self, email: &str, return_to: &str) -> (Response, HeaderMap) {
-        let url = self.node.sessions().sign_in_url(return_to);
+        let url = self.sessions().sign_in_url(return_to);
         let page = url.strip_prefix("http://app.example").unwrap();
         let mut visitor = Visitor::of(&self.root, page).await;
         visitor.post_form("/auth/ui/sign-in", &[("email", email), ("password", PASSWORD)]).await;

@@ -126,6 +126,22 @@ async fn the_routes_of_the_elements_show_switch_and_end_the_session() {
 }
 
 #[tokio::test]
+async fn a_view_of_the_elements_counts_once_and_keeps_its_organization_at_the_limit() {
+    let product = Product::with(|builder| builder.set("limits.api", "5/hour")).await;
+    let ada = product.user("ada").await;
+    product.organization("Acme", &ada, "member").await;
+    let cookie = product.cookie("default", &ada.email, &ada.password).await;
+    let view =
+        async || product.send(Method::GET, "/auth/session", &[("cookie", &cookie)]).await.body;
+    for _ in 0..5 {
+        assert_eq!(view().await["organizations"][0]["name"], "Acme");
+    }
+    let limited = view().await;
+    assert!(limited["organizations"].is_null(), "{limited}");
+    assert_eq!(limited["organization"]["name"], "Acme");
+}
+
+#[tokio::test]
 async fn without_a_prefix_the_api_keeps_its_login_and_logout() {
     let product = Product::with(|builder| builder.public_url(ORIGIN)).await;
     let ada = product.user("ada").await;

@@ -4,7 +4,9 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::routing::{any, get};
 use http::Request;
-use janua::api::{Method, NewOrganization, NewPermission, Tenant, Value, json};
+use janua::api::{
+    Method, NewOrganization, NewPermission, OrganizationChanges, Tenant, Value, json,
+};
 use janua::{Builder, Caller, Node, Session, TemporaryNode, TestUser};
 use janua_tests::Response;
 use janua_tests::node::Api;
@@ -15,6 +17,9 @@ use tower::ServiceExt;
 
 /// The origin of a temporary node.
 pub const ORIGIN: &str = "http://app.example";
+
+pub const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
+pub const JSON: (&str, &str) = ("content-type", "application/json");
 
 pub struct Product {
     pub janua: TemporaryNode,
@@ -47,6 +52,14 @@ pub fn router(janua: &Node) -> Router {
         .route("/export", get(of_caller).layer(janua.require("projects:write").and("members:read")))
         .route("/personal", get(of_caller).layer(janua.require_login().allow_access_keys()))
         .route("/open", get(of_caller).layer(janua.allow_anonymous()))
+        .route("/staff", any(of_session).layer(janua.require_group("staff")))
+        .route("/staff-typo", any(of_session).layer(janua.require_group("no-such-group")))
+        .route("/paid", any(of_caller).layer(janua.require_feature("app:reports")))
+        .route(
+            "/paid-billing",
+            any(of_caller).layer(janua.require("billing:read").and_feature("app:reports")),
+        )
+        .route("/statement", any(of_session).layer(janua.require("billing:read")))
         .route("/unguarded", get(of_anybody))
         .nest("/nested", nested)
         .merge(janua.router())
@@ -82,6 +95,41 @@ impl Product {
         let call =
             self.backend.call(Method::PATCH, "/tenant").json(&json!({ "settings": settings }));
         call.send::<Value>().await.unwrap();
+    }
+
+    /// Sends a request of the backend that must succeed, and returns its data.
+    pub async fn call(&self, method: Method, path: &str, body: Value) -> Value {
+        self.backend.call(method, path).json(&body).send().await.unwrap()
+    }
+
+    /// Creates a group of the tenant with these members, and returns its id.
+    pub async fn group(&self, group: Value, members: &[&str]) -> String {
+        let id = text(&self.call(Method::POST, "/groups", group).await["id"]);
+        for user in members {
+            self.call(Method::PUT, &format!("/groups/{id}/members/{user}"), json!({})).await;
+        }
+        id
+    }
+
+    pub async fn grant(&self, organization: &str, features: &[&str]) {
+        let changes = OrganizationChanges::default().features(features);
+        self.backend.organizations().update(organization, changes).await.unwrap();
+    }
+
+    /// Signs in on the hosted page of a tenant, and returns the cookie of the session as `name=value`.
+    pub async fn cookie(&self, tenant: &str, email: &str, password: &str) -> String {
+        let path = format!("/id/ui/sign-in?tenant={tenant}");
+        let fields = format!("formToken=f&email={email}&password={password}");
+        let page = self.post(&path, &[FORM, ("cookie", "janua-form=f")], &fields).await;
+        let lines = page.headers.get_all("set-cookie").iter();
+        let mut cookies = lines.filter_map(|line| line.to_str().ok()?.split(';').next());
+        let cookie = cookies.find(|cookie| cookie.starts_with("janua-session"));
+        cookie.unwrap_or_else(|| panic!("no session: {}", page.text)).to_owned()
+    }
+
+    /// Posts a body without a socket.
+    pub async fn post(&self, path: &str, headers: &[(&str, &str)], body: &str) -> Response {
+        send_body(&self.app, Method::POST, path, headers, body).await
     }
 
     /// Sends a request without a socket.
@@ -123,10 +171,21 @@ pub async fn submit(browser: &mut Visitor, action: &str, fields: &[(&str, &str)]
 }
 
 pub async fn send(app: &Router, method: Method, path: &str, headers: &[(&str, &str)]) -> Response {
+    send_body(app, method, path, headers, "").await
+}
+
+async fn send_body(
+    app: &Router,
+    method: Method,
+    path: &str,
+    headers: &[(&str, &str)],
+    body: &str,
+) -> Response {
     let request = Request::builder().method(method).uri(path).header("host", "app.example");
     let request =
         headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
-    let response = app.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap();
+    let response =
+        app.clone().oneshot(request.body(Body::from(body.to_owned())).unwrap()).await.unwrap();
     let (head, body) = response.into_parts();
     let text = String::from_utf8(to_bytes(body, usize::MAX).await.unwrap().into()).unwrap();
     let body = serde_json::from_str(&text).unwrap_or_default();
@@ -136,4 +195,8 @@ pub async fn send(app: &Router, method: Method, path: &str, headers: &[(&str, &s
 /// Returns the text of a success, else the code of the error.
 pub fn outcome(response: &Response) -> &str {
     if response.status == 200 { &response.text } else { response.code() }
+}
+
+pub fn text(value: &Value) -> String {
+    value.as_str().unwrap().to_owned()
 }

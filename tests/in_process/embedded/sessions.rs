@@ -13,7 +13,7 @@ use super::{Application, CLIENT, headers};
 #[tokio::test]
 async fn a_token_is_valid_until_its_session_ends() {
     let application = Application::with(|builder| builder.set("limits.api", "5/hour")).await;
-    let sessions = application.node.sessions();
+    let sessions = application.sessions();
     let alice = User::register(application.api.clone(), "alice").await;
     let token = &alice.session.access_token;
     let session = sessions.check_token(token, CLIENT).await.unwrap();
@@ -40,7 +40,7 @@ async fn a_token_is_valid_until_its_session_ends() {
 #[tokio::test]
 async fn a_hosted_login_returns_to_the_application_with_a_valid_cookie() {
     let application = Application::start().await;
-    let sessions = application.node.sessions();
+    let sessions = application.sessions();
     let alice = User::register(application.api.clone(), "alice").await;
     let (page, _) = application.sign_in(&alice.email, "//evil.example/").await;
     assert_eq!(page.header("location"), "http://app.example/");
@@ -75,10 +75,7 @@ async fn a_cookie_of_a_neighbouring_host_neither_replaces_nor_hides_the_session(
     let (_, browser) = application.sign_in(&alice.email, "/").await;
     let own = browser["cookie"].to_str().unwrap();
     let request = headers(&[("cookie", &format!("\u{2000}janua-session=planted; {own}"))]);
-    assert_eq!(
-        application.node.sessions().check(&request, CLIENT).await.unwrap().user.id,
-        alice.id
-    );
+    assert_eq!(application.sessions().check(&request, CLIENT).await.unwrap().user.id, alice.id);
 }
 
 #[tokio::test]
@@ -93,7 +90,7 @@ async fn the_application_selects_the_tenant_and_the_request_does_not() {
     let token = answer(register.json(&account)).await.text_of("session.accessToken");
     let request =
         headers(&[("authorization", &format!("Bearer {token}")), ("x-tenant-id", &tenant)]);
-    let sessions = application.node.sessions();
+    let sessions = application.sessions();
     assert_eq!(sessions.check(&request, CLIENT).await, Err(Invalid));
     assert!(sessions.in_tenant(&tenant).unwrap().check(&request, CLIENT).await.is_ok());
 
