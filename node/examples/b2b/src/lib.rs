@@ -7,8 +7,8 @@ use axum::extract::{Form, Path, State};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use axum::{Router, http::StatusCode};
-use janua::api::{Member, NewInvitation, Role};
-use janua::{ApiError, Node, Session, SessionOrganization};
+use janua::api::{Member, NewInvitation, Role, json};
+use janua::{ApiError, Caller, Node, Session, SessionOrganization};
 use serde::Deserialize;
 
 pub use self::projects::{Project, Projects};
@@ -29,6 +29,9 @@ pub fn router(janua: &Node, projects: Projects) -> Router {
         .route("/members", post(invite).layer(janua.require("invites:write")))
         .route("/members/{id}/role", post(set_role).layer(janua.require("members:write")))
         .route("/members/{id}/remove", post(remove).layer(janua.require("members:write")))
+        .route("/reports", get(async || Page::Reports).layer(janua.require("projects:view").and_feature("app:reports")))
+        .route("/staff", get(async || Page::Staff).layer(janua.require_group("staff")))
+        .route("/api/organization", get(api).layer(janua.require("projects:view").allow_tokens_without_client()))
         .merge(janua.router())
         .with_state(projects)
 }
@@ -41,6 +44,10 @@ enum Page<'a> {
     Projects { session: &'a Session, organization: &'a SessionOrganization, projects: Vec<Project> },
     #[template(path = "members.html")]
     Members { session: &'a Session, organization: &'a SessionOrganization, members: Vec<Member>, roles: Vec<Role> },
+    #[template(path = "reports.html")]
+    Reports,
+    #[template(path = "staff.html")]
+    Staff,
     #[template(path = "problem.html")]
     Problem { message: String },
 }
@@ -83,10 +90,11 @@ fn organization<'a>(session: &'a Session, form: Option<&Fields>) -> Result<&'a S
 }
 
 async fn home(session: Option<Session>) -> Response {
-    match session {
-        Some(_) => Redirect::to("/projects").into_response(),
-        None => Page::Welcome.into_response(),
-    }
+    session.map_or_else(|| Page::Welcome.into_response(), |_| Redirect::to("/projects").into_response())
+}
+
+async fn api(caller: Caller) -> impl IntoResponse {
+    ([("content-type", "application/json")], json!({ "id": caller.organization_id() }).to_string())
 }
 
 async fn list_projects(State(all): State<Projects>, session: Session) -> Result<Response, Problem> {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
-use janua::api::NewOrganization;
+use janua::api::{Method, NewOrganization, OrganizationChanges, Value};
 use janua::{TemporaryNode, TestUser};
 use tokio::time::{sleep, timeout};
 use tower::ServiceExt;
@@ -120,5 +120,38 @@ async fn an_admin_appoints_no_owner() -> Outcome {
     let path = format!("/members/{}/role", member.id);
     assert_eq!(trellis.post(&admin, &path, "role=owner").await?, 403);
     assert_eq!(trellis.post(&admin, &path, "role=viewer").await?, 303);
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_staff_opens_the_staff_area() -> Outcome {
+    let trellis = Trellis::start().await?;
+    let sam = trellis.janua.sign_in("sam@trellis.example").await?;
+    let tenant = trellis.janua.tenant("default");
+    let list: Value = tenant.call(Method::GET, "/groups").send().await?;
+    let staff = list["groups"][0]["id"].as_str().ok_or("no group")?;
+    tenant.call(Method::PUT, &format!("/groups/{staff}/members/{}", sam.id)).send::<Value>().await?;
+    assert_eq!(trellis.get(&sam, "/staff").await?.0, 200);
+    assert_eq!(trellis.get(&trellis.ada, "/staff").await?.0, 403);
+    Ok(())
+}
+
+#[tokio::test]
+async fn reports_need_the_feature_of_a_plan() -> Outcome {
+    let trellis = Trellis::start().await?;
+    assert_eq!(trellis.get(&trellis.ada, "/reports").await?.0, 403);
+    let plan = OrganizationChanges::default().features(&["app:reports"]);
+    trellis.janua.tenant("default").organizations().update(&trellis.acme, plan).await?;
+    assert_eq!(trellis.get(&trellis.ada, "/reports").await?.0, 200);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_api_refuses_a_removed_member() -> Outcome {
+    let trellis = Trellis::start().await?;
+    let admin = trellis.member("admin").await?;
+    assert!(trellis.get(&admin, "/api/organization").await?.1.contains(&trellis.acme));
+    trellis.janua.tenant("default").members(&trellis.acme).remove(&admin.id).await?;
+    assert_eq!(trellis.get(&admin, "/api/organization").await?.0, 403);
     Ok(())
 }
