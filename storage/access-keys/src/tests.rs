@@ -136,14 +136,8 @@ fn each_cause_removes_the_keys_that_depend_on_it() {
         let name = "Robot".into();
         let description = String::new();
         let none = Permissions::default();
-        let role = Role {
-            id: CUSTOM,
-            name,
-            description,
-            permissions: none.clone(),
-            created: START,
-            first_rename: None,
-        };
+        let role =
+            Role { id: CUSTOM, name, description, permissions: none.clone(), created: START };
         world.act(acting(1), CreateRole { role }).expect("a role");
         let plain = Authority::User { user: user(2), organization: None, permissions: none };
         for (number, authority) in (1..).zip([plain, personal("content:read"), with_role(VIEWER)]) {

@@ -35,8 +35,6 @@ pub struct Account {
     pub auth_time: Option<Timestamp>,
     /// The OAuth client that has received the subject.
     pub client_id: Option<String>,
-    /// True if the provider has sent no claim with groups. The user can cause that, by editing `scope`.
-    pub lacks_groups_claim: bool,
 }
 
 impl Account {

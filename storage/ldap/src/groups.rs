@@ -102,8 +102,6 @@ pub(crate) fn save_name(
         member_of: before.as_ref().map(|group| group.member_of.clone()).unwrap_or_default(),
         attributes: json::to_text(json!({ "displayName": name })),
         indexed: IndexedValues(vec![(IndexedAttribute::GroupName, name.to_lowercase())]),
-        role: None,
-        named_role: None,
         version: before.as_ref().map_or(0, |group| group.version),
         created: before.as_ref().map_or(context.now, |group| group.created),
         modified: context.now,

@@ -53,7 +53,6 @@ pub static CAPABILITY: Capability = Capability {
         }),
         is_provisioned: Some(scim::is_provisioned),
         list_failures: Some(scim::list_failures),
-        mapping_changed: Some(scim::mapping_changed),
         erase_organization: Some(scim::erase_organization),
         ..Callbacks::NONE
     },

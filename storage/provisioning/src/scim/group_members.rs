@@ -8,15 +8,12 @@ use janua_state::frame::job::Job;
 use janua_state::frame::record;
 use janua_state::frame::record::{Bound, QuotaShare, Record};
 use janua_state::identity::groups::{
-    self, FormerGroups, Group, GroupId, GroupMember, Scope, default_role, record_members,
-    remove_member,
+    self, FormerGroups, Group, GroupId, GroupMember, Scope, record_members, remove_member,
 };
-use janua_state::identity::organizations::Member;
-use janua_state::identity::roles::RoleId;
+use janua_state::identity::organizations::{Member, RoleSource};
+use janua_state::identity::role_mapping::RoleRules;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
-
-use super::roles;
 
 /// The number of members that one step reads, and the usual number in one record of pending changes.
 const CHUNK: usize = 500;
@@ -155,7 +152,8 @@ fn apply_some(
     changes: Vec<MemberChange>,
     pace: Pace,
 ) -> Result<Vec<MemberChange>, ApplyError> {
-    let default = default_role(context, scope)?;
+    let rules = role_rules(context, scope)?;
+    let gives_roles = rules.as_ref().is_some_and(|rules| !rules.roles_of_group(group).is_empty());
     let mut changes = changes.into_iter();
     let mut added = Vec::new();
     let mut removed = Vec::new();
@@ -164,15 +162,22 @@ fn apply_some(
     {
         match change {
             MemberChange::Remove(user) => {
-                let has_left = remove_member(context, scope, group.id, user)?;
-                if has_left {
+                if remove_member(context, scope, group.id, user)? {
                     removed.push(user);
                 }
                 // The member may still have an earlier role of the group.
-                roles::update(context, scope, user, default, has_left)?;
+                if let Some(rules) = &rules {
+                    rules.apply(context, user)?;
+                }
             }
             MemberChange::Add(member) => {
-                added.extend(add_member(context, scope, group, &member, default)?);
+                added.extend(add_member(context, scope, group, &member)?);
+                // An update reads all groups of the member, so it is skipped if this one changes nothing.
+                if let Some(rules) = &rules
+                    && (gives_roles || has_manual_roles(context, scope, member.user)?)
+                {
+                    rules.apply(context, member.user)?;
+                }
             }
         }
         if pace == Pace::Atomic {
@@ -183,13 +188,32 @@ fn apply_some(
     Ok(changes.collect())
 }
 
+/// The rules for the roles of an organization's members; `None` if no group of the scope can give a role.
+pub(super) fn role_rules(
+    context: &ApplyContext<'_, '_>,
+    scope: Scope,
+) -> Result<Option<RoleRules>, StorageError> {
+    let Scope::Organization(organization) = scope else { return Ok(None) };
+    Ok(Some(RoleRules::of(&context.view(), organization)?).filter(RoleRules::has_entries))
+}
+
+/// True for a member whose groups do not decide yet.
+fn has_manual_roles(
+    context: &ApplyContext<'_, '_>,
+    scope: Scope,
+    user: UserId,
+) -> Result<bool, StorageError> {
+    let Scope::Organization(organization) = scope else { return Ok(false) };
+    let member = context.get::<Member>((organization, user))?;
+    Ok(member.is_some_and(|member| member.role_source == RoleSource::Manual))
+}
+
 /// Returns the user if the member is new.
 fn add_member(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     group: &Group,
     member: &GroupMember,
-    default: Option<RoleId>,
 ) -> Result<Option<UserId>, ApplyError> {
     let user = member.user;
     context.reads += 3;
@@ -204,13 +228,10 @@ fn add_member(
         return Ok(None);
     }
     let is_new = groups::add_member(context, scope, group.id, member)?;
-    if group.role.is_some() {
-        roles::update(context, scope, user, default, false)?;
-    }
     Ok(is_new.then_some(user))
 }
 
-/// An update of the members of a group whose role has changed, or that was deleted.
+/// An update of the members of a group whose roles have changed, or that was deleted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupUpdate {
     scope: Scope,
@@ -237,7 +258,7 @@ impl Job for GroupUpdate {
             return Ok(false);
         }
         let exists = context.contains::<Group>((scope, group))?;
-        let default = default_role(context, scope)?;
+        let rules = role_rules(context, scope)?;
         let after = self.after.map(|user| (scope, (group, user)));
         let members = context.view().list_after::<GroupMember>((scope, group), after, CHUNK)?;
         context.reads += members.len();
@@ -250,7 +271,9 @@ impl Job for GroupUpdate {
             if !exists {
                 remove_member(context, scope, group, user)?;
             }
-            roles::update(context, scope, user, default, !exists)?;
+            if let Some(rules) = &rules {
+                rules.apply(context, user)?;
+            }
             self.after = Some(user);
         }
         Ok(!has_more)

@@ -1,16 +1,17 @@
 //! Groups of a directory.
 
+use janua_base::error::StorageError;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::identity::groups::{
     Counter, GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Group, GroupId, GroupSource,
     IndexedValues, Scope, admit, event, index,
 };
+use janua_state::identity::role_mapping::Remapping;
 use serde::{Deserialize, Serialize};
 
 use super::DirectoryState;
-use super::group_members::GroupUpdate;
-use super::roles::GroupRoles;
+use super::group_members::{GroupUpdate, role_rules};
 use crate::scim::group_members::PendingMembers;
 
 /// The new content of a group, without its members.
@@ -46,18 +47,14 @@ pub(super) fn save(
         before.as_ref().map_or(Ok(()), Group::require_unmanaged)?;
         admit(context, id, &data.name, before.is_none())?;
     }
-    let (role, named_role) =
-        GroupRoles::of(context, scope)?.find(&data.name, &data.indexed, before.as_ref());
-    let is_same = before.as_ref().is_some_and(|before| {
-        (before.role, &before.name, &before.attributes) == (role, &data.name, &data.attributes)
-    });
+    let is_same = before
+        .as_ref()
+        .is_some_and(|before| before.name == data.name && before.attributes == data.attributes);
     if is_same && !has_other_changes {
         return Ok(());
     }
     let group = Group {
         id,
-        role,
-        named_role,
         name: data.name,
         description: before.as_ref().and_then(|group| group.description.clone()),
         source: before.as_ref().map_or(GroupSource::Scim, |group| group.source),
@@ -74,11 +71,30 @@ pub(super) fn save(
     context.put::<Group>((scope, id), &group)?;
     let event_type = if before.is_some() { GROUP_UPDATED } else { GROUP_CREATED };
     context.record(event(scope, event_type, id));
-    match before {
-        Some(before) if before.role != group.role => GroupUpdate::start(context, scope, id),
-        Some(_) => Ok(()),
-        None => Ok(DirectoryState::change(context, scope, |state| state.groups += 1)?),
+    let Some(before) = before else { return Ok(count(context, scope, 1)?) };
+    if let Some(rules) = role_rules(context, scope)?
+        && rules.roles_of_group(&before) != rules.roles_of_group(&group)
+    {
+        GroupUpdate::start(context, scope, id)?;
     }
+    Ok(())
+}
+
+/// Counts a new or deleted group of an organization. The first and the last group concern all members, because the
+/// groups of logins count only while the directory has none.
+fn count(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    change: i32,
+) -> Result<(), StorageError> {
+    let Scope::Organization(organization) = scope else { return Ok(()) };
+    let before = context.get::<DirectoryState>(organization)?.unwrap_or_default().groups;
+    let after = before.saturating_add_signed(change);
+    DirectoryState::change(context, scope, |state| state.groups = after)?;
+    if before == 0 || after == 0 {
+        Remapping::start_if_mapped(context, organization)?;
+    }
+    Ok(())
 }
 
 /// Rejects a change that was computed from incomplete members.
@@ -93,7 +109,7 @@ pub(super) fn require_complete(
     Ok(())
 }
 
-/// Deletes a group that has the version `expected`. Its members lose its role.
+/// Deletes a group that has the version `expected`. Its members lose its roles.
 pub(super) fn delete(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
@@ -117,7 +133,7 @@ pub(super) fn delete(
     }
     index::replace(context, scope, *id.as_bytes(), &group.indexed, &IndexedValues::default())?;
     context.delete::<Group>((scope, id));
-    DirectoryState::change(context, scope, |state| state.groups = state.groups.saturating_sub(1))?;
+    count(context, scope, -1)?;
     context.record(event(scope, GROUP_DELETED, id));
     GroupUpdate::start(context, scope, id)
 }

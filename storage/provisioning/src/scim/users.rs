@@ -9,11 +9,10 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::newcomer_role;
 use janua_state::identity::groups::{IndexedValues, Scope, index};
 use janua_state::identity::organizations::Member;
-use janua_state::identity::organizations::RoleSources;
 use janua_state::identity::reset;
+use janua_state::identity::role_mapping::RoleRules;
 use janua_state::identity::sessions::EndReason;
 use janua_state::identity::users::{Changes, Status, UPDATED, User};
 use serde::{Deserialize, Serialize};
@@ -163,9 +162,8 @@ pub(super) fn create(
         }
         context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
     } else if let Scope::Organization(organization) = scope {
-        let default = newcomer_role(context, organization, profile.id)?;
-        let sources = RoleSources { default, ..RoleSources::default() };
-        let mut member = Member::from_sources(organization, profile.id, sources, context.now);
+        let role = context.view().role_mapping(organization)?.default_role;
+        let mut member = Member::new(organization, profile.id, role, context.now);
         if data.is_active == Some(false) {
             member.add_inactive(context, &profile)?;
         } else {
@@ -312,9 +310,12 @@ impl ScimUser {
     ) -> Result<(), StorageError> {
         index::replace(context, scope, *self.user.as_bytes(), &self.indexed, &indexed)?;
         self.indexed = indexed;
-        if !context.contains::<Self>((scope, self.user))? {
+        let is_new = !context.contains::<Self>((scope, self.user))?;
+        context.put::<Self>((scope, self.user), self)?;
+        if is_new && let Scope::Organization(organization) = scope {
             DirectoryState::change(context, scope, |state| state.users += 1)?;
+            RoleRules::of(&context.view(), organization)?.apply(context, self.user)?;
         }
-        context.put::<Self>((scope, self.user), self)
+        Ok(())
     }
 }

@@ -4,8 +4,10 @@ use std::ops::Range;
 
 use janua_state::features::accounts::Delete;
 use janua_state::identity::groups::{GroupId, GroupMember, Scope, UserGroup};
+use janua_state::identity::role_mapping::Remapping;
 use janua_state::identity::roles::{RoleId, SystemRole};
 use janua_state::testing::fixtures::large_organizations::{employee, organization};
+use janua_state::testing::fixtures::single_sign_on::mapping;
 
 use super::*;
 use crate::scim::{Change, GroupData, PendingMembers, Write};
@@ -60,6 +62,8 @@ fn an_atomic_command_beyond_the_limit_is_rejected_and_changes_nothing() {
 #[test]
 fn the_members_of_a_large_group_change_in_steps() {
     let mut world = extended(|| World::with_employees(1500));
+    world.operate(mapping(&[("admin", ADMIN)])).expect("a mapping");
+    world.complete_steps();
     world.save(save_group(1, None, "admin", 0..1500, 0..0));
     let rename = save_group(1, Some(1), "Other", 0..0, 0..0);
     assert_eq!(world.operate(Write { changes: vec![rename] }), Err(Rejection::Stale));
@@ -77,25 +81,15 @@ fn the_members_of_a_large_group_change_in_steps() {
 
 #[test]
 fn a_mapping_reaches_the_members_of_a_large_group_in_steps() {
-    use janua_state::identity::groups::Remapping;
-    use janua_state::identity::single_sign_on::{Connection, CreateConnection, DeleteConnection};
-
     let mut world = extended(|| World::with_employees(1500));
     world.save(save_group(1, None, "IT", 0..1500, 0..0));
     world.complete_steps();
-    let id = janua_base::ids::ConnectionId::new(1, 1);
-    let connection = Connection {
-        protocol: oidc("https://login.example"),
-        role_mapping: vec![("IT".into(), ADMIN)],
-        is_enabled: true,
-        ..Connection::new(id, organization(1), START)
-    };
-    world.operate(CreateConnection { connection }).expect("a connection");
+    world.operate(mapping(&[("IT", ADMIN)])).expect("a mapping");
     world.run_jobs();
     assert!((1..1500).contains(&world.holders(ADMIN)));
     world.complete_steps();
     assert_eq!(world.holders(ADMIN), 1500);
-    world.operate(DeleteConnection { id }).expect("a deletion");
+    world.operate(mapping(&[])).expect("a mapping");
     world.complete_steps();
     assert_eq!((world.holders(ADMIN), world.count_jobs::<Remapping>()), (0, 0));
 }
@@ -103,6 +97,7 @@ fn a_mapping_reaches_the_members_of_a_large_group_in_steps() {
 #[test]
 fn many_renamings_of_a_group_cause_few_events_in_one_entry() {
     let mut world = extended(|| World::with_employees(200));
+    world.operate(mapping(&[("admin", ADMIN)])).expect("a mapping");
     world.save(save_group(1, None, "Other", 0..200, 0..0));
     let name = |version: u32| if version.is_multiple_of(2) { "admin" } else { "viewer" };
     let changes = (1..=1000).map(|version| save_group(1, Some(version), name(version), 0..0, 0..0));

@@ -14,8 +14,8 @@ use crate::frame::{
 };
 use crate::identity::{
     api_keys, applications, audit, authorship, configuration, device_tokens, email_verification,
-    failures, groups, linked_accounts, organizations, passwords, pictures, proofs, roles, sessions,
-    single_sign_on, statistics, tenants, users,
+    failures, groups, linked_accounts, organizations, passwords, pictures, proofs, role_mapping,
+    roles, sessions, single_sign_on, statistics, tenants, users,
 };
 use crate::space;
 
@@ -52,6 +52,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &organizations::CAPABILITY,
     &outbox::CAPABILITY,
     &roles::CAPABILITY,
+    &role_mapping::CAPABILITY,
     &groups::CAPABILITY,
     &single_sign_on::CAPABILITY,
     &statistics::CAPABILITY,

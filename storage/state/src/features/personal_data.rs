@@ -117,9 +117,9 @@ impl MembershipData {
             role_names.push(content.map_or_else(|| role.name(), |(name, _)| name));
         }
         let mut groups = group_names(view, Scope::Organization(member.organization), member.user)?;
-        for group in &member.sources.logins {
-            if !group.is_of_directory && !groups.contains(&group.name) {
-                groups.push(group.name.clone());
+        for name in member.login_groups.iter().flat_map(|login| &login.names) {
+            if !groups.contains(name) {
+                groups.push(name.clone());
             }
         }
         let resources = view.all_resource_grants(&member)?;

@@ -18,12 +18,11 @@ use crate::frame::notice::Item;
 use crate::frame::view::View;
 use crate::identity::applications::{ApplicationRules, PersonalKey};
 use crate::identity::failures::DependencyFailure;
-use crate::identity::groups::Group;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::reset::ResetCause;
 use crate::identity::sessions::{EndReason, Login, ProviderEnd, Session};
-use crate::identity::users;
 use crate::identity::users::{LdapIdentity, User};
+use crate::identity::{role_mapping, users};
 
 /// The callbacks of one capability.
 ///
@@ -77,8 +76,6 @@ pub struct Callbacks {
     pub await_ldap_entry: Option<AwaitLdapEntry>,
     /// Finds the personal access key with this hash, if it is valid at an IP address.
     pub personal_key: Option<FindPersonalKey>,
-    /// Assigns roles to groups after a change of a `roleMapping`. It runs for each chunk of the organization's groups.
-    pub mapping_changed: Option<MappingChanged>,
     /// Runs in the entry that deletes an organization. The records of the organization follow in steps.
     pub erase_organization: Option<EraseOrganization>,
     /// The access rules of the tenant's clients.
@@ -107,8 +104,6 @@ type FindPersonalKey = fn(
     Option<IpAddr>,
     Timestamp,
 ) -> Result<Option<PersonalKey>, StorageError>;
-type MappingChanged =
-    fn(&mut ApplyContext<'_, '_>, OrganizationId, &[Group]) -> Result<(), StorageError>;
 type EraseOrganization = fn(&mut ApplyContext<'_, '_>, OrganizationId) -> Result<(), StorageError>;
 type ListAuthored = fn(&View<'_>, &Member) -> Result<Vec<Item>, StorageError>;
 type ListCredentials = fn(&View<'_>, &Member) -> Result<Vec<String>, StorageError>;
@@ -143,7 +138,6 @@ impl Callbacks {
         is_ldap_stale: None,
         await_ldap_entry: None,
         personal_key: None,
-        mapping_changed: None,
         erase_organization: None,
         application_rules: None,
     };
@@ -191,6 +185,7 @@ impl ApplyContext<'_, '_> {
     }
 
     pub(crate) fn update_users(&mut self) -> Result<(), StorageError> {
+        role_mapping::after_unlinking(self)?;
         for user in self.subjects_of(users::UPDATED) {
             declared(|callbacks| callbacks.update_user)
                 .try_for_each(|callback| callback(self, user))?;
@@ -274,15 +269,6 @@ impl ApplyContext<'_, '_> {
             }
         }
         Ok(true)
-    }
-
-    pub(crate) fn mapping_changed(
-        &mut self,
-        organization: OrganizationId,
-        groups: &[Group],
-    ) -> Result<(), StorageError> {
-        declared(|callbacks| callbacks.mapping_changed)
-            .try_for_each(|callback| callback(self, organization, groups))
     }
 
     pub(crate) fn erase_organization(&mut self, id: OrganizationId) -> Result<(), StorageError> {

@@ -21,6 +21,7 @@ pub mod passwords;
 pub mod pictures;
 pub mod proofs;
 pub mod reset;
+pub mod role_mapping;
 pub mod roles;
 pub mod sessions;
 pub mod single_sign_on;

@@ -7,11 +7,11 @@ mod seats;
 mod tenant_groups;
 
 use janua_base::ids::OrganizationId;
-use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::frame::permission::Permissions;
 use janua_state::identity::groups::{GroupId, GroupMember, IndexedAttribute, IndexedValues, Scope};
 use janua_state::identity::organizations;
 use janua_state::identity::organizations::{AddMember, Member};
-use janua_state::identity::roles::{CreateRole, CustomRoleId, Role, RoleId, SystemRole};
+use janua_state::identity::roles::{RoleId, SystemRole};
 use janua_state::identity::sessions::Session;
 use janua_state::identity::single_sign_on::AddDomain;
 use janua_state::identity::users::Status;
@@ -190,31 +190,6 @@ fn a_change_of_an_older_version_is_rejected_with_all_others() {
 }
 
 #[test]
-fn groups_assign_the_roles_with_their_names() {
-    let mut world = World::with_directory();
-    let id = CustomRoleId::new(1, 1);
-    let permissions = [Permission::new("content:write")].into_iter().collect();
-    let name = "Editors".into();
-    let description = String::new();
-    let role = Role { id, name, description, permissions, created: START, first_rename: None };
-    world.propose_in(acting(1), 1, CreateRole { role }).expect("a role");
-    let editor = RoleId::Custom(id);
-    world.provision_user(2);
-    let roles = |world: &World| world.membership(2).expect("a member").roles().collect::<Vec<_>>();
-    let member = RoleId::System(SystemRole::Member);
-    world.save_group(None, "editors", &[2], &[]);
-    assert_eq!(roles(&world), [editor]);
-    world.save_group(Some(1), "Administrator", &[], &[]);
-    assert_eq!(roles(&world), [RoleId::System(SystemRole::Admin)]);
-    world.save_group(Some(2), "owner", &[], &[]);
-    assert_eq!(roles(&world), [member], "no group makes owners");
-    world.save_group(Some(3), "viewer", &[], &[]);
-    assert_eq!(roles(&world), [RoleId::System(SystemRole::Viewer)]);
-    world.save_group(Some(4), "viewer", &[], &[2]);
-    assert_eq!(roles(&world), [member]);
-}
-
-#[test]
 fn changes_of_users_and_groups_are_events() {
     let mut world = World::with_directory();
     world.provision_user(2);
@@ -241,7 +216,8 @@ fn a_deleted_group_takes_its_role_from_all_members() {
     let mut world = World::with_directory();
     let members: Vec<u8> = (2..=250).collect();
     members.iter().for_each(|number| world.provision_user(*number));
-    world.save_group(None, "admin", &members, &[]);
+    world.map(&[("IT", RoleId::System(SystemRole::Admin))]);
+    world.save_group(None, "IT", &members, &[]);
     let admins = |world: &World| {
         let is_admin = |number: &u8| {
             world.membership(*number).expect("a member").role == RoleId::System(SystemRole::Admin)

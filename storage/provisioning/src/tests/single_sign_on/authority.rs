@@ -3,7 +3,7 @@
 use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::identity::api_keys;
 use janua_state::testing::fixtures::roles::OWNER;
-use janua_state::testing::fixtures::single_sign_on::new_issuer;
+use janua_state::testing::fixtures::single_sign_on::{mapping, new_issuer};
 
 use super::role_sources::creation;
 use super::setup_links::create_link;
@@ -69,21 +69,6 @@ fn a_key_needs_only_the_scope_of_the_settings() {
 }
 
 #[test]
-fn a_setup_link_that_changes_the_issuer_drops_the_privileged_roles() {
-    for (before, after) in [(ADMIN, MEMBER), (VIEWER, VIEWER)] {
-        let mut world = extended(World::with_connections);
-        world.change_connection(ConnectionChanges {
-            default_role: Some(before),
-            role_mapping: Some(vec![("admins".into(), ADMIN)]),
-            ..ConnectionChanges::default()
-        });
-        world.set_up(1, create_link());
-        let changed = world.act_in(SetupLink::holder(SETUP), 1, new_issuer()).expect("a change");
-        assert_eq!((changed.default_role, changed.role_mapping), (after, Vec::new()));
-    }
-}
-
-#[test]
 fn a_setup_link_ends_with_its_key_and_its_scim_token_continues() {
     let mut world = extended(World::with_connections);
     let link = SetupLink::holder(SETUP);
@@ -97,23 +82,29 @@ fn a_setup_link_ends_with_its_key_and_its_scim_token_continues() {
 }
 
 #[test]
-fn a_setup_link_maps_groups_to_any_role_but_owner() {
+fn a_setup_link_maps_any_role_but_owner_and_its_new_issuer_keeps_the_mapping() {
     let mut world = extended(|| World::with_member(OWNER));
     world.set_up(1, create_link());
-    let mut change = |changes| {
-        let update = UpdateConnection { id: connection(1), changes };
-        world.act_in(SetupLink::holder(SETUP), 1, update).map(drop)
+    let link = SetupLink::holder(SETUP);
+    let rejection = world.act_in(link, 1, mapping(&[("board", OWNER)])).err();
+    assert_eq!(rejection, Some(Rejection::MappingGivesOwner("groups.board".into())));
+    let stored = world.act_in(link, 1, mapping(&[("board", ADMIN)])).expect("a mapping");
+    world.act_in(link, 1, new_issuer()).expect("a change");
+    assert_eq!(world.view().role_mapping(organization(1)).expect("no fault"), stored);
+}
+
+#[test]
+fn a_mapping_needs_an_owner_and_either_feature() {
+    let result = |role, feature: Feature| {
+        let mut world = extended(|| World::with_member(role));
+        world.default_self_service = feature.into();
+        world.act_in(acting(1), 1, mapping(&[("IT", ADMIN)])).map(drop)
     };
-    let mapping = |role| ConnectionChanges {
-        role_mapping: Some(vec![("board".into(), role)]),
-        ..Default::default()
-    };
-    assert_eq!(change(mapping(OWNER)), Err(Rejection::InvalidInput));
-    assert_eq!(change(mapping(ADMIN)), Ok(()));
-    let groups_claim = Some(Some("teams".into()));
-    assert_eq!(change(ConnectionChanges { groups_claim, ..Default::default() }), Ok(()));
-    let for_all = change(ConnectionChanges { default_role: Some(ADMIN), ..Default::default() });
-    assert!(matches!(for_all, Err(Rejection::MissingPermission(_))), "{for_all:?}");
+    assert_eq!(result(OWNER, Feature::Sso), Ok(()));
+    assert_eq!(result(OWNER, Feature::Scim), Ok(()));
+    assert_eq!(result(ADMIN, Feature::Sso), Err(Rejection::OwnerRequired));
+    let missing = Rejection::FeatureNotEnabled(Features::WITH_DOMAINS);
+    assert_eq!(result(OWNER, Feature::EventDelivery), Err(missing));
 }
 
 #[test]

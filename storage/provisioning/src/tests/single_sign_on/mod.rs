@@ -2,10 +2,8 @@
 
 mod authority;
 mod escapes;
-mod narrow_roles;
 mod people;
 mod role_sources;
-mod saml;
 mod setup_links;
 
 use janua_base::upstream_account::Account;
@@ -13,7 +11,7 @@ use janua_state::features::upstream::FlowOutcome;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations;
 use janua_state::identity::organizations::Member;
-use janua_state::identity::roles::{RoleId, SystemRole};
+use janua_state::identity::roles::RoleId;
 use janua_state::identity::single_sign_on::{
     AddDomain, Connection, ConnectionChanges, CreateConnection, DeleteConnection, RemoveDomain,
     UpdateConnection, VerifyDomain,

@@ -86,7 +86,7 @@ fn a_successful_test_enables_the_connection() {
     let expected = [
         TestResult::Failed("invalid_client".into()),
         TestResult::AddressRejected,
-        TestResult::Accepted(MEMBER),
+        TestResult::Accepted(vec![MEMBER]),
     ];
     assert_eq!(results, expected);
     assert!(world.view().user_by_email("alice@acme1.example").expect("no fault").is_none());

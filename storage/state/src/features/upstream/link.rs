@@ -14,7 +14,7 @@ use crate::frame::subject_index::Subject;
 use crate::identity::linked_accounts::{Identity, IdentityOwner, ProviderTokens};
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::users::{Profile, Status, User};
-use crate::identity::{groups, proofs, single_sign_on};
+use crate::identity::{groups, organizations, proofs, single_sign_on};
 
 /// Links an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -127,8 +127,12 @@ fn link(
     adopt_verification(context, &mut user, &account);
     let identity = match present {
         Some(unchanged) => unchanged,
-        None => Identity::save(context, &user.profile, account, context.now)?,
+        None => Identity::save(context, &user.profile, account.clone(), context.now)?,
     };
+    if let Some(connection) = single_sign_on::enabled_connection(context, &mut account)? {
+        let member = organizations::member(context, connection.organization, id)?;
+        connection.update_groups(context, &member, &account)?;
+    }
     identity.store_tokens(context, tokens)?;
     user.save(context)?;
     let linked = LinkedIdentity { profile: user.profile, identity };

@@ -169,7 +169,7 @@ impl PendingAccount {
         self.received < linked.last_used && linked.last_used <= now
     }
 
-    /// Writes the groups or the membership, and the link. The caller saves the user.
+    /// Writes the link, and the groups or the membership. The caller saves the user.
     fn write(
         &self,
         context: &mut ApplyContext<'_, '_>,
@@ -177,13 +177,17 @@ impl PendingAccount {
         mut user: User,
         account: Account,
     ) -> Result<(User, Identity), ApplyError> {
-        if let Some(connection) = connection {
-            user = join(context, &connection, user, &account)?;
+        if let Some(connection) = &connection {
+            user = update_user(context, connection, user, &account)?;
         } else {
             let mapping = context.view().group_mapping(&account.provider)?;
             groups::apply_mapping(context, &user, &account, &mapping)?;
         }
-        let identity = Identity::save(context, &user.profile, account, self.received)?;
+        let identity = Identity::save(context, &user.profile, account.clone(), self.received)?;
+        // After the link, because the groups decide the roles only of a linked member.
+        if let Some(connection) = connection {
+            connection.admit(context, &user, &account)?;
+        }
         Ok((user, identity))
     }
 }
@@ -195,8 +199,8 @@ fn require_active(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(),
     if user.status == Status::Suspended { Err(Rejection::AccountSuspended) } else { Ok(()) }
 }
 
-/// Updates the profile and the membership from a single sign-on.
-fn join(
+/// Updates the status and the profile from a single sign-on.
+fn update_user(
     context: &mut ApplyContext<'_, '_>,
     connection: &Connection,
     mut user: User,
@@ -209,9 +213,7 @@ fn join(
         users::approve(context, &mut user)?;
         user.save(context)?;
     }
-    let user = connection.update_profile(context, user, account)?;
-    connection.admit(context, &user, account)?;
-    Ok(user)
+    connection.update_profile(context, user, account)
 }
 
 /// The existing user of an account at a provider.

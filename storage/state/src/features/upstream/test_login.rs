@@ -10,6 +10,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::record::Record;
 use crate::frame::subject_index;
 use crate::frame::subject_index::Subject;
+use crate::identity::role_mapping::RoleRules;
 use crate::identity::single_sign_on::saml::ReceivedAttributes;
 use crate::identity::single_sign_on::{Connection, TestLogin, TestResult};
 
@@ -39,7 +40,8 @@ impl Command for RecordTestLogin {
                 Connection::clear_fault(context, id)?;
                 connection.check_address(context, &mut account)?;
                 let result = if account.email_verified {
-                    TestResult::Accepted(connection.role(context, &account.groups)?)
+                    let rules = RoleRules::of(&context.view(), organization)?;
+                    TestResult::Accepted(rules.roles_of_login(&context.view(), &account.groups)?)
                 } else {
                     TestResult::AddressRejected
                 };

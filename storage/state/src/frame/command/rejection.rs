@@ -161,6 +161,16 @@ pub enum Rejection {
     RoleKeyTaken,
     /// No tenant role has the key in this field of the request.
     UnknownRole(String),
+    /// This field of a role mapping has the role `owner`.
+    MappingGivesOwner(String),
+    /// This entry of a role mapping has a system role below the default role, and would have no effect.
+    RoleBelowDefault(String),
+    /// The name of a group in a role mapping is empty or too long.
+    InvalidMappedGroup,
+    /// A role mapping has too many entries.
+    TooManyMappedGroups,
+    /// The groups of the member decide their roles and direct permissions.
+    RolesManagedByGroups,
     /// The name of a tenant's group begins like the id of an organization.
     GroupNameReserved,
     /// Another group of the tenant has the name.

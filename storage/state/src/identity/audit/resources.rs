@@ -116,6 +116,7 @@ fn member(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
         .with("joinedAt", member.joined.to_string())
         .with("lastActiveAt", account.profile.last_active.to_string())
         .with("roles", member.roles().map(RoleId::name).collect::<Vec<_>>())
+        .with("roleSource", member.role_source.name())
         .with("directPermissions", names(&view.definitions()?.effective(member.permissions)));
     Ok(Some(match account.profile.username {
         Some(name) => snapshot.with("username", name),
@@ -252,11 +253,8 @@ fn domain(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
 fn connection(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(key) = event.organization.zip(object_id(event)) else { return Ok(None) };
     Ok(view.get::<Connection>(key)?.map(|connection| {
-        let mapping = connection.role_mapping.iter().map(|(group, role)| (group, role.name()));
         protocol(&connection)
-            .with("defaultRole", connection.default_role.name())
             .with("trustMfa", connection.trusts_mfa)
-            .with("roleMapping", mapping.collect::<BTreeMap<_, _>>())
             .with("jitProvisioning", connection.allows_jit_provisioning)
             .with("enabled", connection.is_enabled)
             .with("createdAt", connection.created.to_string())

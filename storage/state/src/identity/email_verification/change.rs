@@ -169,7 +169,6 @@ fn replace(
     email: String,
 ) -> Result<(), ApplyError> {
     context.view().require_no_directory(user)?;
-    organizations::demotions::retain_for_address(context, &user.profile)?;
     let before = user.profile.clone();
     users::change_email(context, user, Some(email.clone()))?;
     user.verify_email();

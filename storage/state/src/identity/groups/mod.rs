@@ -8,8 +8,6 @@ pub mod index;
 mod inheritance;
 mod members;
 pub(super) mod records;
-mod remapping;
-mod roles;
 mod tenant;
 
 pub use claim_value::{claim_value, claim_value_with, is_in_claims};
@@ -23,8 +21,6 @@ pub use members::{FormerGroups, add_member, record_members, remove_member};
 pub use records::{
     Group, GroupId, GroupMember, GroupSource, IndexedAttribute, IndexedValues, Scope, UserGroup,
 };
-pub use remapping::Remapping;
-pub use roles::{default_role, newcomer_role, role_sources};
 pub use tenant::{ROLE_PREFIX, admit, is_reserved_name, join_defaults, set_member};
 pub(crate) use tenant::{apply_mapping, leave_mapped};
 
@@ -46,11 +42,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<TenantGroupIds>(),
         RecordType::of::<GroupGraph>(),
     ],
-    jobs: &[
-        JobType::of::<Remapping>(),
-        JobType::of::<FormerGroups>(),
-        JobType::of::<inheritance::MemberReview>(),
-    ],
+    jobs: &[JobType::of::<FormerGroups>(), JobType::of::<inheritance::MemberReview>()],
     server_permissions: &PERMISSIONS,
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED],
     callbacks: Callbacks {

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use crate::frame::command::Rejection;
 use crate::frame::definition::{Define, Definition};
 use crate::frame::record::{Bound, Record};
-use crate::identity::roles::records::RoleId;
 
 /// The users and groups to which a directory has access.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -98,10 +97,6 @@ pub struct Group {
     pub attributes: String,
     /// The values by which the directory searches.
     pub indexed: IndexedValues,
-    /// The role that its members have.
-    pub role: Option<RoleId>,
-    /// The role that its name has matched. It applies without a mapping, also after a rename of that role.
-    pub named_role: Option<RoleId>,
     /// The number of changes.
     pub version: u32,
     /// Time of creation.

@@ -9,7 +9,7 @@ mod tokens;
 pub(crate) use address_subjects::{adopt_permanent_id, unlink_address};
 pub(crate) use clients::record_client_changes;
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 pub use records::{Identity, IdentityOwner, ProviderTokens, StoredTokens};
@@ -257,6 +257,25 @@ impl View<'_> {
             }
         }
         Ok(usable)
+    }
+
+    /// The connections of an organization to which a user is linked, also disabled ones.
+    pub(crate) fn linked_connections(
+        &self,
+        organization: OrganizationId,
+        user: UserId,
+    ) -> Result<Vec<ConnectionId>, StorageError> {
+        let mut linked = Vec::new();
+        for identity in self.list::<Identity>(user)? {
+            if let Some(id) = identity.account.connection()
+                && self.get::<ConnectionOwner>(id)? == Some(ConnectionOwner(organization))
+                && let Some(account) = self.get::<User>(user)?
+                && !identity.has_ended(self, &account.profile)?
+            {
+                linked.push(id);
+            }
+        }
+        Ok(linked)
     }
 }
 

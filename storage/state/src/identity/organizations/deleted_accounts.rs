@@ -39,8 +39,6 @@ impl Job for Departure {
             let Some(organization) = context.get::<Organization>(id)? else { continue };
             if context.view().member_counts(id)?.total == 0 {
                 lifecycle::delete(context, &organization, Some(user))?;
-            } else if let Some(email) = self.profile.email() {
-                member.retain_demotion(context, &[email.as_bytes()])?;
             }
         }
         suspensions::erase(context, user)?;

@@ -11,7 +11,7 @@ use super::access::{self, Authentication};
 use super::records::AuthoredInvitation;
 use super::{
     INVITE_ACCEPTED, INVITE_CREATED, INVITE_RESENT, INVITE_REVOKED, Invitation, InvitationId,
-    InvitationLimits, Invitee, Member, MemberCounts, Organization, RoleSources, authors,
+    InvitationLimits, Invitee, LoginGroups, Member, MemberCounts, Organization, authors,
     credential_withdrawal, event, find, invitees, seats,
 };
 use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
@@ -163,33 +163,31 @@ impl Invitation {
         self.end(context)
     }
 
-    /// Accepts the invitation at a login with a connection, which has given the user these roles.
+    /// Accepts the invitation at a login with a connection, which has reported these groups.
     pub(crate) fn accept_at_login(
         &self,
         context: &mut ApplyContext<'_, '_>,
         profile: &Profile,
-        sources: RoleSources,
+        groups: LoginGroups,
     ) -> Result<(), ApplyError> {
         let (_, organization) = redeem(context, self.token)?;
-        self.accept(context, &organization, profile, sources).map(drop)
+        self.accept(context, &organization, profile, Some(groups)).map(drop)
     }
 
-    /// Adds the user as a member, with the roles of the invitation and of other sources.
+    /// Adds the user as a member, with the role of the invitation unless groups decide.
     fn accept(
         &self,
         context: &mut ApplyContext<'_, '_>,
         organization: &Organization,
         profile: &Profile,
-        sources: RoleSources,
+        login_groups: Option<LoginGroups>,
     ) -> Result<Member, ApplyError> {
         organization.require_address(profile.email())?;
-        let sources = RoleSources { invitation: Some(self.role), ..sources };
-        let mut member = Member::from_sources(self.organization, profile.id, sources, context.now);
-        member.permissions = self.permissions.clone();
         // The role may have been deleted after the invitation.
-        if !context.view().has_role(self.organization, self.role)? {
-            member = member.without(self.role);
-        }
+        let role = context.view().role_or_viewer(self.organization, self.role)?;
+        let mut member = Member::new(self.organization, profile.id, role, context.now);
+        member.permissions = self.permissions.clone();
+        member.login_groups = login_groups;
         self.end(context)?;
         member.add(context, profile)?;
         context.record(self.event(INVITE_ACCEPTED, profile.id));
@@ -319,8 +317,7 @@ impl Command for AcceptInvitation {
         // The person uses the account and reads the mail of its address.
         email_verification::verify(context, &mut user);
         user.save(context)?;
-        let member =
-            invitation.accept(context, &organization, &user.profile, Default::default())?;
+        let member = invitation.accept(context, &organization, &user.profile, None)?;
         // A session that could not refresh joins no organization. This comes last, because an owner may use a passkey.
         access::accept_login(&context.view(), Authentication::from(&session))?;
         let profile = user.profile;
@@ -344,8 +341,7 @@ impl Command for RegisterByInvitation {
         let new = NewUser { email_verified: true, ..self.user };
         let mut user = new.create(context, AccountSource::Invitation(invitation.invited_by))?;
         let status = user.status;
-        let member =
-            invitation.accept(context, &organization, &user.profile, Default::default())?;
+        let member = invitation.accept(context, &organization, &user.profile, None)?;
         let method = if user.password.is_some() { Method::Password } else { Method::MagicLink };
         let login =
             Login { kind: LoginKind::Invitation, ..Login::new(&user, method, &self.session) };

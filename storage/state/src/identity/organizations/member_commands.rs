@@ -31,9 +31,9 @@ pub struct AddMember {
 pub struct SetRole {
     /// The member.
     pub user: UserId,
-    /// The main role; `None` leaves it.
+    /// The main role, which replaces all roles and direct permissions; `None` leaves them.
     pub role: Option<RoleId>,
-    /// Permissions that no role grants; `None` leaves them.
+    /// Permissions that no role grants. They replace the present ones.
     pub permissions: Option<Permissions>,
 }
 
@@ -86,8 +86,11 @@ impl Command for SetRole {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
         let id = context.organization()?.id;
         let before = member(context, id, self.user)?;
+        if self.role != Some(RoleId::OWNER) {
+            before.require_manual_roles()?;
+        }
         let mut after = match self.role {
-            Some(role) => before.with_main_role(roles::require_role(context, id, role)?),
+            Some(role) => before.with_only_role(roles::require_role(context, id, role)?),
             None => before.clone(),
         };
         if let Some(permissions) = self.permissions {
@@ -97,8 +100,7 @@ impl Command for SetRole {
         roles::require_grantable(context, id, before.roles(), &before.permissions)?;
         roles::require_grantable(context, id, after.roles(), &after.permissions)?;
         after.require_owner_besides(context, &before)?;
-        after.replace(context, &before)?;
-        Ok(after)
+        Ok(after.replace_by_hand(context, &before)?)
     }
 }
 
@@ -181,11 +183,11 @@ impl Command for Transfer {
         if target.is_suspended || account.status != Status::Active {
             return Err(Rejection::AccountSuspended.into());
         }
-        target.with_main_role(RoleId::OWNER).replace(context, &target)?;
+        target.with_only_role(RoleId::OWNER).replace(context, &target)?;
         if let Some(previous) = previous.filter(|previous| *previous != self.user) {
             let previous = member(context, id, previous)?;
             let administrator = RoleId::System(SystemRole::Admin);
-            previous.with_main_role(administrator).replace(context, &previous)?;
+            previous.with_only_role(administrator).replace_by_hand(context, &previous)?;
         }
         Ok(organization)
     }

@@ -7,35 +7,25 @@ use janua_base::codec::SkippedText;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::payer::Payer;
-use janua_base::timestamp::Timestamp;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::lifecycle::MAX_PER_USER;
 use super::{
     Admission, MEMBER_ADDED, MEMBER_REMOVED, Member, MemberCounts, Memberships, Organization,
-    ROLE_CHANGED, RoleSources, authors, credential_withdrawal, demotions, earlier_memberships,
-    event, invitees, removed_addresses, search, seats,
+    ROLE_CHANGED, RoleSource, authors, credential_withdrawal, earlier_memberships, event, invitees,
+    removed_addresses, search, seats,
 };
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::view::View;
+use crate::identity::role_mapping::RoleRules;
 use crate::identity::roles::{Role, RoleId};
 use crate::identity::users::{Profile, User};
 use crate::identity::{linked_accounts, sessions};
 
 impl Member {
-    /// Creates a member with the roles of these sources.
-    pub fn from_sources(
-        organization: OrganizationId,
-        user: UserId,
-        sources: RoleSources,
-        joined: Timestamp,
-    ) -> Self {
-        Self::new(organization, user, RoleId::VIEWER, joined).with_sources(sources)
-    }
-
     /// Adds the user to the organization, and ends an invitation of the address.
     pub fn add(
         &mut self,
@@ -79,7 +69,9 @@ impl Member {
             self.admission = Admission::ByServer;
         }
         self.resume_suspension(context)?;
-        self.resume_demotion(context, profile)?;
+        // A user who is still linked to a connection receives the roles of the mapping, whoever adds them.
+        let rules = RoleRules::of(&context.view(), self.organization)?;
+        *self = rules.evaluate(&context.view(), self)?;
         self.save(context, None)?;
         let added = event(MEMBER_ADDED, self.user, self.organization);
         context.record(added.with("role", self.role.name().as_str()));
@@ -172,9 +164,6 @@ impl Member {
         let removed = event(MEMBER_REMOVED, self.user, self.organization);
         context.record(PendingEvent { has_origin, ..removed });
         if let Some(user) = context.get::<User>(self.user)? {
-            if context.user_session().is_ok_and(|(current, _)| current == self.user) {
-                self.retain_demotion(context, &demotions::identifiers(&user.profile))?;
-            }
             // The member may have moved to an invited address. The organization does not learn that of a hidden one.
             if has_origin
                 && user.is_verified()
@@ -213,7 +202,29 @@ pub(crate) fn member(
 }
 
 impl Member {
-    /// Replaces a member by the same one with other roles or permissions. Other sources of the same roles are no event.
+    /// Rejects a change by hand of a member whose groups decide the roles.
+    pub(crate) fn require_manual_roles(&self) -> Result<(), Rejection> {
+        match self.role_source {
+            RoleSource::Manual => Ok(()),
+            RoleSource::Groups => Err(Rejection::RolesManagedByGroups),
+        }
+    }
+
+    /// Stores the roles that a person has chosen, and returns the result. Groups may decide for a former owner instead.
+    pub(crate) fn replace_by_hand(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+        before: &Self,
+    ) -> Result<Self, StorageError> {
+        if before.is_owner() && !self.is_owner() {
+            let rules = RoleRules::of(&context.view(), self.organization)?;
+            self = rules.evaluate(&context.view(), &self)?;
+        }
+        self.replace(context, before)?;
+        Ok(self)
+    }
+
+    /// Replaces a member by the same one with other roles or permissions. Another source of the same roles is no event.
     pub(crate) fn replace(
         &self,
         context: &mut ApplyContext<'_, '_>,

@@ -5,7 +5,6 @@ pub mod authors;
 pub mod credential_withdrawal;
 mod deleted_accounts;
 mod deleted_organizations;
-pub(crate) mod demotions;
 mod directory;
 mod earlier_memberships;
 mod features;
@@ -19,7 +18,6 @@ mod members;
 mod membership_summary;
 pub(super) mod records;
 pub(crate) mod removed_addresses;
-mod role_sources;
 pub(crate) mod search;
 mod seats;
 pub(crate) mod suspensions;
@@ -43,11 +41,10 @@ pub use member_commands::{AddMember, Leave, RemoveMember, SetRole, Transfer};
 pub(crate) use members::member;
 pub use membership_summary::{Memberships, RuleLimits, SummaryUpdate, SystemRoles};
 pub use records::{
-    Admission, DeliveryError, ExternalIdOwner, Invitation, InvitationId, Invitee, LoginGroup,
-    Member, MemberCounts, Organization, RoleSources, Settings, SlugOwner,
+    Admission, DeliveryError, ExternalIdOwner, Invitation, InvitationId, Invitee, LoginGroups,
+    Member, MemberCounts, Organization, RoleSource, Settings, SlugOwner,
 };
 pub(crate) use records::{RoleHolder, find};
-pub use role_sources::rank;
 pub use search::{ListFilter, SearchEntry};
 pub(crate) use timeouts::IdleLimit;
 pub use timeouts::Timeouts;
@@ -90,8 +87,6 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<RoleHolder>(),
         RecordType::of::<SearchEntry>(),
         RecordType::of::<FrozenAccount>(),
-        RecordType::of::<demotions::RetainedDemotion>(),
-        RecordType::of::<demotions::DemotionKey>(),
         RecordType::of::<Invitation>(),
         RecordType::of::<Invitee>(),
         RecordType::of::<records::AuthoredInvitation>(),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, MessageId, OrganizationId, UserId};
+use janua_base::named_enum;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::de::DeserializeOwned;
@@ -128,10 +129,12 @@ pub(crate) fn find(
 pub struct Member {
     pub organization: OrganizationId,
     pub user: UserId,
-    /// The main role. It follows from `sources`, like the further roles.
+    /// The main role.
     pub role: RoleId,
     pub further_roles: Vec<RoleId>,
-    pub sources: RoleSources,
+    pub role_source: RoleSource,
+    /// The mapped groups of the last login with a connection, if it had any.
+    pub login_groups: Option<LoginGroups>,
     /// Permissions that no role grants.
     pub permissions: Permissions,
     /// True if the directory of the organization has suspended the member.
@@ -172,7 +175,8 @@ impl Member {
             user,
             role,
             further_roles: Vec::new(),
-            sources: RoleSources { by_hand: Some(role), ..RoleSources::default() },
+            role_source: RoleSource::Manual,
+            login_groups: None,
             permissions: Permissions::default(),
             is_suspended: false,
             admission: Admission::Ordinary,
@@ -188,6 +192,31 @@ impl Member {
     /// All roles of the member.
     pub fn roles(&self) -> impl Iterator<Item = RoleId> {
         std::iter::once(self.role).chain(self.further_roles.iter().copied())
+    }
+
+    /// The same member with one role that is set by hand, and without further roles and direct permissions.
+    ///
+    /// Invariant: a new main role replaces everything. Otherwise an administrator could grant themselves every
+    /// permission, and so survive a demotion.
+    pub(crate) fn with_only_role(&self, role: RoleId) -> Self {
+        Self {
+            role,
+            further_roles: Vec::new(),
+            role_source: RoleSource::Manual,
+            permissions: Permissions::default(),
+            ..self.clone()
+        }
+    }
+
+    /// The same member without a role. The lowest role replaces the main one, so that the loss grants as little as
+    /// possible.
+    pub(crate) fn without(&self, role: RoleId) -> Self {
+        let mut member = self.clone();
+        member.further_roles.retain(|other| *other != role);
+        if member.role == role {
+            member.role = RoleId::VIEWER;
+        }
+        member
     }
 
     /// Updates the index of roles and the counts.
@@ -223,35 +252,22 @@ impl Member {
     }
 }
 
-/// The roles of a member by their source.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RoleSources {
-    /// The main role that a member or a server has set.
-    pub by_hand: Option<RoleId>,
-    /// The further roles that a member or a server has added.
-    pub further: Vec<RoleId>,
-    /// The role of the invitation, until a role is set by hand.
-    pub invitation: Option<RoleId>,
-    /// The roles of the SCIM groups.
-    pub scim: Vec<RoleId>,
-    /// The mapped groups of the last login with each connection, by connection and in the order of its mapping.
-    pub logins: Vec<LoginGroup>,
-    /// Roles of groups that were taken away by hand. An entry ends when the member leaves the last group with its role.
-    pub overruled: Vec<RoleId>,
-    /// The `defaultRole` of a connection, which applies without another main role.
-    pub default: Option<RoleId>,
+named_enum! {
+    /// The party that decides the roles and direct permissions of a member.
+    RoleSource {
+        /// Other members and the backend.
+        Manual = "manual",
+        /// The member's groups, by the role mapping of the organization.
+        Groups = "groups",
+    }
 }
 
-/// A group of a login, with the role that its connection maps to it.
+/// The groups that a connection has reported at a login.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LoginGroup {
+pub struct LoginGroups {
     pub connection: ConnectionId,
-    pub name: String,
-    pub role: RoleId,
-    /// True if the group gives no role, because the member's groups are unknown. A demotion still overrules its role.
-    pub is_hidden: bool,
-    /// True if the entry stands for SCIM groups while its connection is disabled. It has no name.
-    pub is_of_directory: bool,
+    /// The groups that the role mapping names.
+    pub names: Vec<String>,
 }
 
 /// Origin of a membership, as far as a proof of the address concerns it. Append-only.

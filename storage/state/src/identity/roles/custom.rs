@@ -3,7 +3,7 @@
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::records::{Rename, is_same_name};
+use super::records::is_same_name;
 use super::{
     CREATED, CustomRoleId, DELETED, Role, RoleId, SystemRole, TenantRole, UPDATED,
     require_grantable, require_known,
@@ -82,7 +82,7 @@ pub struct DeleteRole {
     pub id: CustomRoleId,
 }
 
-/// Gives a member a role: a system role replaces the main role, a custom one is added.
+/// Gives a member a role: a system role replaces everything that the member has, a custom one is added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignRole {
     pub role: RoleId,
@@ -90,7 +90,7 @@ pub struct AssignRole {
     pub user: UserId,
 }
 
-/// Takes a role from a member. A member who loses the main role becomes a viewer.
+/// Takes a role from a member. A member who loses the main role becomes a viewer, and keeps nothing else.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnassignRole {
     pub role: RoleId,
@@ -175,10 +175,8 @@ impl Command for UpdateRole {
         if let Some(permissions) = &mut self.permissions {
             require_known(context, permissions)?;
         }
-        let name = self.name.unwrap_or_else(|| before.name.clone());
         let role = Role {
-            first_rename: before.first_rename.or(Rename::between(&before.name, &name, context.now)),
-            name,
+            name: self.name.unwrap_or(before.name),
             description: self.description.unwrap_or(before.description),
             permissions: self.permissions.unwrap_or(before.permissions),
             ..before
@@ -200,9 +198,8 @@ impl Command for DeleteRole {
         let role = find(context, organization, self.id)?;
         require_grantable(context, organization, [], &role.permissions)?;
         if context.view().member_counts(organization)?.with_role(RoleId::Custom(self.id)) > 0 {
-            // Its holders become viewers, or members by a group.
-            let next = [SystemRole::Viewer, SystemRole::Member].map(RoleId::System);
-            require_grantable(context, organization, next, &Permissions::default())?;
+            // Its holders may become viewers.
+            require_grantable(context, organization, [RoleId::VIEWER], &Permissions::default())?;
         }
         context.delete::<Role>((organization, self.id));
         record(context, DELETED, organization, self.id);
@@ -225,14 +222,15 @@ impl Command for AssignRole {
         require_role(context, organization, self.role)?;
         require_grantable(context, organization, [self.role], &Permissions::default())?;
         let member = organizations::member(context, organization, self.user)?;
-        if member.sources.by_hand == Some(self.role) || member.sources.further.contains(&self.role)
-        {
+        member.require_manual_roles()?;
+        if member.roles().any(|role| role == self.role) {
             return Ok(member);
         }
-        if member.sources.further.len() >= MAX_ADDITIONAL_ROLES {
+        if member.further_roles.len() >= MAX_ADDITIONAL_ROLES {
             return Err(Rejection::TooMany.into());
         }
-        let changed = member.with_further_role(self.role);
+        let mut changed = member.clone();
+        changed.further_roles.push(self.role);
         changed.replace(context, &member)?;
         Ok(changed)
     }
@@ -247,15 +245,16 @@ impl Command for UnassignRole {
         self.role = context.view().resolve_role(self.role)?.ok_or(Rejection::RoleNotFound)?;
         let organization = context.organization()?.id;
         let member = organizations::member(context, organization, self.user)?;
-        if !member.roles().any(|role| role == self.role) {
+        member.require_manual_roles()?;
+        if member.role == self.role {
+            let set = SetRole { user: self.user, role: Some(RoleId::VIEWER), permissions: None };
+            return set.apply(context);
+        }
+        if !member.further_roles.contains(&self.role) {
             return Err(Rejection::NotFound.into());
         }
+        require_grantable(context, organization, [self.role], &Permissions::default())?;
         let changed = member.without(self.role);
-        // The next main role may have permissions that the removed one lacks.
-        let next = (changed.role != member.role).then_some(changed.role);
-        let roles = std::iter::once(self.role).chain(next);
-        require_grantable(context, organization, roles, &Permissions::default())?;
-        changed.require_owner_besides(context, &member)?;
         changed.replace(context, &member)?;
         Ok(changed)
     }

@@ -19,7 +19,7 @@ pub use custom::{
 pub use definitions::{DefinePermission, DeletePermission, UpdatePermission};
 pub use grants::{Grants, Source, require_grantable};
 pub use records::{
-    CustomRoleId, Definitions, PermissionDefinition, Rename, ResourceGrant, Role, RoleId, RoleKey,
+    CustomRoleId, Definitions, PermissionDefinition, ResourceGrant, Role, RoleId, RoleKey,
     SystemRole, TenantRole, require_known,
 };
 pub use resources::{GrantResource, RevokeResource};

@@ -232,20 +232,6 @@ impl RoleId {
     }
 }
 
-/// A change of a role's name. The new name gives the role to no existing SCIM group.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Rename {
-    pub former_name: String,
-    pub time: Timestamp,
-}
-
-impl Rename {
-    /// The change from one name to another, if they differ.
-    pub(super) fn between(former: &str, name: &str, time: Timestamp) -> Option<Self> {
-        (former != name).then(|| Self { former_name: former.into(), time })
-    }
-}
-
 /// A role that an organization has created.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Role {
@@ -257,7 +243,6 @@ pub struct Role {
     pub permissions: Permissions,
     /// Time of creation.
     pub created: Timestamp,
-    pub first_rename: Option<Rename>,
 }
 
 impl Record for Role {
@@ -282,7 +267,6 @@ pub struct TenantRole {
     pub permissions: Permissions,
     /// Time of creation.
     pub created: Timestamp,
-    pub first_rename: Option<Rename>,
 }
 
 impl Record for TenantRole {

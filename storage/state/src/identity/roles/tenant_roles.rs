@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use janua_base::error::StorageError;
 use serde::{Deserialize, Serialize};
 
-use super::records::{FormerPermissions, Rename, is_same_name};
+use super::records::{FormerPermissions, is_same_name};
 use super::{
     CREATED, DELETED, Definitions, RoleId, RoleKey, SystemRole, TenantRole, UPDATED, require_known,
 };
@@ -62,15 +62,7 @@ impl Command for CreateTenantRole {
         require_known(context, &mut permissions)?;
         let revision = context.view().definitions()?.revision;
         let created = context.now;
-        let role = TenantRole {
-            key,
-            revision,
-            name,
-            description,
-            permissions,
-            created,
-            first_rename: None,
-        };
+        let role = TenantRole { key, revision, name, description, permissions, created };
         role.save(context, CREATED)?;
         Ok(role)
     }
@@ -84,8 +76,6 @@ impl Command for UpdateTenantRole {
         let before = context.view().tenant_role(self.key)?.ok_or(Rejection::NotFound)?;
         let mut role = before.clone();
         role.name = self.name.unwrap_or(role.name);
-        role.first_rename =
-            role.first_rename.or(Rename::between(&before.name, &role.name, context.now));
         role.description = self.description.unwrap_or(role.description);
         if let Some(permissions) = self.permissions {
             role.permissions = permissions;

@@ -11,25 +11,19 @@ use serde::{Deserialize, Serialize};
 use super::records::{FailingConnection, MAX_CONNECTIONS};
 use super::{
     CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, Connection, ConnectionChanges,
-    ConnectionOwner, OidcSettings, Protocol, ROLE_MAPPING_CHANGED, TestLogin, saml,
+    ConnectionOwner, OidcSettings, Protocol, TestLogin, saml,
 };
-use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::feature_set::Feature;
 use crate::frame::notice::Item;
-use crate::frame::permission::Permissions;
 use crate::frame::view::View;
 use crate::identity::authorship::Ending;
-use crate::identity::groups::Remapping;
 use crate::identity::organizations::{self, Member, Withdrawal};
 use crate::identity::reset::Claimant;
-use crate::identity::roles::{self, Grants, RoleId, SystemRole};
+use crate::identity::role_mapping::Remapping;
 use crate::identity::sessions::ProviderEnd;
-
-/// The role that a connection may give to everybody, whoever creates it.
-const BASIC_ROLE: RoleId = RoleId::System(SystemRole::Member);
 
 /// Creates a connection in the organization of the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,8 +54,6 @@ impl Connection {
             url_source: UrlSource::Stranger,
             base_url: None,
             protocol: Protocol::Oidc(OidcSettings::default()),
-            default_role: BASIC_ROLE,
-            role_mapping: Vec::new(),
             allows_jit_provisioning: true,
             trusts_mfa: false,
             is_enabled: false,
@@ -77,19 +69,12 @@ impl Connection {
         self.put(context)
     }
 
-    /// Writes the record. Another mapping applies to the existing groups and members.
+    /// Writes the record. The groups of its logins count only while it is enabled.
     pub fn put(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         let before = context.get::<Self>((self.organization, self.id))?;
         if before.as_ref().is_some_and(|before| before.is_enabled) != self.is_enabled {
             ProviderEnd::switch(context, &self.id.to_string(), self.is_enabled)?;
-        }
-        // Members keep the groups of a disabled connection only while it has a mapping.
-        let is_cleared = self.role_mapping.is_empty()
-            && before.as_ref().is_some_and(|before| !before.role_mapping.is_empty());
-        if before.as_ref().map_or(&[][..], Self::active_mapping) != self.active_mapping()
-            || is_cleared
-        {
-            Remapping::start(context, self.organization)?;
+            Remapping::start_if_mapped(context, self.organization)?;
         }
         if self.is_failing() {
             context.put::<FailingConnection>(self.id, &FailingConnection(self.id))?;
@@ -99,10 +84,6 @@ impl Connection {
         let known = before.as_ref().and_then(Self::metadata);
         saml::update_timers(context, self.id, known, self.metadata())?;
         context.put::<Self>((self.organization, self.id), self)
-    }
-
-    fn active_mapping(&self) -> &[(String, RoleId)] {
-        if self.is_enabled { &self.role_mapping } else { &[] }
     }
 
     pub(super) fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
@@ -115,9 +96,7 @@ impl Connection {
     }
 
     fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        // Invariant: no connection makes an owner. A demoted owner could otherwise regain the role by a login.
-        let gives_owner = self.grants().any(|(_, role)| role == RoleId::OWNER);
-        if gives_owner || (self.is_enabled && !self.is_complete()) {
+        if self.is_enabled && !self.is_complete() {
             return Err(Rejection::InvalidInput.into());
         }
         context.record_author::<ConnectionOwner>(self.id, Ending::listed("connection", self.id))?;
@@ -129,91 +108,6 @@ impl Connection {
     pub fn event(&self, event_type: EventType) -> PendingEvent {
         let event = organizations::event(event_type, None, self.organization);
         event.with("connectionId", self.id.to_string().as_str())
-    }
-
-    /// Removes the mapping of roles, and lowers the default role to at most `member`. The holder of a setup link must
-    /// not gain the roles that an owner has granted to another issuer.
-    fn drop_privileged_roles(
-        &mut self,
-        context: &ApplyContext<'_, '_>,
-    ) -> Result<(), StorageError> {
-        self.role_mapping.clear();
-        // A deleted role gives `viewer`.
-        if !context.view().has_role(self.organization, self.default_role)? {
-            return Ok(());
-        }
-        let definitions = context.view().definitions()?;
-        let of_members = Grants::of_role(SystemRole::Member, &definitions);
-        let is_basic = match self.default_role {
-            RoleId::System(role) => role <= SystemRole::Member,
-            custom => {
-                context.view().role_content(self.organization, custom)?.is_some_and(|(_, all)| {
-                    definitions
-                        .effective(all)
-                        .iter()
-                        .all(|permission| of_members.include(permission))
-                })
-            }
-        };
-        if !is_basic {
-            self.default_role = BASIC_ROLE;
-        }
-        Ok(())
-    }
-
-    /// The roles that logins give, each with its group if it needs one.
-    fn grants(&self) -> impl Iterator<Item = (Option<&str>, RoleId)> {
-        let mapped = self.role_mapping.iter().map(|(group, role)| (Some(group.as_str()), *role));
-        std::iter::once((None, self.default_role)).chain(mapped)
-    }
-
-    /// Replaces the keys of tenant roles by stored ids. A request may repeat a deleted one that the connection has.
-    fn resolve_roles(&mut self, view: &View<'_>, before: Option<&Self>) -> Result<(), ApplyError> {
-        let mapped = self
-            .role_mapping
-            .iter_mut()
-            .map(|(group, role)| (format!("roleMapping.{group}"), role));
-        for (field, role) in mapped.chain([("defaultRole".to_owned(), &mut self.default_role)]) {
-            let name = role.name();
-            let repeated =
-                || before?.grants().map(|(_, known)| known).find(|known| known.name() == name);
-            *role =
-                view.resolve_role(*role)?.or_else(repeated).ok_or(Rejection::UnknownRole(field))?;
-        }
-        Ok(())
-    }
-
-    /// Rejects roles that do not exist, and those that the principal could not give to a member.
-    /// Another claim or attribute for the groups gives all mapped roles anew.
-    ///
-    /// Decision: a setup link maps groups to any role but `owner`. It acts for an owner or the
-    /// backend, and its directory already gives each role by the name of a group.
-    fn require_roles(
-        &self,
-        context: &ApplyContext<'_, '_>,
-        before: Option<&Self>,
-    ) -> Result<(), ApplyError> {
-        let has_same_claim =
-            before.is_some_and(|before| before.groups_source() == self.groups_source());
-        let maps_any_role = matches!(context.principal, Principal::Credential { .. });
-        for grant @ (group, role) in self.grants() {
-            let is_known = before.is_some_and(|before| before.grants().any(|known| known == grant));
-            if role == BASIC_ROLE || (is_known && (has_same_claim || group.is_none())) {
-                continue;
-            }
-            if !is_known {
-                roles::require_role(context, self.organization, role)?;
-            }
-            if group.is_none() || !maps_any_role {
-                roles::require_grantable(
-                    context,
-                    self.organization,
-                    [role],
-                    &Permissions::default(),
-                )?;
-            }
-        }
-        Ok(())
     }
 }
 
@@ -246,10 +140,8 @@ impl Command for CreateConnection {
         let author = organizations::authors::current(context)?;
         let url_source = context.principal.url_source();
         let created = context.now;
-        let mut connection =
+        let connection =
             Connection { organization, author, url_source, created, ..self.connection };
-        connection.resolve_roles(&context.view(), None)?;
-        connection.require_roles(context, None)?;
         connection.save(context)?;
         context.record(connection.event(CONNECTION_CREATED));
         Ok(connection)
@@ -269,7 +161,6 @@ impl Command for UpdateConnection {
         let before = find(context, self.id)?;
         let disables = self.changes.is_enabled == Some(false);
         let mut connection = self.changes.merge_into(before.clone());
-        connection.resolve_roles(&context.view(), Some(&before))?;
         if !disables || connection != (Connection { is_enabled: false, ..before.clone() }) {
             context.require_feature(Feature::Sso)?;
         }
@@ -286,11 +177,6 @@ impl Command for UpdateConnection {
             .metadata()
             .zip(before.metadata())
             .is_some_and(|(metadata, before)| metadata.adds_keys_to(before));
-        if (has_other_issuer || has_other_keys)
-            && matches!(context.principal, Principal::Credential { .. })
-        {
-            connection.drop_privileged_roles(context)?;
-        }
         // The trust belongs to the provider that the server has examined.
         let has_other_source = has_other_keys || connection.called_url() != before.called_url();
         if !sets_trust && (has_other_issuer || (has_other_source && !context.principal.is_server()))
@@ -300,16 +186,11 @@ impl Command for UpdateConnection {
         if connection == before {
             return Ok(before);
         }
-        connection.require_roles(context, Some(&before))?;
         connection.save(context)?;
         if has_other_issuer || connection.client_id() != before.client_id() {
             TestLogin::forget(context, &connection)?;
         }
-        let mut updated = connection.event(CONNECTION_UPDATED);
-        if connection.role_mapping != before.role_mapping {
-            updated = updated.with(ROLE_MAPPING_CHANGED.name, true);
-        }
-        context.record(updated);
+        context.record(connection.event(CONNECTION_UPDATED));
         Ok(connection)
     }
 }
@@ -324,10 +205,7 @@ impl Command for DeleteConnection {
         let connection = find(context, self.id)?;
         connection.delete(context)?;
         ProviderEnd::switch(context, &self.id.to_string(), false)?;
-        // Also if the connection is disabled, because members keep its groups.
-        if !connection.role_mapping.is_empty() {
-            Remapping::start(context, connection.organization)?;
-        }
+        Remapping::start_if_mapped(context, connection.organization)?;
         TestLogin::forget(context, &connection)?;
         context.record(connection.event(CONNECTION_DELETED));
         Ok(())

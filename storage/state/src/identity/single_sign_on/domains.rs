@@ -11,6 +11,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::feature_set::Features;
 use crate::identity::organizations::{self, Organization};
+use crate::identity::role_mapping::Remapping;
 
 /// Adds a domain to the organization of the request. A domain that was added before keeps its TXT record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,6 +56,8 @@ impl Domain {
         context.put::<DomainOwner>(&self.domain, &DomainOwner(id))?;
         context.put::<Self>((id, &self.domain), &self)?;
         self.record(context, DOMAIN_VERIFIED);
+        // The links that have ended with an earlier removal of the domain count again.
+        Remapping::start_if_mapped(context, id)?;
         Ok(self)
     }
 
@@ -133,6 +136,6 @@ impl Command for RemoveDomain {
         let domain = find(context, &self.domain)?;
         domain.delete(context)?;
         domain.record(context, DOMAIN_REMOVED);
-        Ok(())
+        Ok(Remapping::start_if_mapped(context, domain.organization)?)
     }
 }

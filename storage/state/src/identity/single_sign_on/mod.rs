@@ -13,7 +13,7 @@ mod test_logins;
 pub use connections::{CreateConnection, DeleteConnection, UpdateConnection};
 pub use discovery::Discovery;
 pub use domains::{AddDomain, RemoveDomain, VerifyDomain};
-pub(crate) use login::{enabled_connection, remap};
+pub(crate) use login::enabled_connection;
 pub use protocol::ConnectionChanges;
 pub use records::{
     Connection, ConnectionOwner, Domain, DomainOwner, Failure, MAX_DOMAINS, OidcSettings, Protocol,
@@ -68,8 +68,6 @@ pub const CAPABILITY: Capability = Capability {
 
 const CONNECTION_ID: DetailType =
     DetailType::text("connectionId", "Id of the connection", "conn_01jhmvcca0000000000000000n");
-const ROLE_MAPPING_CHANGED: DetailType =
-    DetailType::flag("roleMappingChanged", "True if the `roleMapping` has changed", true);
 const DOMAIN: DetailType = DetailType::text("domain", "The domain", "acme.com");
 
 /// A connection to an identity provider was created.
@@ -82,7 +80,7 @@ pub const CONNECTION_CREATED: EventType =
 pub const CONNECTION_UPDATED: EventType =
     EventType::new("organization.connection_updated", "Connection to an identity provider changed")
         .about("connectionId")
-        .with(&[CONNECTION_ID, ROLE_MAPPING_CHANGED])
+        .with(&[CONNECTION_ID])
         .showing(resources::CONNECTION);
 /// A connection was deleted.
 pub const CONNECTION_DELETED: EventType =

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 use super::saml::{AttributeMapping, IdpMetadata};
 use super::{Connection, Protocol};
-use crate::identity::roles::RoleId;
 
 /// Changes of a connection. `None` leaves a value. The values of another protocol have no effect.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,10 +26,6 @@ pub struct ConnectionChanges {
     pub attribute_mapping: Option<AttributeMapping>,
     /// The page that receives IdP-initiated logins; `Some(None)` turns them off.
     pub idp_initiated_page: Option<Option<String>>,
-    /// The role of members who join by their first login.
-    pub default_role: Option<RoleId>,
-    /// Roles by the groups of the provider.
-    pub role_mapping: Option<Vec<(String, RoleId)>>,
     pub trusts_mfa: Option<bool>,
     pub allows_jit_provisioning: Option<bool>,
     /// True if members can sign in with it.
@@ -64,8 +59,6 @@ impl ConnectionChanges {
                 set(&mut saml.idp_initiated_page, self.idp_initiated_page);
             }
         }
-        set(&mut connection.default_role, self.default_role);
-        set(&mut connection.role_mapping, self.role_mapping);
         set(&mut connection.allows_jit_provisioning, self.allows_jit_provisioning);
         set(&mut connection.trusts_mfa, self.trusts_mfa);
         set(&mut connection.is_enabled, self.is_enabled);

@@ -15,7 +15,6 @@ use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::organizations::records::Organization;
-use crate::identity::roles::records::RoleId;
 
 /// Maximum number of connections of an organization.
 pub(super) const MAX_CONNECTIONS: usize = 10;
@@ -32,10 +31,6 @@ pub struct Connection {
     /// The tenant's own public URL at the creation. The provider has URLs that begin with it.
     pub base_url: Option<String>,
     pub protocol: Protocol,
-    /// The role of members who join by their first login or by SCIM.
-    pub default_role: RoleId,
-    /// Roles by the groups of the provider. The first entry with a group of the user counts.
-    pub role_mapping: Vec<(String, RoleId)>,
     /// True if a login adds a user who is neither a member nor invited.
     pub allows_jit_provisioning: bool,
     /// True if its logins meet the tenant's rule for second factors. Only a server sets it.
@@ -109,14 +104,6 @@ impl Connection {
     /// True if the connection is enabled, and has a fault.
     pub fn is_failing(&self) -> bool {
         self.is_enabled && self.fault.is_some()
-    }
-
-    /// The claim or attribute with the groups, unless the usual ones apply.
-    pub(super) fn groups_source(&self) -> Option<&str> {
-        match &self.protocol {
-            Protocol::Oidc(oidc) => oidc.groups_claim.as_deref(),
-            Protocol::Saml(saml) => saml.attribute_mapping.groups.as_deref(),
-        }
     }
 }
 

@@ -30,8 +30,8 @@ pub struct TestLogin {
 /// Result of a test login. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TestResult {
-    /// The user could sign in, and would join with this role.
-    Accepted(RoleId),
+    /// The user could sign in, and would join with these roles.
+    Accepted(Vec<RoleId>),
     /// The provider has sent no verified address of the organization's domains.
     AddressRejected,
     /// The provider did not confirm the login, or its response is invalid.

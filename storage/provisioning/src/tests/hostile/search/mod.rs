@@ -136,7 +136,7 @@ enum Action {
     AddMember,
     SetRole(SystemRole),
     RemoveMember,
-    /// Sets the `roleMapping` for the group of the account.
+    /// Maps the group of the account to a role.
     MapGroup(SystemRole),
     SetDefaultRole(SystemRole),
     IssueScimToken,

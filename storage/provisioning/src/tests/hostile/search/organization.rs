@@ -6,15 +6,15 @@ use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::identity::organizations::{
     AcceptInvitation, AddMember, Changes, Create, Leave, RemoveMember, SetRole, Transfer, Update,
 };
+use janua_state::identity::role_mapping::SetRoleMapping;
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::single_sign_on::{
-    AddDomain, Connection, ConnectionChanges, CreateConnection, RemoveDomain, UpdateConnection,
-    VerifyDomain,
+    AddDomain, Connection, CreateConnection, RemoveDomain, VerifyDomain,
 };
 use janua_state::testing::fixtures::accounts::{account, provider_login};
 use janua_state::testing::fixtures::organizations::invite;
 use janua_state::testing::fixtures::roles::{ADMIN, OWNER};
-use janua_state::testing::fixtures::single_sign_on::{connection, new_issuer};
+use janua_state::testing::fixtures::single_sign_on::{connection, mapping, new_issuer};
 
 use super::state::{GROUP_NAME, token_of};
 use super::*;
@@ -78,20 +78,19 @@ impl State {
         Some(())
     }
 
-    fn change_connection(&mut self, party: Party, changes: ConnectionChanges) -> Option<()> {
-        self.act(party, "settings:write", UpdateConnection { id: connection(1), changes })?;
+    fn change_mapping(&mut self, party: Party, changes: SetRoleMapping) -> Option<()> {
+        self.act(party, "settings:write", changes)?;
         self.world.run_jobs();
         Some(())
     }
 
     pub fn map_group(&mut self, party: Party, role: SystemRole) -> Option<()> {
-        let role_mapping = Some(vec![(GROUP_NAME.into(), RoleId::System(role))]);
-        self.change_connection(party, ConnectionChanges { role_mapping, ..Default::default() })
+        self.change_mapping(party, mapping(&[(GROUP_NAME, RoleId::System(role))]))
     }
 
     pub fn set_default_role(&mut self, party: Party, role: SystemRole) -> Option<()> {
         let default_role = Some(RoleId::System(role));
-        self.change_connection(party, ConnectionChanges { default_role, ..Default::default() })
+        self.change_mapping(party, SetRoleMapping { default_role, groups: None })
     }
 }
 

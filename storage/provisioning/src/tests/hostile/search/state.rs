@@ -7,7 +7,7 @@ use janua_state::frame::one_time_token::OneTimeToken;
 use janua_state::frame::permission::{self, Permission};
 use janua_state::identity::groups::{Group, Scope, UserGroup};
 use janua_state::identity::linked_accounts::Identity;
-use janua_state::identity::organizations::{Member, SetRole};
+use janua_state::identity::organizations::Member;
 use janua_state::identity::sessions::{Method, Session};
 use janua_state::identity::single_sign_on::{Connection, Domain};
 use janua_state::identity::users::Passkey;
@@ -24,11 +24,7 @@ pub(super) const OTHER_TENANT: TenantNumber = TenantNumber(2);
 /// Number of the user who is the `admin`. The owner is user 1.
 pub(super) const ADMIN_USER: u8 = 2;
 
-/// Commands that need no event.
-const SILENT: &[(&str, &str)] =
-    &[(SetRole::NAME, "the member has had the same role from another source")];
-
-/// Name of each group. A directory's group gives the role with its name, unless that is `owner`.
+/// Name of each group. The name alone gives no role.
 pub(super) const GROUP_NAME: &str = "owner";
 
 pub(super) struct State {
@@ -90,7 +86,7 @@ impl State {
         let records = self.world.records.clone();
         let now = self.world.now.after_ms(1000);
         Self {
-            world: World { records, now, silent: SILENT, ..World::new() },
+            world: World { records, now, ..World::new() },
             model: self.model.clone(),
             number: self.number + 1,
             account: self.account.clone(),
@@ -250,7 +246,8 @@ impl State {
         let is_unconfirmed = world.get::<Factors>(id).is_some_and(|factors| factors.unconfirmed);
         let members = [org(1), org(2)].map(|organization| {
             let member = world.get::<Member>((organization, id))?;
-            Some((member.sources, member.admission, member.is_suspended))
+            let roles = (member.role, member.role_source, member.login_groups);
+            Some((roles, member.admission, member.is_suspended))
         });
         let directories = [Scope::Organization(org(1)), Scope::Tenant].map(|scope| {
             (
@@ -274,12 +271,10 @@ impl State {
         let domains = world.list::<Domain>(org(1)).into_iter();
         let domains: Vec<_> = domains.map(|one| (one.domain, one.verified.is_some())).collect();
         let connections = world.list::<Connection>(org(1));
-        let issuers: Vec<_> = connections
-            .iter()
-            .map(|one| (one.issuer(), one.default_role, &one.role_mapping))
-            .collect();
+        let issuers: Vec<_> = connections.iter().map(Connection::issuer).collect();
+        let mapping = world.view().role_mapping(org(1)).expect("no fault");
         let tokens: Vec<_> = world.list::<ScimToken>(()).iter().map(|one| one.author).collect();
         let links = world.list::<SetupLink>(()).len();
-        format!("{is_owner:?} {domains:?} {issuers:?} {tokens:?} {links}")
+        format!("{is_owner:?} {domains:?} {issuers:?} {mapping:?} {tokens:?} {links}")
     }
 }

@@ -58,6 +58,7 @@ fn product(name: &str, is_complete: bool) -> Import {
         keeps_id: true,
         changes: organizations::Changes { name: name.clone(), settings, ..Default::default() },
         domains: Some(Vec::from_iter(is_complete.then_some(domain))),
+        role_mapping: None,
     };
     let permissions = Some(Permissions::from_iter([PAY]));
     let role = ImportedRole {

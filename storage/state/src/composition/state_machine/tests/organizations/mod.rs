@@ -255,6 +255,31 @@ fn the_loss_of_a_role_grants_nothing() {
 }
 
 #[test]
+fn an_administrator_keeps_nothing_of_his_own_grants_after_a_demotion() {
+    let demotions: [fn(&mut World) -> Result<Member, Rejection>; 3] = [
+        |world| world.set_role(ALICE, BOB, VIEWER),
+        |world| world.act(acting(ALICE), AssignRole { role: VIEWER, user: user(BOB) }),
+        |world| world.act(acting(ALICE), UnassignRole { role: ADMIN, user: user(BOB) }),
+    ];
+    for demote in demotions {
+        let mut world = World::with_organization(&[ADMIN]);
+        let wanted = ["members:write", "roles:write"];
+        world.act(acting(BOB), role(CUSTOM_ROLE, &wanted)).expect("a role");
+        let assign = AssignRole { role: custom(CUSTOM_ROLE), user: user(BOB) };
+        world.act(acting(BOB), assign).expect("a member");
+        let direct =
+            SetRole { user: user(BOB), role: None, permissions: Some(permissions(&wanted)) };
+        let bob = world.act(acting(BOB), direct).expect("a member");
+        assert_eq!(bob.further_roles, [custom(CUSTOM_ROLE)]);
+
+        let bob = demote(&mut world).expect("a member");
+        assert_eq!(Vec::from_iter(bob.roles()), [VIEWER]);
+        assert!(bob.permissions.is_empty());
+        assert!(world.set_role(BOB, BOB, ADMIN).is_err());
+    }
+}
+
+#[test]
 fn a_member_gains_no_permission_by_giving_up_a_role() {
     let mut world = World::with_organization(&[VIEWER]);
     world.act(acting(ALICE), role(CUSTOM_ROLE, &["roles:write"])).expect("a role");
@@ -269,15 +294,6 @@ fn a_member_gains_no_permission_by_giving_up_a_role() {
     }
     world.act(acting(ALICE), unassign()).expect("a member");
     assert_eq!(world.role_of(BOB), VIEWER);
-
-    // A group could make another holder of the role a member.
-    world
-        .act(acting(ALICE), AssignRole { role: custom(CUSTOM_ROLE), user: user(BOB) })
-        .expect("a member");
-    let delete = || DeleteRole { id: CustomRoleId::new(1, CUSTOM_ROLE.into()) };
-    assert!(matches!(world.act(acting(BOB), delete()), Err(Rejection::MissingPermission(_))));
-    world.set_role(ALICE, BOB, MEMBER).expect("a member");
-    world.act(acting(BOB), delete()).expect("a deletion");
 }
 
 #[test]

@@ -11,16 +11,16 @@ use crate::testing::fixtures::single_sign_on::new_issuer;
 fn without_the_feature_an_owner_disables_a_connection_and_changes_nothing_beside_it() {
     let mut world = World::with_member(OWNER);
     world.default_self_service = Features::default();
-    for (is_enabled, default_role, is_allowed) in
-        [(false, ADMIN, false), (false, MEMBER, true), (true, MEMBER, false)]
+    for (is_enabled, has_jit, is_allowed) in
+        [(false, false, false), (false, true, true), (true, true, false)]
     {
         let changes = ConnectionChanges {
             is_enabled: Some(is_enabled),
-            default_role: Some(default_role),
+            allows_jit_provisioning: Some(has_jit),
             ..Default::default()
         };
         let changed = world.act_in(acting(1), 1, UpdateConnection { id: connection(1), changes });
-        assert_eq!(changed.is_ok(), is_allowed, "{is_enabled}, {default_role:?}");
+        assert_eq!(changed.is_ok(), is_allowed, "{is_enabled}, {has_jit}");
     }
 }
 

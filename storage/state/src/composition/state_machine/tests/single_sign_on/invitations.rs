@@ -36,16 +36,16 @@ fn a_login_accepts_the_invitation_of_its_own_organization() {
 }
 
 #[test]
-fn an_invitation_replaces_the_default_role_but_no_mapped_one() {
+fn groups_replace_the_role_and_the_permissions_of_an_invitation() {
     let mut world = World::with_connections();
-    let role_mapping = Some(vec![("admins".into(), ADMIN)]);
-    world.change_connection(ConnectionChanges { role_mapping, ..Default::default() });
-    world.invite_employee(1, "alice", VIEWER, 50);
+    world.map(&[("admins", ADMIN)]);
+    world.invite_employee(1, "alice", ADMIN, 50);
     world.invite_employee(1, "bob", VIEWER, 51);
     world.enter(5, employee(1, "alice")).expect("a session");
     let bob = Account { groups: vec!["admins".into()], ..employee(1, "bob") };
     world.enter(6, bob).expect("a session");
-    assert_eq!((world.role_in(1, 5), world.role_in(1, 6)), (Some(VIEWER), Some(ADMIN)));
+    assert_eq!((world.role_in(1, 5), world.role_in(1, 6)), (Some(MEMBER), Some(ADMIN)));
+    assert!(world.list::<Member>(organization(1)).iter().all(|one| one.permissions.is_empty()));
 }
 
 #[test]

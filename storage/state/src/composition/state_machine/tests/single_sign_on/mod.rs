@@ -3,14 +3,13 @@
 mod address_subjects;
 mod authority;
 mod disabled;
-mod escapes;
 mod failures;
 mod former_members;
 mod guests;
 mod invitations;
 mod people;
 mod removals;
-mod role_sources;
+mod role_mapping;
 mod saml;
 
 use janua_base::ids::ConnectionId;
@@ -25,7 +24,7 @@ use crate::features::upstream::{
 use crate::frame::permission::Permission;
 use crate::identity::linked_accounts::Identity;
 use crate::identity::organizations::{Member, SettingsChanges, Update};
-use crate::identity::roles::{RoleId, SystemRole};
+use crate::identity::roles::RoleId;
 use crate::identity::single_sign_on::{
     AddDomain, Connection, ConnectionChanges, DeleteConnection, RemoveDomain, TestLogin,
     UpdateConnection, VerifyDomain,
@@ -86,40 +85,6 @@ fn an_unverified_account_passes_to_the_employee() {
     assert_eq!(session.profile.id, user(1));
     assert!(world.user(1).password.is_none() && session.password_removed);
     assert!(world.get::<sessions::Session>((user(1), super::session(1))).is_none());
-}
-
-#[test]
-fn groups_of_the_provider_decide_the_role_at_every_login() {
-    let mut world = World::with_connections();
-    world.change_connection(ConnectionChanges {
-        role_mapping: Some(vec![("admins".into(), ADMIN), ("guests".into(), VIEWER)]),
-        ..ConnectionChanges::default()
-    });
-    let in_groups = |groups: &[&str]| Account {
-        groups: groups.iter().map(|group| (*group).to_owned()).collect(),
-        ..employee(1, "alice")
-    };
-    for (groups, role) in [
-        (&["guests", "admins"][..], ADMIN),
-        (&["guests"], VIEWER),
-        (&[], MEMBER),
-        (&["admins"], ADMIN),
-    ] {
-        world.enter(5, in_groups(groups)).expect("a session");
-        assert_eq!(world.role_in(1, 5), Some(role), "{groups:?}");
-        world.pass(HOUR);
-    }
-    // An owner was appointed here, and not by the provider.
-    let owner = organizations::SetRole {
-        user: user(5),
-        role: Some(RoleId::System(SystemRole::Owner)),
-        permissions: None,
-    };
-    world.set_up(1, owner);
-    world.enter(6, in_groups(&["guests"])).expect("a session");
-    assert_eq!(world.role_in(1, 5), Some(RoleId::System(SystemRole::Owner)));
-    let stored = world.list::<Identity>(user(5));
-    assert!(stored.iter().all(|identity| identity.account.groups.is_empty()));
 }
 
 #[test]
