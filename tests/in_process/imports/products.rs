@@ -108,6 +108,26 @@ async fn an_organization_arrives_with_the_features_of_its_plan() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_role_mapping_follows_its_source_until_it_changes_in_janua() {
+    let tenant = Tenant::with_product().await;
+    let line = |default_role: &str, role: &str| {
+        acme(&json!({ "roleMapping": { "defaultRole": default_role, "groups": { "IT": role } } }))
+    };
+    let stored = async || tenant.get("/organizations/ACME/role-mapping").await;
+    for result in ["updated", "unchanged"] {
+        assert_eq!(tenant.line(line("viewer", "auditor")).await, result);
+    }
+    assert!(stored().await["groups"]["IT"].as_str().unwrap().starts_with("role_"));
+    assert_eq!(tenant.line(line("viewer", "owner")).await, "unchanged validation_error");
+    assert_eq!(tenant.line(line("unknown", "admin")).await, "updated validation_error");
+    assert_eq!(stored().await, json!({ "defaultRole": "viewer", "groups": { "IT": "admin" } }));
+
+    tenant.call("PUT /organizations/ACME/role-mapping", json!({ "groups": {} })).await;
+    tenant.line(line("member", "admin")).await;
+    assert_eq!(stored().await, json!({ "defaultRole": "viewer", "groups": {} }));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_product_arrives_with_its_rights_and_the_same_input_writes_nothing() {
     let tenant = Tenant::with_product().await;
     let organization = tenant.get("/organizations/ACME").await;

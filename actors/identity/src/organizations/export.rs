@@ -53,6 +53,14 @@ pub struct ExportedOrganization {
     pub domains: Vec<Domain>,
     /// The custom roles with their keys.
     pub roles: Vec<(String, Role)>,
+    pub role_mapping: ExportedRoleMapping,
+}
+
+/// A role mapping with the keys of its roles.
+pub struct ExportedRoleMapping {
+    pub default_role: String,
+    /// The entries whose roles exist.
+    pub groups: BTreeMap<String, String>,
 }
 
 /// The memberships of a user.
@@ -110,10 +118,24 @@ impl OrganizationExport {
                 former_id,
                 domains,
                 roles,
+                role_mapping: ExportedRoleMapping::read(view, id)?,
             });
         }
         page.next = page.organizations.get(PAGE - 1).map(|last| last.organization.id);
         Ok(page)
+    }
+}
+
+impl ExportedRoleMapping {
+    fn read(view: &View<'_>, id: OrganizationId) -> Result<Self, StorageError> {
+        let mapping = view.role_mapping(id)?;
+        let mut groups = BTreeMap::new();
+        for (group, role) in mapping.groups {
+            if view.has_role(id, role)? {
+                groups.insert(group, role_key(view, id, role)?);
+            }
+        }
+        Ok(Self { default_role: role_key(view, id, mapping.default_role)?, groups })
     }
 }
 

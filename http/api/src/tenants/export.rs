@@ -12,7 +12,7 @@ use janua_http::request::input::OptionalJson;
 use janua_http::response::output::Data;
 use janua_identity::organizations::Organizations;
 use janua_identity::organizations::export::{
-    ExportedMember, ExportedOrganization, Omissions, OrganizationExport,
+    ExportedMember, ExportedOrganization, ExportedRoleMapping, Omissions, OrganizationExport,
 };
 use janua_identity::users::{ExportedUser, Users};
 use janua_state::frame::permission::Permissions;
@@ -86,12 +86,25 @@ impl From<OrganizationExport> for ExportedUsers {
             resources.push(role_line(key.as_str(), name, description, permissions));
         }
         for organization in &page.organizations {
-            resources.push(organization_line(organization));
+            let ExportedRoleMapping { default_role, groups } = &organization.role_mapping;
+            let is_mapped =
+                |key: &String| key == default_role || groups.values().any(|it| it == key);
+            // A line names only what came earlier, and a custom role follows its organization. A mapping with such a
+            // role therefore needs a second line for the organization.
+            let maps_custom_role = organization.roles.iter().any(|(key, _)| is_mapped(key));
+            let mut complete = organization_line(organization);
+            complete["roleMapping"] = json!({ "defaultRole": default_role, "groups": groups });
+            resources.push(if maps_custom_role {
+                organization_line(organization)
+            } else {
+                complete.take()
+            });
             for (key, role) in &organization.roles {
                 let mut line = role_line(key, &role.name, &role.description, &role.permissions);
                 line["organization"] = organization.former_id.as_str().into();
                 resources.push(line);
             }
+            resources.extend(maps_custom_role.then_some(complete));
         }
         let next_cursor = Some(page.next.map_or_else(|| FIRST_USERS.into(), |id| id.to_string()));
         Self { users: Vec::new(), resources, omitted: page.omissions.0, next_cursor }

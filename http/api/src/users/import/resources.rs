@@ -1,5 +1,6 @@
 //! The lines of `POST /tenant/import`: permissions, organizations, roles, and users with their memberships.
 
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use garde::Validate;
@@ -12,8 +13,11 @@ use janua_http::types::fields::{
 };
 use janua_identity::single_sign_on::normalize_domain;
 use janua_identity::users::{ForeignLine, ForeignOrganization, ForeignUser};
-use janua_state::features::accounts::import::{ImportedPermission, ImportedRole};
-use janua_state::identity::roles::{CustomRoleId, SystemRole, UpdatePermission};
+use janua_state::features::accounts::import::{
+    ImportedPermission, ImportedRole, ImportedRoleMapping,
+};
+use janua_state::identity::role_mapping::RoleMapping;
+use janua_state::identity::roles::{CustomRoleId, RoleKey, SystemRole, UpdatePermission};
 use janua_state::identity::single_sign_on::MAX_DOMAINS;
 use serde::Deserialize;
 use serde_json::Value;
@@ -35,6 +39,7 @@ static PERMISSION: LazyLock<Object> =
 static ROLE: LazyLock<Object> = LazyLock::new(|| typed("role", schema_of::<RoleLine>()));
 static SETTINGS: LazyLock<Object> = LazyLock::new(schema_of::<SettingsRequest>);
 static DOMAIN: LazyLock<Object> = LazyLock::new(schema_of::<DomainLine>);
+static ROLE_MAPPING: LazyLock<Object> = LazyLock::new(schema_of::<RoleMappingLine>);
 static ORGANIZATION: LazyLock<Object> = LazyLock::new(|| {
     let mut schema = typed("organization", schema_of::<OrganizationLine>());
     for (name, field) in schema_of::<UpdateOrganizationRequest>().properties {
@@ -90,6 +95,7 @@ impl ToSchema for TenantImportLine {
         schemas.extend(Self::variants().map(|(name, schema)| (name.into(), schema.into())));
         reference::<MembershipLine>(schemas);
         reference::<DomainLine>(schemas);
+        reference::<RoleMappingLine>(schemas);
     }
 }
 
@@ -168,6 +174,9 @@ fn organization(
     if let Some(Value::Object(settings)) = fields.get("settings") {
         reject_unknown(settings, &SETTINGS, "settings.")?;
     }
+    if let Some(Value::Object(mapping)) = fields.get("roleMapping") {
+        reject_unknown(mapping, &ROLE_MAPPING, "roleMapping.")?;
+    }
     convert_numeric_ids(&mut fields, &["formerId", "externalId"]);
     let line: OrganizationLine = without_invalid(&mut fields, &ESSENTIAL, losses, decode)?;
     let changes: UpdateOrganizationRequest =
@@ -183,7 +192,13 @@ fn organization(
         created: line.created_at.value()?,
         changes: changes.try_into()?,
         domains: domains.map(FromIterator::from_iter),
+        role_mapping: line.role_mapping.map(role_mapping).transpose()?,
     })
+}
+
+fn role_mapping(line: RoleMappingLine) -> Result<ImportedRoleMapping, Error> {
+    let keys = line.groups.into_iter().filter_map(|(group, key)| Some((group, key.parse().ok()?)));
+    Ok(ImportedRoleMapping { default_role: line.default_role.value()?, groups: keys.collect() })
 }
 
 fn domain(entry: Value, losses: &mut Vec<Detail>) -> Result<(String, bool), Error> {
@@ -256,6 +271,32 @@ struct OrganizationLine {
     #[garde(skip)]
     #[schema(value_type = Option<Vec<DomainLine>>)]
     domains: Option<Vec<Value>>,
+    /// The default role, and the roles of groups.
+    #[garde(dive)]
+    role_mapping: Option<RoleMappingLine>,
+}
+
+/// The role mapping of an imported organization. It names roles by key, as memberships do, so its custom roles must
+/// have come earlier: repeat the organization's line after them.
+#[derive(Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
+struct RoleMappingLine {
+    /// Key of the role of members who join by single sign-on or SCIM.
+    #[garde(dive)]
+    default_role: TenantRoleKey,
+    /// The key of the role that each group adds; at most 200 entries.
+    #[serde(default)]
+    #[garde(custom(mapped_keys))]
+    #[schema(example = json!({ "IT admins": "admin" }))]
+    groups: BTreeMap<String, String>,
+}
+
+fn mapped_keys(groups: &BTreeMap<String, String>, (): &()) -> garde::Result {
+    let max = RoleMapping::MAX_GROUPS;
+    if groups.len() <= max && groups.values().all(|key| key.parse::<RoleKey>().is_ok()) {
+        return Ok(());
+    }
+    Err(garde::Error::new(format!("must have at most {max} entries, each with the key of a role")))
 }
 
 fn organization_id(text: &str, (): &()) -> garde::Result {

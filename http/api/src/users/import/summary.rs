@@ -247,6 +247,12 @@ fn describe(loss: ImportLoss) -> (&'static str, String) {
                 list(first.as_str(), count)
             )
         }
+        ImportLoss::MappedRoles { first, count } => {
+            format!("roleMapping: {} unknown, and left out", list(first.as_str(), count))
+        }
+        ImportLoss::RoleMapping(reason) => {
+            format!("roleMapping: is left out: {}", Error::from(reason).in_one_line())
+        }
         ImportLoss::Membership(organization, reason) => {
             let reason = match reason {
                 Rejection::OrganizationNotFound => "no organization has this formerId".into(),

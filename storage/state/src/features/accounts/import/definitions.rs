@@ -160,14 +160,7 @@ impl ImportedRole {
             context.put((organization, key), &CustomRoleOrigin { key, id, digests })?;
             let RoleValues { name, description, permissions } = wanted;
             if part.present.is_none() {
-                let role = Role {
-                    id,
-                    name,
-                    description,
-                    permissions,
-                    created: context.now,
-                    first_rename: None,
-                };
+                let role = Role { id, name, description, permissions, created: context.now };
                 context.apply_in(organization, CreateRole { role })?;
             } else if part.differs {
                 let name = Some(name);

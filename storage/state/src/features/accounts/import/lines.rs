@@ -49,6 +49,10 @@ pub enum ImportLoss {
     Membership(String, Rejection),
     /// No organization demands the user's single sign-on, so the account is suspended.
     SingleSignOn,
+    /// Roles of a role mapping that are unknown.
+    MappedRoles { first: RoleKey, count: u32 },
+    /// The role mapping is invalid, and is left out.
+    RoleMapping(Rejection),
 }
 
 /// Imports permissions, organizations, roles and users.

@@ -15,7 +15,7 @@ use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::permission::Permissions;
 use crate::frame::view::View;
-use crate::identity::organizations::{Member, RoleSources};
+use crate::identity::organizations::Member;
 use crate::identity::roles::{MAX_ADDITIONAL_ROLES, RoleId, RoleKey};
 use crate::identity::users::Profile;
 
@@ -98,12 +98,8 @@ impl ImportedMembership {
         let roles = self.known_roles(&context.view(), id, outcome)?;
         if self.roles.is_some() {
             let (main, further) = roles.split_first().unwrap_or((&RoleId::VIEWER, &[]));
-            let sources = RoleSources {
-                by_hand: Some(*main),
-                further: further.into(),
-                ..wanted.sources.clone()
-            };
-            wanted = wanted.with_sources(sources);
+            wanted.role = *main;
+            wanted.further_roles = further.into();
         }
         if let Some(permissions) = &self.permissions {
             wanted.permissions =
@@ -120,7 +116,9 @@ impl ImportedMembership {
             return Ok(None);
         }
         let rejection = match present {
-            Some(present) if part.differs => wanted.replace(context, &present).map(|()| None)?,
+            Some(present) if part.differs => {
+                wanted.replace_by_hand(context, &present).map(|_| None)?
+            }
             Some(_) => None,
             None if roles.is_empty() => Some(Rejection::RoleNotFound),
             None => rejection_of(wanted.join(context, user, false))?,
@@ -159,8 +157,11 @@ impl ImportedMembership {
     }
 }
 
-/// The digest of the values that an import sets. Roles from groups are no change.
+/// The digest of the values that an import sets.
+///
+/// Invariant: no import changes a member whose groups decide. The source of the roles is part of the digest, so such a
+/// member counts as changed in Janua.
 fn digest(member: &Member) -> Result<ShortDigest, StorageError> {
-    let roles = BTreeSet::from_iter(member.sources.by_hand.iter().chain(&member.sources.further));
-    ShortDigest::of(&(roles, sorted(&member.permissions), member.joined))
+    let roles = BTreeSet::from_iter(member.roles());
+    ShortDigest::of(&(roles, member.role_source, sorted(&member.permissions), member.joined))
 }

@@ -12,6 +12,7 @@ mod memberships;
 mod organizations;
 mod parts;
 mod record;
+mod role_mapping;
 mod update;
 
 use std::collections::BTreeSet;
@@ -30,6 +31,7 @@ pub use members::ImportedMembership;
 pub(super) use organizations::OrganizationOrigin;
 pub use organizations::{FormerOrganizationId, ImportedOrganization};
 pub(super) use record::{CALLBACKS, ImportedAccount};
+pub use role_mapping::ImportedRoleMapping;
 use serde::{Deserialize, Serialize};
 
 use super::UpdateAccount;

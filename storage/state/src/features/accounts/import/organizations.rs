@@ -1,4 +1,4 @@
-//! Import of organizations. Each setting, each domain, and the other fields together are parts of their own.
+//! Import of organizations. Each setting, each domain, the role mapping, and the other fields together are parts of their own.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::digests::{Comparison, PartDigests, ShortDigest};
 use super::lines::rejection_of;
-use super::{ImportLoss, ImportOutcome, ImportResult};
+use super::{ImportLoss, ImportOutcome, ImportResult, ImportedRoleMapping};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
@@ -31,6 +31,7 @@ pub struct OrganizationOrigin {
     /// The stored value of each setting. It is also that of the source.
     settings: BTreeMap<String, ShortDigest>,
     domains: BTreeMap<String, PartDigests>,
+    role_mapping: Option<PartDigests>,
 }
 
 impl Record for OrganizationOrigin {
@@ -63,6 +64,7 @@ pub struct ImportedOrganization {
     pub changes: Changes,
     /// All domains that the source has, each once.
     pub domains: Option<Vec<AddDomain>>,
+    pub role_mapping: Option<ImportedRoleMapping>,
 }
 
 impl ImportedOrganization {
@@ -94,6 +96,10 @@ impl ImportedOrganization {
         if let Some(domains) = self.domains {
             origin.follow_domains(context, domains, outcome)?;
         }
+        if let Some(mapping) = self.role_mapping {
+            let applied = mapping.follow(context, origin.id, origin.role_mapping, outcome)?;
+            origin.role_mapping = applied.or(origin.role_mapping);
+        }
         // An earlier attempt of the request has used the same random bits.
         if !self.keeps_id && origin.id.random() == self.new.id.random() {
             outcome.result = ImportResult::Created;
@@ -112,7 +118,8 @@ impl ImportedOrganization {
     ) -> Result<OrganizationOrigin, ApplyError> {
         let id = self.new.id;
         let (settings, domains) = Default::default();
-        let mut origin = OrganizationOrigin { id, fields: None, settings, domains };
+        let mut origin =
+            OrganizationOrigin { id, fields: None, settings, domains, role_mapping: None };
         if context.contains::<FormerOrganizationId>(id)? {
             return Err(Rejection::OrganizationIdTaken.into());
         }
