@@ -13,6 +13,7 @@ use janua_services::fair::PoolError;
 use janua_services::hashing::HashingError;
 use janua_services::upstream::UpstreamError;
 use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::identity::role_mapping::RoleMapping;
 use serde::Serialize;
 
 use crate::request::organization_selection::SELECTOR;
@@ -221,6 +222,21 @@ impl From<Rejection> for RequestError {
                 field.clone(),
                 "must be owner, admin, member, viewer or the key or id of a role",
             )],
+            Rejection::MappingGivesOwner(ref field) => {
+                vec![Detail::new(field.clone(), "must not be owner")]
+            }
+            Rejection::RoleBelowDefault(ref field) => {
+                let rule = "must not be below defaultRole; choose a lower default role";
+                vec![Detail::new(field.clone(), rule).of_kind(Problem::Conflict)]
+            }
+            Rejection::InvalidMappedGroup => {
+                let max = RoleMapping::MAX_NAME_LENGTH;
+                vec![Detail::new("groups", format!("must have names of 1 to {max} bytes"))]
+            }
+            Rejection::TooManyMappedGroups => {
+                let rule = format!("must have at most {} entries", RoleMapping::MAX_GROUPS);
+                vec![Detail::new("groups", rule).of_kind(Problem::Conflict)]
+            }
             Rejection::InvalidMemberOf(ref rule) => vec![Detail::new("memberOf", rule.clone())],
             Rejection::TooMany => vec![Detail::new("id", "exceeds the maximum number")],
             Rejection::UnknownPermission(ref permission) if permission.is_of_servers() => {

@@ -15,6 +15,7 @@ pub mod passwords;
 pub mod phones;
 pub mod pictures;
 mod reauthentication;
+pub mod role_mapping;
 pub mod roles;
 pub mod sessions;
 pub mod single_sign_on;

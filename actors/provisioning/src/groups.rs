@@ -15,6 +15,7 @@ use janua_state::frame::command::{Command, Rejection};
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{Group, GroupId, GroupMember, Scope, is_reserved_name};
+use janua_state::identity::role_mapping::Remapping;
 use janua_state::identity::users::User;
 
 use crate::scim::resource::{group_data, keep_equal, parse};
@@ -213,5 +214,8 @@ pub(crate) async fn complete(
     id: GroupId,
 ) -> Result<(), RequestError> {
     tenant.complete_job::<MemberChanges>((scope, id)).await?;
-    tenant.complete_job::<GroupUpdate>((scope, id)).await
+    tenant.complete_job::<GroupUpdate>((scope, id)).await?;
+    // The first and the last group of an organization change the roles of all its members.
+    let Scope::Organization(organization) = scope else { return Ok(()) };
+    tenant.complete_job::<Remapping>(organization).await
 }

@@ -10,6 +10,7 @@ use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::{Purpose, Secret};
+use janua_identity::role_mapping::RoleMappings;
 use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, Connections};
 use janua_identity::upstream::{FlowParams, SETUP_PAGE, StartedFlow, UpstreamLogins};
 use janua_provisioning_state::scim::{ScimClientRequest, ScimClientRequests};
@@ -38,6 +39,8 @@ pub struct Setup {
     pub connection: Option<Connection>,
     /// The domains of the organization.
     pub domains: Vec<Domain>,
+    /// True if the role mapping of the organization has an entry.
+    pub has_mapped_groups: bool,
     /// Test logins, the latest one first.
     pub tests: Vec<TestLogin>,
     /// Requests of the directory, the latest one first.
@@ -121,6 +124,7 @@ impl<'a> SetupLinks<'a> {
             connection_id,
             connection: view.get((id, connection_id))?,
             domains: view.domains_of(id)?,
+            has_mapped_groups: !view.role_mapping(id)?.groups.is_empty(),
             tests,
             requests: requests.into_iter().rev().collect(),
         })
@@ -199,7 +203,7 @@ impl<'a> SetupLinks<'a> {
     /// Completes the setup, which ends its link. Returns true if members can sign in with the connection.
     pub async fn complete(self, context: &Context) -> Result<bool, RequestError> {
         let is_enabled = self.tenant.propose(context, CompleteSetup).await?;
-        Connections::of(self.tenant).complete_remapping(context).await?;
+        RoleMappings::of(self.tenant).complete_remapping(context).await?;
         Ok(is_enabled)
     }
 }

@@ -17,6 +17,7 @@ catalogue! {
     /// The request cannot be parsed, or a field is missing, malformed or out of range.
     ValidationError(
         InvalidInput, CredentialExists, KeyTaken, TooMany, TooManyGroups, InvalidMemberOf,
+        MappingGivesOwner, RoleBelowDefault, InvalidMappedGroup, TooManyMappedGroups,
         GroupNameReserved, UnknownPermission, UnknownRole, ExpiryOutOfRange, ExternalIdReserved,
         OrganizationRequired, OrganizationIdTaken, TermsNotCurrent, LdapConnectionDisabled,
         LdapRunNotHeld, CopyEnded, LastNode, TooFewWorkingNodes, UnknownZone
@@ -119,8 +120,8 @@ catalogue! {
     LoginMethodDisabled(LoginMethodDisabled) = row(S::FORBIDDEN, "login_method_disabled",
         "This login method is disabled; use another one, or see the setting login.methods")
         .form(None);
-    /// The account belongs to an LDAP directory.
-    ManagedByDirectory(ManagedByDirectory) = row(S::FORBIDDEN, "managed_by_directory",
+    /// The account belongs to an LDAP directory, or groups decide the roles of the member.
+    ManagedByDirectory(ManagedByDirectory, RolesManagedByGroups) = row(S::FORBIDDEN, "managed_by_directory",
         "A directory manages this account; use its password or a passkey").form(None);
     /// The directory demands another password.
     PasswordExpired(PasswordExpired) = row(S::FORBIDDEN, "password_expired",
@@ -353,6 +354,15 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         Rejection::PredefinedPermission => "This permission is built in; it cannot be changed",
         Rejection::RoleKeyTaken => "Another tenant role has this key; choose another one",
         Rejection::RoleNotFound => "The organization has no such role; see GET /roles",
+        Rejection::RolesManagedByGroups => {
+            "Groups decide the roles and permissions of this member; change the member's groups in the directory or at the identity provider, or change the role mapping"
+        }
+        Rejection::MappingGivesOwner(_) => {
+            "A role mapping cannot give the role owner; an owner or your backend appoints each owner"
+        }
+        Rejection::RoleBelowDefault(_) => {
+            "Groups only add to the default role, so a lower role would have no effect; choose a lower defaultRole"
+        }
         Rejection::AddressNotManaged => {
             "The identity provider must send a verified address of the organization's domains; verify the domain first"
         }

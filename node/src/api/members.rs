@@ -111,8 +111,8 @@ impl Members {
         call.json(&json!({ "userId": user_id })).send().await
     }
 
-    /// Takes one of your own roles from a member. A member who loses the main role becomes a `viewer`, and has the
-    /// permissions of that role.
+    /// Takes one of your own roles from a member. A member who loses the main role becomes a `viewer`, and has only
+    /// the permissions of that role.
     ///
     /// # Errors
     ///

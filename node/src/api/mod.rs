@@ -54,7 +54,7 @@ pub use self::list::List;
 pub use self::members::{Invitation, Invitations, Member, Members, NewInvitation, RoleSource};
 pub use self::organizations::{
     Membership, NewOrganization, Organization, OrganizationChanges, OrganizationSettings,
-    Organizations, SetupLink, SetupLinks,
+    Organizations, RoleMapping, SetupLink, SetupLinks,
 };
 pub use self::roles::{NewPermission, NewRole, Permission, Role, RoleChanges, Roles};
 pub use self::users::{NewUser, Status, User, UserChanges, UserSession, UserSessions, Users};

@@ -1,5 +1,6 @@
 //! Organizations and their setup links.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::SystemTime;
 
@@ -65,6 +66,17 @@ pub struct OrganizationSettings {
     pub allowed_ip_ranges: Vec<String>,
     /// Seconds without activity after which a member must sign in again.
     pub session_timeout: Option<u32>,
+}
+
+/// The roles that an organization gives through single sign-on and its directory.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct RoleMapping {
+    /// The [key](super::Role::key) of the role with which members join.
+    pub default_role: String,
+    /// The key of the role that each group adds. With an entry, groups decide the roles of these members.
+    pub groups: BTreeMap<String, String>,
 }
 
 /// The values of a new organization.
@@ -168,6 +180,31 @@ impl Organizations {
         changes: OrganizationChanges,
     ) -> Result<Organization, ApiError> {
         self.0.at(Method::PATCH, "/organizations/{}", &[id]).json(&changes.0).send().await
+    }
+
+    /// Returns the role mapping of an organization.
+    ///
+    /// # Errors
+    ///
+    /// No organization has the id (`organization_not_found`).
+    pub async fn role_mapping(&self, id: &str) -> Result<RoleMapping, ApiError> {
+        self.0.at(Method::GET, "/organizations/{}/role-mapping", &[id]).send().await
+    }
+
+    /// Replaces the role mapping of an organization. Each entry is a group and the key of its role.
+    ///
+    /// # Errors
+    ///
+    /// A role is unknown or `owner`, or an entry has a system role below the default role (`validation_error`).
+    pub async fn set_role_mapping(
+        &self,
+        id: &str,
+        default_role: &str,
+        groups: &[(&str, &str)],
+    ) -> Result<RoleMapping, ApiError> {
+        let groups = BTreeMap::from_iter(groups.iter().copied());
+        let call = self.0.at(Method::PUT, "/organizations/{}/role-mapping", &[id]);
+        call.json(&json!({ "defaultRole": default_role, "groups": groups })).send().await
     }
 
     /// Makes another member the owner.

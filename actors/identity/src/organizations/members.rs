@@ -106,7 +106,7 @@ impl<'a> Members<'a> {
         self.describe(member).await
     }
 
-    /// Changes the main role and the direct permissions of a member. `None` leaves a value.
+    /// Changes the main role or the direct permissions of a member. A role replaces everything that the member has.
     pub async fn set_role(
         self,
         context: &Context,

@@ -203,7 +203,6 @@ impl<'a> Roles<'a> {
             description: new.description,
             permissions: new.permissions,
             created: Timestamp::from_unix_ms(ms),
-            first_rename: None,
         };
         let role = self.tenant.propose(context, CreateRole { role }).await?;
         Ok(RoleInfo::of_custom(role, 0))
@@ -232,7 +231,7 @@ impl<'a> Roles<'a> {
         self.tenant.propose(context, DeleteRole { id }).await
     }
 
-    /// Gives a member a role: a system role replaces the main role, a custom one is added.
+    /// Gives a member a role: a system role replaces everything that the member has, a custom one is added.
     pub async fn assign(
         self,
         context: &Context,

@@ -7,7 +7,6 @@ use janua_base::encryption::Encrypted;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::Secret;
 use janua_services::upstream::UpstreamError;
-use janua_state::identity::roles::RoleId;
 use janua_state::identity::single_sign_on::{Connection, ConnectionChanges};
 
 use super::connections::provider_of;
@@ -19,12 +18,6 @@ const DISCOVERY: &str = "/.well-known/openid-configuration";
 
 /// Maximum length of `groupsClaim` in bytes.
 const MAX_CLAIM_LENGTH: usize = 256;
-
-/// Maximum number of entries in `roleMapping`.
-pub const MAX_MAPPED_GROUPS: usize = 200;
-
-/// Maximum length of a group in `roleMapping`, in bytes.
-pub const MAX_GROUP_LENGTH: usize = 256;
 
 /// Maximum length of `spEntityId` and `acsAlias` in bytes (SAML Metadata §2.2.1).
 const MAX_ALIAS_LENGTH: usize = 1024;
@@ -97,12 +90,6 @@ impl Connections<'_> {
         update: ConnectionUpdate,
     ) -> Result<ConnectionChanges, RequestError> {
         let mut changes = update.changes;
-        if changes.default_role == Some(RoleId::OWNER) {
-            return Err(RequestError::field("defaultRole", "must not be owner"));
-        }
-        if changes.role_mapping.iter().flatten().any(|(_, role)| *role == RoleId::OWNER) {
-            return Err(RequestError::field("roleMapping", "must not give the role owner"));
-        }
         self.check_aliases(context, &changes).await?;
         changes.client_secret = match update.client_secret {
             Some(Some(secret)) => Some(Some(self.encrypt_client_secret(before.id, &secret).await?)),
@@ -191,7 +178,7 @@ impl Connections<'_> {
         node.outbound
             .check(connection.issuer(), source)
             .map_err(|problem| RequestError::field("issuer", problem))?;
-        let provider = provider_of(&node.outbound, connection, None);
+        let provider = provider_of(&node.outbound, connection, None, Vec::new());
         let provider = provider.ok_or_else(|| RequestError::field("issuer", "must be a URL"))?;
         match node.upstream.issuer(self.tenant.payer(provider.organization()), &provider).await {
             Err(UpstreamError::Unavailable(reason) | UpstreamError::RateLimited(reason)) => {

@@ -13,13 +13,13 @@ use janua_services::upstream::{ConnectionOptions, ConnectionSettings, MappedGrou
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::pagination::{Page, PageRequest};
-use janua_state::identity::groups::Remapping;
 use janua_state::identity::single_sign_on::{
     Connection, CreateConnection, DeleteConnection, Protocol, UpdateConnection,
 };
 
 use super::{ConnectionKind, ConnectionUpdate, Saml};
 use crate::organizations::Organizations;
+use crate::role_mapping::RoleMappings;
 use crate::upstream::FlowProvider;
 
 /// The connections of a tenant's organizations.
@@ -99,7 +99,7 @@ impl<'a> Connections<'a> {
             PreparedCommand::new(&CreateConnection { connection: changes.merge_into(before) })
         });
         let connection = created.await?.reply;
-        self.complete_remapping(context).await?;
+        RoleMappings::of(self.tenant).complete_remapping(context).await?;
         Ok(connection)
     }
 
@@ -129,19 +129,23 @@ impl<'a> Connections<'a> {
             PreparedCommand::new(&UpdateConnection { id, changes })
         });
         let connection = updated.await?.reply;
-        self.complete_remapping(context).await?;
+        RoleMappings::of(self.tenant).complete_remapping(context).await?;
         Ok(connection)
     }
 
     /// Deletes a connection of the organization of the request.
     pub async fn delete(self, context: &Context, id: ConnectionId) -> Result<(), RequestError> {
         self.tenant.propose(context, DeleteConnection { id }).await?;
-        self.complete_remapping(context).await
+        RoleMappings::of(self.tenant).complete_remapping(context).await
     }
 
-    /// Runs the steps that apply a changed mapping of roles. If the request ends early, a background job completes them.
-    pub async fn complete_remapping(self, context: &Context) -> Result<(), RequestError> {
-        self.tenant.complete_job::<Remapping>(context.organization()?).await
+    /// Returns the groups that a login reports: those that the role mapping of the organization names.
+    pub(super) async fn mapped_groups(
+        self,
+        connection: &Connection,
+    ) -> Result<Vec<String>, RequestError> {
+        let mapping = RoleMappings::of(self.tenant).get(connection.organization).await?;
+        Ok(mapping.groups.into_keys().collect())
     }
 
     /// Rejects the link of a connection by a user who is no active member of its organization.
@@ -173,7 +177,8 @@ impl<'a> Connections<'a> {
         let secret = encrypted
             .map(|encrypted| text(cached.key.decrypt(id.as_bytes(), encrypted)?))
             .transpose()?;
-        let provider = provider_of(&self.tenant.node().outbound, &connection, secret);
+        let groups = self.mapped_groups(&connection).await?;
+        let provider = provider_of(&self.tenant.node().outbound, &connection, secret, groups);
         Ok(provider.map(|provider| FlowProvider::OAuth(provider.into())))
     }
 }
@@ -183,6 +188,7 @@ pub(super) fn provider_of(
     outbound: &Outbound,
     connection: &Connection,
     client_secret: Option<Secret>,
+    mapped_groups: Vec<String>,
 ) -> Option<Provider> {
     let oidc = connection.oidc()?;
     Provider::of_connection(ConnectionSettings {
@@ -191,10 +197,7 @@ pub(super) fn provider_of(
         client_id: oidc.client_id.clone(),
         client_secret,
         trusted_audiences: oidc.trusted_audiences.clone(),
-        groups: MappedGroups {
-            names: connection.role_mapping.iter().map(|(group, _)| group.clone()).collect(),
-            claim: oidc.groups_claim.clone(),
-        },
+        groups: MappedGroups { names: mapped_groups, claim: oidc.groups_claim.clone() },
         options: ConnectionOptions {
             organization: connection.organization,
             url_source: outbound.provider_source(connection.issuer(), connection.url_source),

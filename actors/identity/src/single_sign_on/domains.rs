@@ -17,6 +17,7 @@ use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::single_sign_on::{AddDomain, Domain, RemoveDomain, VerifyDomain};
 
 use crate::organizations::Organizations;
+use crate::role_mapping::RoleMappings;
 
 /// Label of the TXT record below the domain, so that it is apart from other records.
 const LABEL: &str = "_janua-challenge";
@@ -110,7 +111,8 @@ impl<'a> Domains<'a> {
     /// Removes a domain from the organization of the request.
     pub async fn remove(self, context: &Context, domain: &str) -> Result<(), RequestError> {
         let domain = normalize(domain).map_err(|_| Rejection::NotFound)?;
-        self.tenant.propose(context, RemoveDomain { domain }).await
+        self.tenant.propose(context, RemoveDomain { domain }).await?;
+        RoleMappings::of(self.tenant).complete_remapping(context).await
     }
 }
 

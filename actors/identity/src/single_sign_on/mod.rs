@@ -7,7 +7,7 @@ mod domains;
 mod failures;
 mod saml;
 
-pub use changes::{ConnectionKind, ConnectionUpdate, MAX_GROUP_LENGTH, MAX_MAPPED_GROUPS};
+pub use changes::{ConnectionKind, ConnectionUpdate};
 pub use connections::Connections;
 pub use domains::{Domains, normalize as normalize_domain, txt_name, without_scheme};
 pub use saml::{

@@ -24,7 +24,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use janua_state::features::accounts::import::{
     DryRunWrites, Import, ImportOutcome, ImportResult, ImportedLine, ImportedOrganization,
-    ImportedPermission, ImportedRole, ImportedUser,
+    ImportedPermission, ImportedRole, ImportedRoleMapping, ImportedUser,
 };
 use janua_state::identity::organizations::Changes;
 use janua_state::identity::roles::CustomRoleId;
@@ -60,6 +60,7 @@ pub struct ForeignOrganization {
     pub changes: Changes,
     /// All normalized domains, each with `true` if it is verified.
     pub domains: Option<BTreeMap<String, bool>>,
+    pub role_mapping: Option<ImportedRoleMapping>,
 }
 
 /// User from another system.
@@ -242,7 +243,7 @@ impl RunningImport {
         line: u64,
         organization: ForeignOrganization,
     ) -> Result<ImportedOrganization, RequestError> {
-        let ForeignOrganization { former_id, id: kept_id, created, changes, domains } =
+        let ForeignOrganization { former_id, id: kept_id, created, changes, domains, role_mapping } =
             organization;
         let created = created.unwrap_or_else(|| self.tenant.node().clock.now());
         let id = kept_id
@@ -257,7 +258,14 @@ impl RunningImport {
         );
         let add = |(domain, is_verified)| Domains::of(&self.tenant).addition(domain, is_verified);
         let domains = domains.map(|all| all.into_iter().map(add).collect());
-        Ok(ImportedOrganization { former_id, new, keeps_id: kept_id.is_some(), changes, domains })
+        Ok(ImportedOrganization {
+            former_id,
+            new,
+            keeps_id: kept_id.is_some(),
+            changes,
+            domains,
+            role_mapping,
+        })
     }
 
     /// Converts a user for the command. `unknown` receives the names that are not providers of the tenant.

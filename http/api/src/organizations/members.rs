@@ -14,6 +14,7 @@ use janua_http::types::fields::{self, FieldValue, Permissions, Role};
 use janua_http::types::resources::UserStatus;
 use janua_identity::organizations::{MemberInfo, Members};
 use janua_state::frame::permission::Permission;
+use janua_state::identity::organizations;
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -52,7 +53,7 @@ pub(super) fn member_endpoints() -> Vec<Endpoint> {
             set_role,
         )
         .describes("Change the role and the permissions of a member")
-        .errors(&[Code::LastOwner]),
+        .errors(&[Code::ManagedByDirectory, Code::LastOwner]),
         delete(
             "/organizations/{orgId}/members/{userId}",
             Access::Organization(WRITE),
@@ -127,12 +128,12 @@ pub struct AddMemberRequest {
     permissions: Option<Permissions>,
 }
 
-/// Changes to the role of a member: absent fields stay unchanged.
+/// Changes to the role and the direct permissions of a member. If groups decide them, only the role `owner` is accepted.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct MemberRoleRequest {
-    /// Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role. It overrules all roles that groups
-    /// give now.
+    /// Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role. It replaces all roles of the member,
+    /// and the direct permissions that the request does not repeat.
     #[garde(dive)]
     role: Option<Role>,
     /// Permissions that no role grants. They replace the previous ones.
@@ -180,6 +181,8 @@ pub struct Member {
     /// Every role of the member: the main role, and then the additional ones.
     #[schema(example = json!(["member"]))]
     roles: Vec<String>,
+    #[schema(inline)]
+    role_source: RoleSource,
     /// Every permission that a role grants or that was granted directly.
     #[schema(value_type = Vec<String>, example = json!(["content:read", "content:write"]))]
     permissions: Vec<Permission>,
@@ -189,6 +192,14 @@ pub struct Member {
     joined_at: Timestamp,
     /// Time of the user's last activity, accurate to one hour.
     last_active_at: Timestamp,
+}
+
+/// The party that decides the roles of a member: `groups` for the role mapping, or `manual` for members and your backend.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+enum RoleSource {
+    Groups,
+    Manual,
 }
 
 impl Member {
@@ -204,6 +215,10 @@ impl Member {
             avatar: tenant.picture_url(user.profile.avatar),
             role: member.role.name(),
             roles: member.roles().map(RoleId::name).collect(),
+            role_source: match member.role_source {
+                organizations::RoleSource::Manual => RoleSource::Manual,
+                organizations::RoleSource::Groups => RoleSource::Groups,
+            },
             permissions,
             status: if is_suspended { UserStatus::Suspended } else { user.status.into() },
             joined_at: member.joined,

@@ -67,12 +67,12 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Delete a role; its members lose it at once"),
         post("/roles/{roleId}/members", WRITE, Limit::Api, assign)
             .describes(
-                "Give a member a role: a system role replaces the main role, a custom one is added",
+                "Give a member a role: a system role replaces all roles and direct permissions, a custom one is added",
             )
-            .errors(&[Code::LastOwner]),
+            .errors(&[Code::ManagedByDirectory, Code::LastOwner]),
         delete("/roles/{roleId}/members/{userId}", WRITE, Limit::Api, unassign)
             .describes("Take a role from a member; a member without a main role becomes a viewer")
-            .errors(&[Code::LastOwner]),
+            .errors(&[Code::ManagedByDirectory, Code::LastOwner]),
     ]
 }
 

@@ -1,7 +1,5 @@
 //! Connections of organizations to their identity providers.
 
-use std::fmt;
-
 use garde::Validate;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::ConnectionId;
@@ -10,21 +8,18 @@ use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
-use janua_http::request::input::{Empty, Input, Json, Schemas};
+use janua_http::request::input::{Empty, Json};
 use janua_http::request::json;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
-use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::single_sign_on::{
-    ConnectionKind, ConnectionUpdate, Connections, MAX_GROUP_LENGTH, MAX_MAPPED_GROUPS,
-    MetadataSource, Saml,
+    ConnectionKind, ConnectionUpdate, Connections, MetadataSource, Saml,
 };
 use janua_state::identity::single_sign_on::{self, ConnectionChanges};
-use serde::de::{MapAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use utoipa::ToSchema;
-use utoipa::openapi::request_body::RequestBody;
 
 use super::saml::{AttributeMapping, ConnectionCertificate, ConnectionFailure, ConnectionWarning};
 use super::{READ, WRITE};
@@ -65,7 +60,7 @@ pub enum ConnectionType {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[schema(examples(json!({
     "type": "oidc", "issuer": "https://login.acme.example", "clientId": "0oa8f3k2m9XyZ1bQ75d7",
-    "clientSecret": "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "roleMapping": { "IT": "admin" }
+    "clientSecret": "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 })))]
 #[serde(rename_all = "camelCase", default)]
 pub struct ConnectionRequest {
@@ -92,17 +87,13 @@ pub struct ConnectionRequest {
     #[garde(length(max = 20), inner(inner(length(max = 1024))))]
     #[schema(max_items = 20, example = json!(["https://api.acme.example"]))]
     trusted_audiences: Option<Vec<String>>,
-    /// Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`.
-    #[garde(dive)]
-    default_role: Option<Role>,
-    /// Role by the group that the provider sends, or by the name or `externalId` of a SCIM group. The first entry that
-    /// applies counts. No entry can give `owner`.
-    #[garde(inner(custom(few_groups)))]
-    #[schema(
-        value_type = Option<std::collections::BTreeMap<String, String>>,
-        example = json!({ "IT": "admin", "Sales": "member" })
-    )]
-    role_mapping: Option<RoleMapping>,
+    // An ignored `viewer` would silently become `member`, so these two fields are refused, unlike other unknown ones.
+    #[garde(custom(in_role_mapping))]
+    #[schema(ignore)]
+    default_role: Option<Value>,
+    #[garde(custom(in_role_mapping))]
+    #[schema(ignore)]
+    role_mapping: Option<Value>,
     /// OIDC: claim with the groups, instead of `groups` and `roles`: its exact name, else a dotted path. `null` restores these.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(skip)]
@@ -149,86 +140,17 @@ pub struct ConnectionRequest {
     enabled: Option<bool>,
 }
 
-/// Role by group. The order of the entries counts.
-#[derive(Default)]
-pub struct RoleMapping(Vec<(String, String)>);
-
-impl<'de> Deserialize<'de> for RoleMapping {
-    fn deserialize<D: Deserializer<'de>>(json: D) -> Result<Self, D::Error> {
-        json.deserialize_map(Entries)
-    }
-}
-
-struct Entries;
-
-impl<'de> Visitor<'de> for Entries {
-    type Value = RoleMapping;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<RoleMapping, A::Error> {
-        let mut entries = Vec::new();
-        while let Some(entry) = map.next_entry()? {
-            entries.push(entry);
-        }
-        Ok(RoleMapping(entries))
-    }
-}
-
-impl Serialize for RoleMapping {
-    fn serialize<S: Serializer>(&self, json: S) -> Result<S::Ok, S::Error> {
-        json.collect_map(self.0.iter().map(|(group, role)| (group, role)))
-    }
-}
-
-/// The body of a request, with `roleMapping` in the order of its text. [`Json`] sorts the keys of every object.
-struct ConnectionBody(ConnectionRequest);
-
-impl Input for ConnectionBody {
-    const TAKES_BODY: bool = true;
-
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
-        #[derive(Deserialize)]
-        #[serde(rename_all = "camelCase")]
-        struct Ordered {
-            role_mapping: Option<RoleMapping>,
-        }
-
-        let Json(request) = Json::<ConnectionRequest>::decode(call, body)?;
-        let ordered = serde_json::from_slice::<Ordered>(json::without_byte_order_mark(body));
-        let role_mapping = ordered.map_or(request.role_mapping, |ordered| ordered.role_mapping);
-        Ok(Self(ConnectionRequest { role_mapping, ..request }))
-    }
-
-    fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
-        Json::<ConnectionRequest>::describe(schemas)
-    }
-}
-
 fn secret(text: &str, _: &()) -> garde::Result {
     if text.len() <= 4096 { Ok(()) } else { Err(garde::Error::new("is too long")) }
 }
 
-fn few_groups(RoleMapping(entries): &RoleMapping, _: &()) -> garde::Result {
-    let is_short = entries.iter().all(|(group, _)| group.len() <= MAX_GROUP_LENGTH);
-    if entries.len() <= MAX_MAPPED_GROUPS && is_short {
-        Ok(())
-    } else {
-        Err(garde::Error::new("must have at most 200 groups with names of at most 256 bytes"))
-    }
+fn in_role_mapping(value: &Option<Value>, _: &()) -> garde::Result {
+    let rule = "is no field of a connection; use PUT /organizations/{orgId}/role-mapping";
+    if value.is_none() { Ok(()) } else { Err(garde::Error::new(rule)) }
 }
 
 impl ConnectionRequest {
     fn into_update(self) -> Result<ConnectionUpdate, Error> {
-        let mapped = |(group, text): (String, String)| {
-            let role = Role::new(text).checked(&format!("roleMapping.{group}"))?;
-            Ok::<_, Error>((group, role))
-        };
-        let role_mapping = self.role_mapping.map(|RoleMapping(entries)| {
-            entries.into_iter().map(mapped).collect::<Result<Vec<_>, _>>()
-        });
         let client_secret = self.client_secret.map(|secret| {
             let secret = secret.filter(|secret| !secret.is_empty());
             secret.map(|secret| Secret::given(&secret))
@@ -246,8 +168,6 @@ impl ConnectionRequest {
             issuer: self.issuer,
             client_id: self.client_id,
             trusted_audiences: self.trusted_audiences,
-            default_role: self.default_role.value()?,
-            role_mapping: role_mapping.transpose()?,
             groups_claim: self.groups_claim,
             allows_jit_provisioning: self.jit_provisioning,
             trusts_mfa: self.trust_mfa,
@@ -276,16 +196,6 @@ pub struct Connection {
     /// OIDC: audiences that an ID token may have beside the client id.
     #[schema(example = json!(["https://api.acme.example"]))]
     trusted_audiences: Vec<String>,
-    /// Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`.
-    #[schema(example = "member")]
-    default_role: String,
-    /// Role by the group that the provider sends, or by SCIM group. The first entry that applies
-    /// counts.
-    #[schema(
-        value_type = std::collections::BTreeMap<String, String>,
-        example = json!({ "IT": "admin", "Sales": "member" })
-    )]
-    role_mapping: RoleMapping,
     /// Claim with the groups; `null` for `groups` and `roles`.
     #[schema(example = "realm_access.roles")]
     groups_claim: Option<String>,
@@ -359,8 +269,6 @@ impl Connection {
         let idp = connection.metadata();
         let known = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
         let sp = saml.map(|saml| Saml::of(tenant).service_provider_urls(&connection, saml));
-        let mapping =
-            connection.role_mapping.iter().map(|(group, role)| (group.clone(), role.name()));
         let fault = connection.fault.as_ref().filter(|_| connection.is_failing());
         let warnings =
             Saml::of(tenant).warnings(&connection).into_iter().map(ConnectionWarning::from);
@@ -370,8 +278,6 @@ impl Connection {
             issuer: oidc.and_then(|oidc| known(&oidc.issuer)),
             client_id: oidc.and_then(|oidc| known(&oidc.client_id)),
             trusted_audiences: oidc.map(|oidc| oidc.trusted_audiences.clone()).unwrap_or_default(),
-            default_role: connection.default_role.name(),
-            role_mapping: RoleMapping(mapping.collect()),
             groups_claim: oidc.and_then(|oidc| oidc.groups_claim.clone()),
             jit_provisioning: connection.allows_jit_provisioning,
             trust_mfa: connection.trusts_mfa,
@@ -405,7 +311,7 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Connecti
 
 async fn create(
     call: Call,
-    ConnectionBody(body): ConnectionBody,
+    Json(body): Json<ConnectionRequest>,
 ) -> Result<Created<Connection>, Error> {
     let tenant = call.tenant()?;
     let mut update = body.into_update()?;
@@ -423,7 +329,7 @@ async fn show(call: Call, _: Empty) -> Result<Data<Connection>, Error> {
 
 async fn update(
     call: Call,
-    ConnectionBody(body): ConnectionBody,
+    Json(body): Json<ConnectionRequest>,
 ) -> Result<Data<Connection>, Error> {
     let tenant = call.tenant()?;
     let id = call.parameter("connectionId")?;

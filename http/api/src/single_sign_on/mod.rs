@@ -1,7 +1,8 @@
-//! Single sign-on of organizations: discovery and login. Connections, domains and SAML have files of their own.
+//! Single sign-on of organizations: discovery and login. Connections, domains, the role mapping and SAML have files of their own.
 
 mod connections;
 mod domains;
+mod role_mapping;
 mod saml;
 
 use garde::Validate;
@@ -43,6 +44,7 @@ fn endpoints() -> Vec<Endpoint> {
     ];
     endpoints.extend(connections::endpoints());
     endpoints.extend(domains::endpoints());
+    endpoints.extend(role_mapping::endpoints());
     endpoints.extend(saml::endpoints());
     endpoints
 }

@@ -51,7 +51,7 @@ pub fn decode_fields(body: &[u8]) -> Result<Map<String, Value>, Error> {
 }
 
 /// Removes the mark that some programs on Windows write before JSON (RFC 8259 §8.1).
-pub fn without_byte_order_mark(body: &[u8]) -> &[u8] {
+fn without_byte_order_mark(body: &[u8]) -> &[u8] {
     body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body)
 }
 

@@ -202,10 +202,11 @@ impl Saml<'_> {
             });
         }
         let code = self.tenant.new_secret(Purpose::Code);
+        let mapped = Connections::of(self.tenant).mapped_groups(connection).await?;
         let login = match (verdict, page) {
             (Verdict::Valid(assertion), Some(page)) if assertion.is_unsolicited => {
                 let url = Secret::given(&page.with_parameters([("code", code.expose())]));
-                let login = verified(connection, assertion);
+                let login = verified(connection, assertion, &mapped);
                 *unsolicited = Some(Unsolicited::Valid(login.clone().into()));
                 let VerifiedLogin { assertion, account, .. } = login;
                 let next = NextStep::IssueCode { code: code.hash(), challenge: None };
@@ -223,7 +224,7 @@ impl Saml<'_> {
                 };
                 return Err(Rejection::InvalidToken.into());
             }
-            (Verdict::Valid(assertion), _) => Ok(verified(connection, assertion)),
+            (Verdict::Valid(assertion), _) => Ok(verified(connection, assertion, &mapped)),
             (Verdict::Invalid(janua_saml::Failure { reason, message, .. }), _) => Err(Failure {
                 reason: reason.as_str().into(),
                 message,
@@ -298,9 +299,8 @@ impl Saml<'_> {
 
 /// Converts an assertion into a login, and marks its email address as verified. A later step checks that email address
 /// against the organization's verified domains.
-fn verified(connection: &Connection, assertion: Assertion) -> VerifiedLogin {
+fn verified(connection: &Connection, assertion: Assertion, mapped: &[String]) -> VerifiedLogin {
     let Assertion { id, expires_at: expires, profile, .. } = assertion;
-    let mapped = connection.role_mapping.iter().map(|(group, _)| group);
     let account = Account {
         provider: connection.id.to_string(),
         issuer: connection.issuer().into(),
@@ -310,11 +310,10 @@ fn verified(connection: &Connection, assertion: Assertion) -> VerifiedLogin {
         first_name: janua_services::upstream::name(profile.first_name.as_deref()),
         last_name: janua_services::upstream::name(profile.last_name.as_deref()),
         avatar: None,
-        groups: mapped.filter(|group| profile.groups.contains(group)).cloned().collect(),
+        groups: mapped.iter().filter(|group| profile.groups.contains(group)).cloned().collect(),
         has_more_groups: profile.has_more_groups,
         auth_time: assertion.authenticated_at,
         client_id: None,
-        lacks_groups_claim: false,
     };
     VerifiedLogin {
         assertion: AssertionId { id, expires },

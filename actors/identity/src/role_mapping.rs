@@ -1,0 +1,95 @@
+//! Role mappings of organizations: the default role, and the roles that groups give.
+
+use janua_actors::error::RequestError;
+use janua_actors::request::context::Context;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::OrganizationId;
+use janua_state::identity::role_mapping::{Remapping, RoleMapping, RoleRules, SetRoleMapping};
+use janua_state::identity::roles::RoleId;
+use janua_state::identity::users::Profile;
+
+/// Maximum number of members that a warning lists.
+const MAX_LISTED: usize = 20;
+
+/// The members who can lose rights with the first entry of a mapping.
+#[derive(Debug, Clone)]
+pub struct FirstEntryWarning {
+    /// Their accounts, as the organization may see them.
+    pub members: Vec<Profile>,
+    /// True if the organization may have further ones.
+    pub has_more: bool,
+}
+
+/// The role mappings of a tenant's organizations.
+#[derive(Clone, Copy)]
+pub struct RoleMappings<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> RoleMappings<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
+    /// Returns the mapping of an organization.
+    pub async fn get(self, organization: OrganizationId) -> Result<RoleMapping, RequestError> {
+        let records = self.tenant.read().await?;
+        Ok(self.tenant.view(&records).role_mapping(organization)?)
+    }
+
+    /// Changes the mapping of the organization of the request. Its members have their new roles when this returns.
+    ///
+    /// # Errors
+    ///
+    /// The caller is no owner, or lacks the feature. A role is unknown, is `owner`, or is below the default role. A name
+    /// is empty or too long, or there are too many entries.
+    pub async fn set(
+        self,
+        context: &Context,
+        changes: SetRoleMapping,
+    ) -> Result<RoleMapping, RequestError> {
+        let mapping = self.tenant.propose(context, changes).await?;
+        self.complete_remapping(context).await?;
+        Ok(mapping)
+    }
+
+    /// Changes one entry, with the errors of [`Self::set`]. `None` removes the entry.
+    pub async fn set_group(
+        self,
+        context: &Context,
+        group: &str,
+        role: Option<RoleId>,
+    ) -> Result<(), RequestError> {
+        let mut groups = self.get(context.organization()?).await?.groups;
+        groups.remove(group);
+        groups.extend(role.map(|role| (group.to_owned(), role)));
+        self.set(context, SetRoleMapping { default_role: None, groups: Some(groups) }).await?;
+        Ok(())
+    }
+
+    /// Returns the warning for an organization whose mapping has no entry yet.
+    pub async fn first_entry_warning(
+        self,
+        organization: OrganizationId,
+    ) -> Result<Option<FirstEntryWarning>, RequestError> {
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        let rules = RoleRules::of(&view, organization)?;
+        if rules.has_entries() {
+            return Ok(None);
+        }
+        let found = rules.members_at_risk(&view, MAX_LISTED)?;
+        let mut members = Vec::new();
+        for member in &found.members {
+            members.extend(view.account_of(member)?.map(|account| account.profile));
+        }
+        Ok(Some(FirstEntryWarning { members, has_more: found.has_more }))
+    }
+
+    /// Runs the steps that update the roles in the organization of the request. If the request ends early, a background
+    /// job completes them.
+    pub async fn complete_remapping(self, context: &Context) -> Result<(), RequestError> {
+        self.tenant.complete_job::<Remapping>(context.organization()?).await
+    }
+}
