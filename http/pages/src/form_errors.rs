@@ -2,6 +2,7 @@
 
 use janua_http::error::{Code, Detail, Error, Problem};
 use janua_identity::passwords::MAX_PASSWORD_LENGTH;
+use janua_state::frame::command::Rejection;
 
 use super::frame::Frame;
 use super::texts::{Texts, fill};
@@ -74,6 +75,9 @@ pub fn text(error: &Error, frame: &Frame) -> Option<String> {
     if error.code() == Code::RegistrationDomainNotAllowed {
         return Some(frame.t.error.registration_domain.clone());
     }
+    if error.is(&Rejection::RolesManagedByGroups) {
+        return Some(frame.t.member_source_groups_lead.clone());
+    }
     let text = frame.branded(error.code().form_text(&frame.t)?);
     Some(fill(&text, "number", &minutes(error)))
 }
@@ -129,9 +133,12 @@ fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
         }
         ("groupsClaim", _) => ("groupsClaim", t.setup_groups_claim_invalid.as_str()),
         ("group", Problem::Missing) => ("group", t.setup_required.as_str()),
-        ("group", Problem::Conflict) => ("group", t.setup_groups_full.as_str()),
         ("group", _) => ("group", t.setup_groups_claim_invalid.as_str()),
-        ("roleMapping", _) => ("role", t.setup_role_invalid.as_str()),
+        ("groups", Problem::Conflict) => ("group", t.setup_groups_full.as_str()),
+        (entry, Problem::Conflict) if entry.starts_with("groups.") => {
+            ("role", t.setup_role_below_default.as_str())
+        }
+        ("mappedRole", _) => ("role", t.setup_role_invalid.as_str()),
         ("clientId", _) => ("clientId", t.setup_required.as_str()),
         ("code", Problem::Missing) => ("code", t.code_missing.as_str()),
         ("code", _) => ("code", t.error.invalid_mfa_code.as_str()),

@@ -9,7 +9,8 @@ use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::organizations::{MemberInfo, Members, Organizations};
 use janua_identity::roles::Roles;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::organizations::Member;
+use janua_state::identity::organizations::{Member, RoleSource};
+use janua_state::identity::roles::RoleId;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -37,6 +38,8 @@ struct MemberPage<'a> {
     user: String,
     person: Person,
     member: Member,
+    /// Display names of all roles of the member, if groups decide them. The page then has no form for roles.
+    roles_from_groups: Option<String>,
     roles: Vec<Choice>,
     /// Main role in the form.
     role: String,
@@ -62,9 +65,16 @@ pub struct MemberForm {
     user: String,
     /// Action: `save`, `assign`, `unassign`, `transfer` or `remove`.
     action: String,
+    /// A role. `save` without one changes only the permissions.
     role: Role,
     /// Permissions, separated by spaces or commas.
     permissions: String,
+}
+
+impl MemberForm {
+    fn has_role(&self) -> bool {
+        !self.role.as_sent().is_empty()
+    }
 }
 
 impl OrganizationForm for MemberForm {
@@ -89,10 +99,9 @@ impl OrganizationForm for MemberForm {
         match self.action.as_str() {
             "save" => {
                 let permissions = permissions::parse(&self.permissions)?;
-                // An unchanged role keeps its source, so that it still ends with its group.
-                let present =
-                    Members::of(tenant).get(selected.organization.id, user).await?.member.role;
-                let role = Some(role()?).filter(|role| role.name() != present.name());
+                // Role and permissions have separate forms. One form would send the present permissions with a lower
+                // role, and the member would keep them.
+                let role = self.has_role().then(role).transpose()?;
                 Members::of(tenant).set_role(&members, user, role, Some(permissions)).await?;
             }
             "assign" => {
@@ -123,12 +132,18 @@ impl OrganizationForm for MemberForm {
         let roles = Roles::of(&page.owner).list(id).await?;
         let credentials = Members::of(&page.owner).credentials(&member).await?;
         let is_provisioned = Members::of(&page.owner).is_provisioned(&member).await?;
+        let is_manual = member.role_source == RoleSource::Manual;
         let is_further = |role: &Choice| role.id != member.role && !role.id.is_system();
         let further = choices(&roles, &frame.t).into_iter().filter(is_further);
-        let further_roles = further.filter(|_| selected.allows(WRITE_ROLES)).collect();
+        let further_roles = further.filter(|_| is_manual && selected.allows(WRITE_ROLES)).collect();
+        let roles = choices(&roles, &frame.t);
+        let title =
+            |id: RoleId| roles.iter().find(|role| role.id == id).map(|role| role.title.as_str());
+        let titles = Vec::from_iter(member.roles().filter_map(title)).join(", ");
         let is_rejected = self.action == "save";
         let held = permissions::text(member.permissions.iter());
-        let chosen = if is_rejected { &self.permissions } else { &held };
+        let chosen =
+            if is_rejected && !self.permissions.is_empty() { &self.permissions } else { &held };
         let relevant = RelevantPermissions::of(&selected.call, page, id).await?;
         let permissions = relevant.checkboxes(&selected.permissions, chosen);
         let person = Person::of(&user.profile);
@@ -146,14 +161,19 @@ impl OrganizationForm for MemberForm {
             done: done.map(|text| fill(text, "name", person.title())),
             user: member.user.to_string(),
             person,
-            role: if is_rejected { self.role.as_sent().to_owned() } else { member.role.name() },
+            role: if is_rejected && self.has_role() {
+                self.role.as_sent().to_owned()
+            } else {
+                member.role.name()
+            },
             permissions,
             member,
             further_roles,
             credentials,
             is_provisioned,
             can_transfer: selected.is_owner,
-            roles: choices(&roles, &frame.t),
+            roles_from_groups: (!is_manual).then_some(titles),
+            roles,
         };
         page.show(status, &template)
     }

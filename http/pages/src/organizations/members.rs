@@ -10,7 +10,9 @@ use janua_identity::roles::{RoleInfo, Roles};
 use janua_services::outbound::is_loopback;
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::organizations::{Invitation, InvitationId, ListFilter, Member};
+use janua_state::identity::organizations::{
+    Invitation, InvitationId, ListFilter, Member, RoleSource,
+};
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
 use url::form_urlencoded;
@@ -84,6 +86,12 @@ impl MembersPage<'_> {
     /// Returns the display names of all roles of a member.
     fn role_titles(&self, member: &Member) -> String {
         member.roles().map(|id| self.role_title(&id)).collect::<Vec<_>>().join(", ")
+    }
+}
+
+impl MemberRow {
+    fn has_roles_from_groups(&self) -> bool {
+        self.member.role_source == RoleSource::Groups
     }
 }
 

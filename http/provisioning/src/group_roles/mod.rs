@@ -1,60 +1,72 @@
-//! The parts that the setup page and the page of an owner share: the state of the directory, and the form that maps
-//! groups to roles.
+//! The parts that the setup page and the page of an owner share: the state of the directory, and the forms of the role
+//! mapping.
 
 pub(crate) mod owner_page;
 
 use janua_actors::request::context::Context;
-use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::ids::OrganizationId;
 use janua_http::error::{Detail, Error};
+use janua_identity::role_mapping::{FirstEntryWarning, RoleMappings};
 use janua_identity::roles::Roles;
 use janua_pages::organizations::members::{Choice, choices};
 use janua_pages::page::Page;
 use janua_pages::texts::{SetupTexts, fill};
 use janua_pages::time::Time;
-use janua_provisioning_actors::group_roles::{DirectoryOverview, GroupRoles};
+use janua_provisioning_actors::directory_overview::DirectoryOverview;
+use janua_state::identity::role_mapping::{RoleMapping, SetRoleMapping};
 use janua_state::identity::roles::RoleId;
-use janua_state::identity::single_sign_on::Connection;
 
-/// Actions of the form.
+/// Actions of the forms.
 pub(crate) const MAP: &str = "map-group";
 pub(crate) const UNMAP: &str = "unmap-group";
+pub(crate) const SET_DEFAULT: &str = "set-default-role";
 
-/// The submitted fields of the form.
+/// The submitted fields of the forms.
 #[derive(Clone, Copy)]
 pub(crate) struct MappingChange<'a> {
     pub(crate) action: &'a str,
     pub(crate) group: &'a str,
     pub(crate) role: &'a str,
+    pub(crate) default_role: &'a str,
 }
 
 impl MappingChange<'_> {
-    /// Changes the mapping of a connection.
-    pub(crate) async fn apply(
-        self,
-        page: &Page,
-        context: &Context,
-        connection: ConnectionId,
-    ) -> Result<(), Error> {
-        let (group, role) = match self.action {
+    /// Changes the mapping of the organization of the request.
+    pub(crate) async fn apply(self, page: &Page, context: &Context) -> Result<(), Error> {
+        let mappings = RoleMappings::of(&page.owner);
+        match self.action {
             MAP => {
-                let roles = mappable_roles(page, context.organization()?).await?;
-                let role = roles.iter().find(|role| role.value == self.role).ok_or_else(|| {
-                    Error::invalid(vec![Detail::new("roleMapping", "must give a role but owner")])
-                })?;
-                (self.group.trim(), Some(role.id))
+                let role = find_role(page, context, self.role).await?;
+                mappings.set_group(context, self.new_group()?, Some(role)).await?;
             }
-            UNMAP => (self.group, None),
+            UNMAP => mappings.set_group(context, self.group, None).await?,
+            SET_DEFAULT => {
+                let default_role = Some(find_role(page, context, self.default_role).await?);
+                mappings.set(context, SetRoleMapping { default_role, groups: None }).await?;
+            }
             _ => return Err(Error::not_found()),
-        };
-        Ok(GroupRoles::of(&page.owner).set(context, connection, group, role).await?)
+        }
+        Ok(())
+    }
+
+    fn new_group(&self) -> Result<&str, Error> {
+        let group = self.group.trim();
+        if group.is_empty() {
+            return Err(Error::invalid(vec![Detail::missing("group")]));
+        }
+        if group.len() > RoleMapping::MAX_NAME_LENGTH {
+            return Err(Error::invalid(vec![Detail::new("group", "is too long")]));
+        }
+        Ok(group)
     }
 }
 
-/// Returns the message that follows an action of the form.
+/// Returns the message that follows an action of the forms.
 pub(crate) fn confirmation<'a>(action: &str, t: &'a SetupTexts) -> Option<&'a str> {
     match action {
         MAP => Some(&t.group_mapped),
         UNMAP => Some(&t.group_unmapped),
+        SET_DEFAULT => Some(&t.default_role_saved),
         _ => None,
     }
 }
@@ -65,21 +77,30 @@ async fn mappable_roles(page: &Page, organization: OrganizationId) -> Result<Vec
     Ok(roles)
 }
 
-/// The roles and the directory of an organization.
+/// Returns the role that a menu of the forms offers with this value.
+async fn find_role(page: &Page, context: &Context, value: &str) -> Result<RoleId, Error> {
+    let roles = mappable_roles(page, context.organization()?).await?;
+    let found = roles.iter().find(|role| role.value == value).map(|role| role.id);
+    found.ok_or_else(|| Error::invalid(vec![Detail::new("mappedRole", "must be a role but owner")]))
+}
+
+/// The roles, the role mapping and the directory of an organization.
 pub(crate) struct Groups<'a> {
     t: &'a SetupTexts,
     pub(crate) roles: Vec<Choice>,
+    pub(crate) mapping: RoleMapping,
+    /// `None` if the mapping has an entry.
+    pub(crate) warning: Option<FirstEntryWarning>,
     /// `None` if the page does not offer the directory.
     pub(crate) directory: Option<DirectoryOverview>,
 }
 
-/// The form of one connection.
+/// The forms of the mapping.
 pub(crate) struct MappingForm<'a> {
-    pub(crate) connection: &'a Connection,
     /// The field that identifies the setup link or the organization, with its value.
     pub(crate) origin: (&'static str, String),
-    /// The values that the page has rejected.
-    pub(crate) rejected: Option<MappingChange<'a>>,
+    /// The submitted values. The page shows them only after it has rejected them.
+    pub(crate) submitted: MappingChange<'a>,
 }
 
 impl<'a> Groups<'a> {
@@ -89,12 +110,14 @@ impl<'a> Groups<'a> {
         offers_directory: bool,
     ) -> Result<Self, Error> {
         let directory = if offers_directory {
-            Some(GroupRoles::of(&page.owner).directory(organization).await?)
+            Some(DirectoryOverview::read(&page.owner, organization).await?)
         } else {
             None
         };
         let roles = mappable_roles(page, organization).await?;
-        Ok(Self { t: &page.frame.t.setup, roles, directory })
+        let mapping = RoleMappings::of(&page.owner).get(organization).await?;
+        let warning = RoleMappings::of(&page.owner).first_entry_warning(organization).await?;
+        Ok(Self { t: &page.frame.t.setup, roles, mapping, warning, directory })
     }
 
     /// Returns the display name of a role.
@@ -103,11 +126,14 @@ impl<'a> Groups<'a> {
         role.map_or(&self.t.roles_deleted, |role| &role.title)
     }
 
-    /// Returns the sentence about the default role of a connection. A deleted one gives `viewer`.
-    pub(crate) fn default_role(&self, connection: &Connection) -> String {
-        let exists = self.roles.iter().any(|role| role.id == connection.default_role);
-        let role = if exists { connection.default_role } else { RoleId::VIEWER };
-        fill(&self.t.roles_default, "role", self.title(&role))
+    /// Returns the display names of several roles.
+    pub(crate) fn titles(&self, ids: &[RoleId]) -> String {
+        Vec::from_iter(ids.iter().map(|id| self.title(id))).join(", ")
+    }
+
+    /// True if the directory has a group. The groups of logins then do not count.
+    pub(crate) fn uses_directory(&self) -> bool {
+        self.directory.as_ref().is_some_and(|directory| directory.state.groups > 0)
     }
 
     /// Returns the time of the last request of the directory.
@@ -124,13 +150,23 @@ impl<'a> Groups<'a> {
 }
 
 impl MappingForm<'_> {
+    /// True if the page has rejected a new entry.
+    pub(crate) fn is_entry_rejected(&self) -> bool {
+        self.submitted.action == MAP
+    }
+
+    /// True if the page has rejected a default role.
+    pub(crate) fn is_default_rejected(&self) -> bool {
+        self.submitted.action == SET_DEFAULT
+    }
+
     /// Returns the value of the field `group`.
     pub(crate) fn group(&self) -> &str {
-        self.rejected.map_or("", |change| change.group)
+        if self.is_entry_rejected() { self.submitted.group } else { "" }
     }
 
     /// Returns the value of the field `role`.
     pub(crate) fn role(&self) -> &str {
-        self.rejected.map_or("member", |change| change.role)
+        if self.is_entry_rejected() { self.submitted.role } else { "member" }
     }
 }

@@ -7,21 +7,17 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::response::output::{Raw, Response};
 use janua_identity::organizations::Organizations;
-use janua_identity::single_sign_on::Connections;
 use janua_pages::PageProtocol;
-use janua_pages::connection::ConnectionRow;
 use janua_pages::frame::Frame;
 use janua_pages::organizations::settings::{self, CONNECT, GROUPS_PATH};
 use janua_pages::organizations::{OrganizationForm, Selected, Tab, show_page, submit_form};
 use janua_pages::texts::SetupTexts;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::{Feature, Features};
-use janua_state::frame::pagination::PageRequest;
-use janua_state::identity::single_sign_on::Connection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::{Groups, MAP, MappingChange, MappingForm, confirmation};
+use super::{Groups, MappingChange, MappingForm, confirmation};
 
 /// The endpoints of the page.
 pub(crate) fn capability() -> Capability {
@@ -29,8 +25,9 @@ pub(crate) fn capability() -> Capability {
         get(GROUPS_PATH, Access::Session, Limit::Api, show_page::<GroupsForm>).describes(
             "Hosted page: the directory of an organization, and the roles of its groups",
         ),
-        post(GROUPS_PATH, Access::Session, Limit::Api, submit_form::<GroupsForm>)
-            .describes("Hosted page: map a group to a role, or remove its mapping"),
+        post(GROUPS_PATH, Access::Session, Limit::Api, submit_form::<GroupsForm>).describes(
+            "Hosted page: map a group to a role, remove its mapping, or set the default role",
+        ),
     ];
     let endpoints = endpoints.map(Endpoint::allows_restricted_session);
     Capability::new(endpoints.map(|page| page.with_protocol(&PageProtocol)).into()).undocumented()
@@ -44,9 +41,8 @@ struct GroupsPage<'a> {
     tabs: Vec<Tab>,
     name: &'a str,
     done: Option<&'a str>,
-    offers_sso: bool,
     groups: Groups<'a>,
-    connections: Vec<(ConnectionRow, MappingForm<'a>)>,
+    mapping_form: MappingForm<'a>,
 }
 
 /// Fields of the forms on the page.
@@ -56,18 +52,22 @@ struct GroupsForm {
     form_token: String,
     /// Id of the organization.
     organization: String,
-    /// Action: `map-group` or `unmap-group`.
+    /// Action: `map-group`, `unmap-group` or `set-default-role`.
     action: String,
-    /// Id of the connection.
-    connection: String,
     /// Name or id of the group.
     group: String,
     role: String,
+    default_role: String,
 }
 
 impl GroupsForm {
     fn change(&self) -> MappingChange<'_> {
-        MappingChange { action: &self.action, group: &self.group, role: &self.role }
+        MappingChange {
+            action: &self.action,
+            group: &self.group,
+            role: &self.role,
+            default_role: &self.default_role,
+        }
     }
 }
 
@@ -84,8 +84,7 @@ impl OrganizationForm for GroupsForm {
 
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         require_owner(selected)?;
-        let connection = self.connection.parse().map_err(|_| Error::not_found())?;
-        self.change().apply(&selected.page, &selected.context(CONNECT), connection).await?;
+        self.change().apply(&selected.page, &selected.context(CONNECT)).await?;
         selected.go_to(GROUPS_PATH, &format!("&done={}", self.action))
     }
 
@@ -94,18 +93,6 @@ impl OrganizationForm for GroupsForm {
         let Selected { page, organization, .. } = selected;
         let features = Organizations::of(&page.owner).features(&selected.context(CONNECT)).await?;
         features.require(Features::WITH_DOMAINS)?;
-        let offers_sso = features.allows(Feature::Sso);
-        let mut connections =
-            Connections::of(&page.owner).list(organization.id, &PageRequest::all()).await?.items;
-        connections.retain(|connection| offers_sso && connection.is_complete());
-        let is_rejected = |connection: &Connection| {
-            self.action == MAP && self.connection == connection.id.to_string()
-        };
-        let section = |connection| {
-            let origin = ("organization", organization.id.to_string());
-            let rejected = is_rejected(connection).then(|| self.change());
-            (ConnectionRow::of(page, connection), MappingForm { connection, origin, rejected })
-        };
         let t = &page.frame.t.setup;
         let template = GroupsPage {
             page: &page.frame,
@@ -113,9 +100,11 @@ impl OrganizationForm for GroupsForm {
             tabs: selected.tabs(settings::PATH),
             name: &organization.name,
             done: selected.done().and_then(|action| confirmation(&action, t)),
-            offers_sso,
             groups: Groups::of(page, organization.id, features.allows(Feature::Scim)).await?,
-            connections: connections.iter().map(section).collect(),
+            mapping_form: MappingForm {
+                origin: ("organization", organization.id.to_string()),
+                submitted: self.change(),
+            },
         };
         page.show(status, &template)
     }

@@ -42,7 +42,7 @@ use utoipa::ToSchema;
 
 use self::rows::{DomainRow, MappingRow, RequestRow, TestRow};
 use self::steps::{Progress, Step};
-use crate::group_roles::{self, Groups, MAP, MappingChange, MappingForm, UNMAP};
+use crate::group_roles::{self, Groups, MAP, MappingChange, MappingForm, SET_DEFAULT, UNMAP};
 
 /// Lifetime of the cookie with the token, in seconds.
 const COOKIE_TTL: u64 = 3600;
@@ -98,8 +98,7 @@ struct SetupPage<'a> {
     scim: Option<ScimAccess>,
     requests: Vec<RequestRow>,
     groups: Groups<'a>,
-    /// The form for the roles of groups, if the provider of the connection is known.
-    group_roles: Option<MappingForm<'a>>,
+    mapping_form: MappingForm<'a>,
 }
 
 /// State of the page besides its forms.
@@ -131,7 +130,7 @@ pub struct SetupForm {
     /// Token of the setup link.
     token: String,
     /// Action: `add-domain`, `verify-domain`, `remove-domain`, `choose-saml`, `choose-oidc`, `connect`,
-    /// `issue-scim-token`, `map-group`, `unmap-group`, `test`, `map-attributes` or `finish`.
+    /// `issue-scim-token`, `map-group`, `unmap-group`, `set-default-role`, `test`, `map-attributes` or `finish`.
     action: String,
     domain: String,
     issuer: String,
@@ -153,11 +152,17 @@ pub struct SetupForm {
     /// Name or id of a group, and its role.
     group: String,
     role: String,
+    default_role: String,
 }
 
 impl SetupForm {
     fn mapping_change(&self) -> MappingChange<'_> {
-        MappingChange { action: &self.action, group: &self.group, role: &self.role }
+        MappingChange {
+            action: &self.action,
+            group: &self.group,
+            role: &self.role,
+            default_role: &self.default_role,
+        }
     }
 }
 
@@ -241,7 +246,7 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
     }
 }
 
-/// Changes the domains or the connection.
+/// Changes the domains, the connection or the role mapping.
 async fn change(
     page: &Page,
     context: &Context,
@@ -272,10 +277,7 @@ async fn change(
                 .update(context, setup.connection_id, update::mapping(form)?)
                 .await?;
         }
-        MAP | UNMAP => {
-            setup.features.require(Feature::Sso)?;
-            form.mapping_change().apply(page, context, setup.connection_id).await?;
-        }
+        MAP | UNMAP | SET_DEFAULT => form.mapping_change().apply(page, context).await?,
         _ => return Err(Error::not_found()),
     }
     let next = match form.action.as_str() {
@@ -390,11 +392,10 @@ async fn render(
         scim: view.scim,
         requests: setup.requests.iter().map(RequestRow::of).collect(),
         groups: Groups::of(page, setup.organization.id, offers_scim).await?,
-        group_roles: connection.filter(|known| known.is_complete()).map(|connection| MappingForm {
-            connection,
+        mapping_form: MappingForm {
             origin: ("token", form.token.clone()),
-            rejected: (form.action == MAP).then(|| form.mapping_change()),
-        }),
+            submitted: form.mapping_change(),
+        },
     };
     page.show(status, &template)
 }

@@ -76,8 +76,9 @@ impl TestRow {
     pub(super) fn of(test: &TestLogin, t: &SetupTexts) -> Self {
         let email = test.email.as_deref().unwrap_or("–");
         let (text, reason) = match &test.result {
-            TestResult::Accepted(role) => {
-                (fill(&t.test_accepted, "role", &role.name()), String::new())
+            TestResult::Accepted(roles) => {
+                let names = Vec::from_iter(roles.iter().map(|role| role.name()));
+                (fill(&t.test_accepted, "role", &names.join(", ")), String::new())
             }
             TestResult::AddressRejected => (t.test_address.clone(), String::new()),
             TestResult::Failed(reason) => (t.test_failed.clone(), reason.clone()),

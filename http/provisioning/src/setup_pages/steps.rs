@@ -7,7 +7,7 @@ use janua_provisioning_actors::setup_links::Setup;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::single_sign_on::TestResult;
 
-use crate::group_roles::{MAP, UNMAP};
+use crate::group_roles::{MAP, SET_DEFAULT, UNMAP};
 
 janua_base::named_enum! {
     /// A step of the setup.
@@ -41,8 +41,8 @@ impl Step {
     /// True if the link has the feature of the step.
     fn is_offered(self, setup: &Setup) -> bool {
         match self {
-            Self::Domain => true,
-            Self::Provider | Self::Roles | Self::Test => setup.features.allows(Feature::Sso),
+            Self::Domain | Self::Roles => true,
+            Self::Provider | Self::Test => setup.features.allows(Feature::Sso),
             Self::Directory => setup.features.allows(Feature::Scim),
         }
     }
@@ -61,7 +61,7 @@ impl Step {
         match action {
             "add-domain" | "verify-domain" | "remove-domain" => Self::Domain,
             "issue-scim-token" => Self::Directory,
-            MAP | UNMAP => Self::Roles,
+            MAP | UNMAP | SET_DEFAULT => Self::Roles,
             "test" | "map-attributes" | "finish" => Self::Test,
             _ => Self::Provider,
         }
@@ -75,9 +75,7 @@ impl Step {
             Self::Domain => setup.domains.iter().any(|domain| domain.verified.is_some()),
             Self::Provider => setup.connection.as_ref().is_some_and(|known| known.is_complete()),
             Self::Directory => setup.requests.iter().any(|request| request.reason.is_none()),
-            Self::Roles => {
-                setup.connection.as_ref().is_some_and(|known| !known.role_mapping.is_empty())
-            }
+            Self::Roles => setup.has_mapped_groups,
             Self::Test => {
                 setup.tests.iter().any(|test| matches!(test.result, TestResult::Accepted(_)))
             }

@@ -347,7 +347,6 @@ fn person(
         has_more_groups: provider.omits_groups([claims, user]),
         auth_time: claims.time("auth_time"),
         client_id: None,
-        lacks_groups_claim: provider.misses_groups(claims) && provider.misses_groups(user),
     })
 }
 

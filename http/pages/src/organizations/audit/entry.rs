@@ -78,9 +78,8 @@ impl Values<'_> {
         let t: &Texts = &self.frame.t;
         let has = |detail: &str| !self.details[detail].is_null();
         match self.event.name.as_str() {
-            "organization.connection_updated" if has("roleMappingChanged") => {
-                &t.audit.mapping_changed
-            }
+            "organization.role_mapping_changed" if !has("group") => &t.audit.default_role_changed,
+            "organization.role_mapping_changed" if !has("role") => &t.audit.group_unmapped,
             "organization.updated" if self.details["fields"] == "logo" => &t.audit.logo_changed,
             "user.updated" if self.details["fields"] == "avatar" => &t.audit.avatar_changed,
             "organization.member_removed" if !has(ACTOR) => &t.audit.member_left,
