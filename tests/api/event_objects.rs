@@ -197,7 +197,7 @@ async fn the_events_of_an_organization_contain_its_resources() {
         let event_type = format!("organization.{event_type}");
         expect_object(&node, &event_type, &first("domains").await, &["txtName"]).await;
     }
-    let connection = json!({ "type": "oidc", "enabled": false, "roleMapping": { "IT": "admin" } });
+    let connection = json!({ "type": "oidc", "enabled": false });
     post(&format!("{base}/connections"), connection).await;
     let connection = first("connections").await;
     let absent =

@@ -97,6 +97,8 @@ const SERVED: &[(&str, &str)] = &[
     ("POST", "/organizations/{orgId}/domains"),
     ("POST", "/organizations/{orgId}/domains/{domain}/verify"),
     ("DELETE", "/organizations/{orgId}/domains/{domain}"),
+    ("GET", "/organizations/{orgId}/role-mapping"),
+    ("PUT", "/organizations/{orgId}/role-mapping"),
     ("POST", "/organizations/{orgId}/setup-links"),
     ("GET", "/sessions"),
     ("DELETE", "/sessions"),

@@ -28,6 +28,15 @@ impl ScimClient {
         Self { server, organization: Some(created["data"]["id"].as_str().unwrap().to_owned()) }
     }
 
+    /// An organization in which the group `admin` gives the role of that name.
+    async fn with_role_mapping() -> Self {
+        let directory = Self::of_organization().await;
+        let id = directory.organization.as_deref().unwrap();
+        let mapping = json!({ "groups": { "admin": "admin" } });
+        directory.must(Method::PUT, &format!("/organizations/{id}/role-mapping"), mapping).await;
+        directory
+    }
+
     async fn send(&self, method: Method, path: &str, body: Value) -> TestResponse {
         let request = Request::builder().method(method).uri(path);
         let mut request = request.header("x-api-key", self.server.secret.as_str());
@@ -204,7 +213,7 @@ async fn as_many_new_users_as_max_operations_names_always_fit() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_bulk_request_that_does_not_fit_into_one_entry_is_rejected() {
-    let directory = ScimClient::of_organization().await;
+    let directory = ScimClient::with_role_mapping().await;
     let members = directory.create_members(200).await;
     let group = |number| {
         post("/Groups", number, json!({ "displayName": format!("G{number}"), "members": members }))
@@ -229,7 +238,7 @@ async fn a_bulk_request_that_does_not_fit_into_one_entry_is_rejected() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_group_that_needs_several_entries_is_complete_after_each_response() {
-    let directory = ScimClient::of_organization().await;
+    let directory = ScimClient::with_role_mapping().await;
     let members = directory.create_members(1200).await;
     let group =
         directory.create("Groups", json!({ "displayName": "admin", "members": members })).await;

@@ -30,7 +30,8 @@ async fn okta_rehires_an_employee_who_finds_her_account_and_her_role() {
     let acme = Company::create(&node, "acme").await;
     let ada = ada();
     let id = acme.okta().assign(&ada).await;
-    acme.okta().push_group("Admin", &id).await;
+    acme.map_roles(json!({ "IT": "admin" })).await;
+    acme.okta().push_group("IT", &id).await;
     let session = acme.sign_in(&ada, &id).await;
 
     acme.okta().patch(&id, json!({ "active": false })).await;
@@ -218,7 +219,7 @@ async fn entra_moves_an_employee_to_another_department_and_her_role_follows_her_
     let node = start_node().await;
     let acme = Company::create(&node, "acme").await;
     let ada = ada();
-    acme.map_roles(json!({ "IT": "admin", "Sales": "viewer" })).await;
+    acme.map_roles(json!({ "IT": "admin", "Sales": "member" })).await;
     let entra = acme.entra();
     let id = entra.assign(&ada).await;
     let manager = entra.assign(&Person::new("Bob", "bob@acme.example")).await;
@@ -226,7 +227,7 @@ async fn entra_moves_an_employee_to_another_department_and_her_role_follows_her_
     let it = entra.create_group("IT", "2").await;
     entra.change_members(&sales, "Add", &id).await;
     let session = acme.sign_in(&ada, &id).await;
-    assert_eq!(acme.role_in(&session).await, "viewer");
+    assert_eq!(acme.role_in(&session).await, "member");
 
     entra.patch(&id, "Replace", &[(&format!("{ENTERPRISE}:department"), "IT")]).await;
     let shown = entra.patch(&id, "Add", &[(&format!("{ENTERPRISE}:manager"), &manager)]).await;
@@ -238,7 +239,7 @@ async fn entra_moves_an_employee_to_another_department_and_her_role_follows_her_
     assert_eq!(acme.role_in(&session).await, "admin");
     assert_eq!(acme.role_in(&acme.sign_in(&ada, &id).await).await, "admin");
     entra.change_members(&it, "Remove", &id).await;
-    assert_eq!(acme.role_in(&session).await, "member");
+    assert_eq!(acme.role_in(&session).await, "viewer");
 }
 
 #[tokio::test]
@@ -260,16 +261,16 @@ async fn a_group_that_okta_renames_keeps_its_members_and_gives_the_role_of_its_n
     let node = start_node().await;
     let acme = Company::create(&node, "acme").await;
     let ada = ada();
-    acme.map_roles(json!({ "Interns": "viewer", "Leads": "admin" })).await;
+    acme.map_roles(json!({ "Interns": "member", "Leads": "admin" })).await;
     let id = acme.okta().assign(&ada).await;
     let group = acme.okta().push_group("Interns", &id).await;
     let session = acme.sign_in(&ada, &id).await;
-    assert_eq!(acme.role_in(&session).await, "viewer");
+    assert_eq!(acme.role_in(&session).await, "member");
 
     acme.okta().rename_group(&group, "Leads").await;
     // The next update of her profile sends her groups back.
     acme.okta().update(&id, &ada).await.expect_status(200);
     assert_eq!(acme.role_in(&session).await, "admin");
     acme.okta().remove_member(&group, &id).await;
-    assert_eq!(acme.role_in(&session).await, "member");
+    assert_eq!(acme.role_in(&session).await, "viewer");
 }

@@ -98,12 +98,10 @@ impl<'a> Company<'a> {
         Entra(self.directory())
     }
 
-    async fn map_roles(&self, mapping: Value) {
-        let path = format!("/connections/{}", self.connection);
-        self.customer
-            .send(Method::PATCH, &path, json!({ "roleMapping": mapping }))
-            .await
-            .expect_ok(200);
+    /// Sets the roles of groups, above the default role `viewer`.
+    async fn map_roles(&self, groups: Value) {
+        let mapping = json!({ "defaultRole": "viewer", "groups": groups });
+        self.customer.send(Method::PUT, "/role-mapping", mapping).await.expect_ok(200);
     }
 
     async fn remove_domain(&self, domain: &str) {

@@ -2,6 +2,7 @@
 
 use janua_tests::Session;
 use janua_tests::saml::Assertion;
+use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{ALICE, Scene, expect_error, user_id};
@@ -23,7 +24,8 @@ async fn profile(session: &Session) -> Value {
 #[ignore = "needs xmlsec1"]
 async fn profile_and_role_follow_the_default_or_the_mapped_attributes() {
     let scene = Scene::start().await;
-    scene.change(json!({ "defaultRole": "viewer", "roleMapping": { "admins": "admin" } })).await;
+    let mapping = json!({ "defaultRole": "viewer", "groups": { "admins": "admin" } });
+    scene.acme.send(Method::PUT, "/role-mapping", mapping).await.expect_ok(200);
     let sign_in = async |attributes: &[(&'static str, &str)]| {
         let empty = Assertion { attributes: Vec::new(), ..scene.assertion(ALICE) };
         profile(&scene.sign_in(empty.with(attributes)).await.expect("a session")).await
@@ -40,7 +42,7 @@ async fn profile_and_role_follow_the_default_or_the_mapped_attributes() {
     let overage = [("email", ALICE), (GROUPS_LINK, "https://graph.example/groups")];
     assert_eq!(sign_in(&overage).await[3], "admin");
     assert_eq!(sign_in(&[("email", ALICE)]).await[3], "viewer");
-    assert_eq!(sign_in(&[&overage[..], &[("roles", "admins")]].concat()).await[3], "viewer");
+    assert_eq!(sign_in(&[&overage[..], &[("roles", "admins")]].concat()).await[3], "admin");
 
     scene.change(json!({ "attributeMapping": { "firstName": "nick", "groups": "teams" } })).await;
     let mapped = [&defaults[..], &[("nick", "Ali")]].concat();

@@ -75,7 +75,7 @@ async fn a_connection_shows_the_values_of_its_only_source_of_metadata() {
 
     let pasted = scene.change(json!({ "metadataXml": provider.metadata() })).await;
     assert_eq!((&pasted["metadataUrl"], pasted.get("metadataXml")), (&Value::Null, None));
-    let kept = scene.change(json!({ "defaultRole": "viewer" })).await;
+    let kept = scene.change(json!({ "jitProvisioning": false })).await;
     assert_eq!(kept["certificates"], shown["certificates"]);
     let linked = scene.change(json!({ "metadataUrl": provider.metadata_url() })).await;
     assert_eq!(linked["metadataUrl"], provider.metadata_url());
@@ -115,7 +115,7 @@ async fn an_unusable_connection_is_rejected_with_the_field() {
         (json!({ "metadataXml": xml, "issuer": "https://id.example" }), "issuer"),
         (json!({ "metadataXml": xml, "clientId": "janua" }), "clientId"),
         (json!({ "metadataXml": xml, "groupsClaim": "teams" }), "groupsClaim"),
-        (json!({ "metadataXml": xml, "defaultRole": "boss" }), "defaultRole"),
+        (json!({ "metadataXml": xml, "defaultRole": "viewer" }), "defaultRole"),
     ] {
         expect_invalid_field(create(fields.clone()).await, field);
         expect_invalid_field(scene.try_change(fields).await, field);

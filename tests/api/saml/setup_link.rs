@@ -84,21 +84,16 @@ async fn an_administrator_sets_up_saml_by_a_link() {
 
 #[tokio::test]
 #[ignore = "needs xmlsec1"]
-async fn a_link_that_changes_the_entity_id_removes_the_privileged_roles() {
+async fn a_link_that_changes_the_entity_id_keeps_the_role_mapping() {
     let scene = Scene::start().await;
-    let mapping = json!({ "bosses": "admin" });
-    scene.change(json!({ "defaultRole": "admin", "roleMapping": mapping })).await;
+    let mapping = json!({ "defaultRole": "admin", "groups": { "bosses": "admin" } });
+    scene.acme.send(Method::PUT, "/role-mapping", mapping.clone()).await.expect_ok(200);
     let mut visitor = open_link(&scene, &scene.acme).await;
     test_login(&scene, &mut visitor, &scene.connection, scene.assertion(ALICE)).await;
     visitor.expect_text("alice@acme.example can sign in, with the role admin.");
     let other = Provider::start().await;
-    for (provider, roles) in
-        [(&scene.provider, json!(["admin", mapping])), (&other, json!(["member", {}]))]
-    {
-        let url = provider.metadata_url();
-        visitor.submit(SETUP, &[("action", "connect"), ("metadataUrl", &url)]).await;
-        let shown = scene.shown().await;
-        assert_eq!(shown["idpEntityId"], provider.entity_id());
-        assert_eq!(json!([shown["defaultRole"], shown["roleMapping"]]), roles);
-    }
+    visitor.submit(SETUP, &[("action", "connect"), ("metadataUrl", &other.metadata_url())]).await;
+    assert_eq!(scene.shown().await["idpEntityId"], other.entity_id());
+    let stored = scene.acme.send(Method::GET, "/role-mapping", Value::Null).await.expect_ok(200);
+    assert_eq!(*stored.data(), mapping);
 }

@@ -73,7 +73,7 @@ async fn nobody_gets_the_user_name_of_a_member_whom_no_directory_has_created() {
 }
 
 #[tokio::test]
-async fn a_group_gives_its_members_the_role_with_its_name() {
+async fn a_group_gives_its_members_a_role_only_by_the_mapping() {
     let node = Node::start().await;
     let acme = Acme::new(&node, "alice").await;
     let bob = acme.directory.create_user("bob").await;
@@ -86,6 +86,9 @@ async fn a_group_gives_its_members_the_role_with_its_name() {
     };
     assert_eq!(role().await, "member");
     let group = acme.directory.create_group("Admin", &[&bob]).await;
+    assert_eq!(role().await, "member", "the name of a group gives no role");
+    let path = format!("/organizations/{}/role-mapping", acme.id);
+    acme.owner.session.put(&path, json!({ "groups": { "Admin": "admin" } })).await.expect_ok(200);
     assert_eq!(role().await, "admin");
     let shown = acme.directory.get(&bob).await.expect_status(200);
     assert_eq!(shown.body["groups"][0]["display"], "Admin");

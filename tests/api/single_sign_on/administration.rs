@@ -13,7 +13,7 @@ async fn a_connection_is_created_changed_and_deleted_without_showing_its_secret(
     let (node, _dns) = scene().await;
     let acme = Customer::create(&node, "acme").await;
     let issuer = Issuer::start().await;
-    let created = acme.connect(&issuer, json!({ "roleMapping": { "staff": "viewer" } })).await;
+    let created = acme.connect(&issuer, json!({})).await;
     let connection = created.data().clone();
     assert!(!created.text.contains(SECRET), "{}", created.text);
     let callback = format!("http://localhost:3000/auth/oauth/{}/callback", id(&connection));
@@ -22,8 +22,6 @@ async fn a_connection_is_created_changed_and_deleted_without_showing_its_secret(
         ("issuer", json!(issuer.base())),
         ("clientId", json!(CLIENT)),
         ("trustedAudiences", json!([])),
-        ("defaultRole", json!("member")),
-        ("roleMapping", json!({ "staff": "viewer" })),
         ("groupsClaim", Value::Null),
         ("jitProvisioning", json!(true)),
         ("enabled", json!(true)),
@@ -72,8 +70,8 @@ async fn an_unusable_connection_is_rejected_with_the_field() {
         (json!({ "issuer": "http://127.0.0.1:1", "clientId": "x" }), "issuer"),
         (json!({ "issuer": "login.example", "clientId": "x" }), "issuer"),
         (json!({ "enabled": false, "groupsClaim": "a".repeat(257) }), "groupsClaim"),
-        (json!({ "enabled": false, "defaultRole": "boss" }), "defaultRole"),
-        (json!({ "enabled": false, "roleMapping": { "a": "boss" } }), "roleMapping.a"),
+        (json!({ "enabled": false, "defaultRole": "viewer" }), "defaultRole"),
+        (json!({ "enabled": false, "roleMapping": { "a": "admin" } }), "roleMapping"),
         (json!({ "type": "ldap" }), "type"),
     ] {
         let rejected = acme.send(Method::POST, "/connections", body).await;

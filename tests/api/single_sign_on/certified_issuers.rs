@@ -28,9 +28,11 @@ async fn two_organizations_of_a_tenant_use_different_issuers() {
         let path = format!("/connections/{}", id(draft.data()));
         let body = json!({
             "issuer": provider.issuer, "clientId": CLIENT, "clientSecret": SECRET,
-            "roleMapping": { "staff": "viewer" }, "enabled": true,
+            "enabled": true,
         });
         customer.send(Method::PATCH, &path, body).await.expect_ok(200);
+        let mapping = json!({ "groups": { "staff": "admin" } });
+        customer.send(Method::PUT, "/role-mapping", mapping).await.expect_ok(200);
 
         let mut browser = Browser::new(&node.api);
         let start =
@@ -45,7 +47,7 @@ async fn two_organizations_of_a_tenant_use_different_issuers() {
         let organizations = listed.data()["organizations"].as_array().expect("a list");
         assert_eq!(organizations.len(), 1, "{}", listed.text);
         assert_eq!(organizations[0]["id"], customer.id.as_str());
-        assert_eq!(organizations[0]["userRole"], "viewer");
+        assert_eq!(organizations[0]["userRole"], "admin");
         issuers.push(provider);
     }
     assert_ne!(issuers[0].issuer, issuers[1].issuer);

@@ -40,6 +40,12 @@ impl Acme {
         self.customer.send(Method::PATCH, &path, changes).await.expect_ok(200)
     }
 
+    /// Sets the roles of groups, above the default role `viewer`.
+    async fn map(&self, groups: Value) {
+        let mapping = json!({ "defaultRole": "viewer", "groups": groups });
+        self.customer.send(Method::PUT, "/role-mapping", mapping).await.expect_ok(200);
+    }
+
     async fn scim(&self, method: Method, path: &str, body: Value) -> Response {
         let request = self.node.api.request(method, &format!("/scim/v2{path}"));
         let request = request.bearer_auth(&self.scim_token);
@@ -62,18 +68,18 @@ impl Acme {
 }
 
 #[tokio::test]
-async fn the_mapping_and_the_default_role_of_a_connection_apply_to_the_directory() {
-    let acme = Acme::start(json!({ "defaultRole": "viewer" })).await;
+async fn the_mapping_applies_to_the_groups_of_the_directory() {
+    let acme = Acme::start(json!({})).await;
     let object_id = "8aa1a0c0-c4c3-4bc0-b4a5-2ef676900150";
     let group = json!({ "displayName": "IT", "externalId": object_id, "members": [{ "value": acme.alice }] });
     acme.scim(Method::POST, "/Groups", group).await.expect_status(201);
-    assert_eq!(acme.role().await, "viewer");
+    assert_eq!(acme.role().await, "member");
     for (mapping, role) in [
         (json!({ "IT": "admin" }), "admin"),
         (json!({ "Sales": "admin" }), "viewer"),
         (json!({ object_id: "admin" }), "admin"),
     ] {
-        acme.change(json!({ "roleMapping": mapping })).await;
+        acme.map(mapping.clone()).await;
         assert_eq!(acme.role().await, role, "{mapping}");
         acme.sign_in(json!({})).await.expect("a session");
         assert_eq!(acme.role().await, role, "after a login: {mapping}");
@@ -81,9 +87,8 @@ async fn the_mapping_and_the_default_role_of_a_connection_apply_to_the_directory
 }
 
 #[tokio::test]
-async fn a_tenant_role_reaches_mapped_groups_and_new_ones_with_its_name() {
+async fn a_tenant_role_reaches_mapped_groups_until_it_is_deleted() {
     let acme = Acme::start(json!({})).await;
-    let group = |name: &str| json!({ "displayName": name, "members": [{ "value": acme.alice }] });
     let member = format!("/members/{}", acme.alice);
     let reads_billing = async || {
         acme.customer
@@ -94,21 +99,17 @@ async fn a_tenant_role_reaches_mapped_groups_and_new_ones_with_its_name() {
             .contains("billing:read")
     };
     let role = json!({ "key": "books", "name": "Accountant", "permissions": ["billing:read"] });
-    acme.scim(Method::POST, "/Groups", group("Books")).await.expect_status(201);
     acme.node.manage(Method::POST, "/tenant/roles", role.clone()).await.expect_ok(201);
-    acme.change(json!({ "roleMapping": { "Finance": "books" } })).await;
-    assert!(!reads_billing().await, "the group is older");
-    acme.scim(Method::POST, "/Groups", group("accountant")).await.expect_status(201);
-    assert!(reads_billing().await);
+    acme.map(json!({ "Finance": "books" })).await;
+    assert!(!reads_billing().await);
     acme.sign_in(json!({ "groups": ["Finance"] })).await.expect("a session");
-    assert_eq!(acme.role().await, "books");
+    assert!(reads_billing().await);
 
     let owner = &acme.customer.owner;
-    let form = "/ui/organization/member";
     let mut visitor = Visitor::open(&acme.node, "/ui/sign-in").await;
     visitor.submit("/ui/sign-in", &[("email", &owner.email), ("password", &owner.password)]).await;
-    visitor.go_to(&format!("{form}?user={}", acme.alice)).await;
-    visitor.expect_text(r#"value="books""#);
+    visitor.go_to(&format!("/ui/organization/member?user={}", acme.alice)).await;
+    visitor.expect_text("Viewer, Accountant");
     let assignment = json!({ "userId": owner.id });
     owner.session.post("/roles/role_books/members", assignment).await.expect_ok(200);
     for list in ["/ui/organization/members", "/ui/organizations"] {
@@ -117,7 +118,7 @@ async fn a_tenant_role_reaches_mapped_groups_and_new_ones_with_its_name() {
     }
 
     acme.node.manage(Method::DELETE, "/tenant/roles/books", Value::Null).await.expect_http(200);
-    acme.change(json!({ "roleMapping": { "Finance": "books", "IT": "admin" } })).await;
+    acme.map(json!({ "Finance": "books", "IT": "admin" })).await;
     acme.node.manage(Method::POST, "/tenant/roles", role).await.expect_ok(201);
     acme.sign_in(json!({ "groups": ["Finance"] })).await.expect("a session");
     assert!(!reads_billing().await);
@@ -125,26 +126,26 @@ async fn a_tenant_role_reaches_mapped_groups_and_new_ones_with_its_name() {
 
 #[tokio::test]
 async fn a_login_reads_the_groups_from_the_claim_of_the_connection() {
-    let acme = Acme::start(json!({ "roleMapping": { "IT": "admin", "Visitors": "viewer" } })).await;
+    let acme = Acme::start(json!({})).await;
+    acme.map(json!({ "IT": "admin", "Staff": "member" })).await;
     let path = "realm_access.roles";
     let nested = json!({ "roles": ["IT"] });
     for (claim, sent, role) in [
         (None, json!({ "groups": ["IT"] }), "admin"),
         (None, json!({ "_claim_names": { "groups": "src1" } }), "admin"),
-        (None, json!({ "hasgroups": true, "roles": ["Visitors"] }), "admin"),
-        (None, json!({}), "member"),
-        (None, json!({ "groups": ["Visitors"] }), "viewer"),
+        (None, json!({ "hasgroups": true, "roles": ["Staff"] }), "admin"),
         (None, json!({}), "viewer"),
-        (None, json!({ "groups": [] }), "member"),
+        (None, json!({ "groups": ["Staff"] }), "member"),
+        (None, json!({ "groups": [] }), "viewer"),
         (
             Some("cognito:groups"),
-            json!({ "cognito:groups": ["Visitors"], "groups": ["IT"] }),
-            "viewer",
+            json!({ "cognito:groups": ["Staff"], "groups": ["IT"] }),
+            "member",
         ),
         (Some(path), json!({ "realm_access": nested }), "admin"),
-        (Some(path), json!({ "realm_access": nested, path: "Visitors" }), "viewer"),
+        (Some(path), json!({ "realm_access": nested, path: "Staff" }), "member"),
         (Some("access.my.app.roles"), json!({ "access": { "my.app": nested } }), "admin"),
-        (Some(path), json!({ "roles": ["IT"], "_claim_names": { "groups": "src1" } }), "member"),
+        (Some(path), json!({ "roles": ["IT"], "_claim_names": { "groups": "src1" } }), "viewer"),
         (None, json!({ "roles": ["IT"] }), "admin"),
     ] {
         let changed = acme.change(json!({ "groupsClaim": claim })).await;
@@ -154,46 +155,20 @@ async fn a_login_reads_the_groups_from_the_claim_of_the_connection() {
     }
     acme.change(json!({ "groupsClaim": path })).await;
     acme.issuer.use_userinfo_only(None);
-    acme.sign_in(json!({ "realm_access": { "roles": ["Visitors"] } })).await.expect("a session");
-    assert_eq!(acme.role().await, "viewer");
-}
-
-#[tokio::test]
-async fn the_first_entry_of_a_role_mapping_wins_in_the_order_of_the_request() {
-    let acme = Acme::start(json!({})).await;
-    let path = format!("/organizations/{}/connections/{}", acme.customer.id, id(&acme.connection));
-    for (mapping, role) in [
-        (r#"{"IT":"admin","Everyone":"viewer"}"#, "admin"),
-        (r#"{"Everyone":"viewer","IT":"admin"}"#, "viewer"),
-    ] {
-        let request = acme.customer.owner.session.request(Method::PATCH, &path);
-        let request = request.header("Content-Type", "application/json");
-        let changed = answer(request.body(format!(r#"{{"roleMapping":{mapping}}}"#))).await;
-        assert!(changed.expect_ok(200).text.contains(mapping));
-        acme.sign_in(json!({ "groups": ["Everyone", "IT"] })).await.expect("a session");
-        assert_eq!(acme.role().await, role, "{mapping}");
-    }
-}
-
-#[tokio::test]
-async fn neither_an_outage_of_userinfo_nor_the_member_form_changes_the_source_of_a_role() {
-    let acme = Acme::start(json!({ "roleMapping": { "IT": "admin" } })).await;
-    acme.sign_in(json!({ "groups": ["IT"] })).await.expect("a session");
-    acme.issuer.set_userinfo_down(true);
-    acme.sign_in(json!({})).await.expect("a session");
-    assert_eq!(acme.role().await, "admin");
-
-    let owner = &acme.customer.owner;
-    let form = "/ui/organization/member";
-    let mut visitor = Visitor::open(&acme.node, "/ui/sign-in").await;
-    visitor.submit("/ui/sign-in", &[("email", &owner.email), ("password", &owner.password)]).await;
-    visitor.go_to(&format!("{form}?user={}", acme.alice)).await;
-    let fields = [("action", "save"), ("role", "admin"), ("permissions", "billing:read")];
-    visitor.submit(form, &fields).await;
-    visitor.expect_text(r#"role="status""#);
-    acme.issuer.set_userinfo_down(false);
-    acme.sign_in(json!({})).await.expect("a session");
+    acme.sign_in(json!({ "realm_access": { "roles": ["Staff"] } })).await.expect("a session");
     assert_eq!(acme.role().await, "member");
+}
+
+#[tokio::test]
+async fn an_outage_of_userinfo_keeps_the_groups_of_the_last_login() {
+    let acme = Acme::start(json!({})).await;
+    acme.map(json!({ "IT": "admin" })).await;
+    acme.sign_in(json!({ "groups": ["IT"] })).await.expect("a session");
+    for (is_down, role) in [(true, "admin"), (false, "viewer")] {
+        acme.issuer.set_userinfo_down(is_down);
+        acme.sign_in(json!({})).await.expect("a session");
+        assert_eq!(acme.role().await, role);
+    }
 }
 
 #[tokio::test]
@@ -219,30 +194,24 @@ async fn an_account_follows_the_provider_until_the_directory_deletes_it() {
 
 #[tokio::test]
 async fn no_login_makes_a_former_owner_an_owner_again() {
-    let acme = Acme::start(json!({ "roleMapping": { "Board": "admin" } })).await;
-    let existing = format!("/connections/{}", id(&acme.connection));
-    for (field, value) in
-        [("defaultRole", json!("owner")), ("roleMapping", json!({ "Board": "owner" }))]
-    {
-        for (method, path) in [(Method::POST, "/connections"), (Method::PATCH, existing.as_str())] {
-            let body = json!({ "type": "oidc", field: value });
-            let by_owner = acme.customer.send(method.clone(), path, body.clone()).await;
-            let path = format!("/organizations/{}{path}", acme.customer.id);
-            for refused in [by_owner, acme.node.manage(method, &path, body).await] {
-                assert_eq!(refused.body["error"]["details"][0]["field"], field);
-                refused.expect_error(400, "validation_error");
-            }
+    let acme = Acme::start(json!({})).await;
+    acme.map(json!({ "Board": "admin" })).await;
+    let path = format!("/organizations/{}/role-mapping", acme.customer.id);
+    for (field, body) in [
+        ("defaultRole", json!({ "defaultRole": "owner" })),
+        ("groups.Board", json!({ "groups": { "Board": "owner" } })),
+    ] {
+        let by_owner = acme.customer.send(Method::PUT, "/role-mapping", body.clone()).await;
+        for refused in [by_owner, acme.node.manage(Method::PUT, &path, body).await] {
+            assert_eq!(refused.body["error"]["details"][0]["field"], field);
+            refused.expect_error(400, "validation_error");
         }
     }
 
-    let member = format!("/members/{}", acme.alice);
-    let board = json!({ "groups": ["Board"] });
-    for role in ["owner", "member"] {
-        let path = format!("{member}/role");
-        acme.customer.send(Method::POST, &path, json!({ "role": role })).await.expect_ok(200);
-        acme.sign_in(board.clone()).await.expect("a session");
+    let path = format!("/members/{}/role", acme.alice);
+    for (given, role) in [("owner", "owner"), ("member", "admin")] {
+        acme.customer.send(Method::POST, &path, json!({ "role": given })).await.expect_ok(200);
+        acme.sign_in(json!({ "groups": ["Board"] })).await.expect("a session");
         assert_eq!(acme.role().await, role);
     }
-    acme.customer.send(Method::DELETE, &member, Value::Null).await.expect_ok(200);
-    assert_eq!(acme.sign_in(board).await.err().as_deref(), Some("insufficient_permissions"));
 }

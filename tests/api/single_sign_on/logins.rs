@@ -56,9 +56,8 @@ async fn a_domain_may_have_letters_beyond_ascii() {
 async fn the_first_login_makes_a_member_and_later_ones_update_the_role() {
     let (node, dns) = scene().await;
     let (acme, issuer, connection) = connected(&node, &dns, "acme").await;
-    let path = format!("/connections/{}", id(&connection));
-    let mapping = json!({ "roleMapping": { "admins": "admin" }, "defaultRole": "viewer" });
-    acme.send(Method::PATCH, &path, mapping).await.expect_ok(200);
+    let mapping = json!({ "defaultRole": "viewer", "groups": { "admins": "admin" } });
+    acme.send(Method::PUT, "/role-mapping", mapping).await.expect_ok(200);
     let mut claims = acme.employee("alice");
     for (groups, role) in
         [(json!([]), "viewer"), (json!(["x", "admins"]), "admin"), (json!("x"), "viewer")]

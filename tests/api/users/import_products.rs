@@ -87,8 +87,13 @@ async fn a_product_leaves_clerk_closed_and_moves_on_unchanged() {
     let zoe = node.register("zoe").await;
     let own = zoe.session.creates_organization("Made in Janua").await;
     let role = json!({ "name": "Reader", "permissions": ["org:*"] });
-    zoe.session.within(&own, Method::POST, "/roles", Some(role)).await.expect_ok(201);
+    let role = zoe.session.within(&own, Method::POST, "/roles", Some(role)).await.expect_ok(201);
+    let mapping = json!({ "defaultRole": "viewer", "groups": { "Readers": role.text_of("id") } });
+    node.manage(Method::PUT, &format!("/organizations/{own}/role-mapping"), mapping)
+        .await
+        .expect_ok(200);
     let export = Export::of(&node, "default").await;
+    assert!(export.0.iter().any(|line| line["roleMapping"]["groups"]["Readers"].is_string()));
     node.create_tenant("copy").await;
     let command = import(&node, "janua", &file(&node, export.0.clone())).and("--tenant=copy");
     assert_eq!(run(command, &node).await["problems"], json!([]));

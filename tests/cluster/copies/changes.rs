@@ -184,9 +184,12 @@ impl Changes {
         let token = add("scim/token", json!({})).await["token"].as_str().expect("a token").into();
         let connection = json!({
             "type": "oidc", "issuer": self.issuer.base(), "clientId": CLIENT, "clientSecret": SECRET,
-            "roleMapping": { "admin": "admin", "viewer": "viewer" },
         });
         let connection = id(&add("connections", connection).await);
+        let path = format!("/organizations/{organization}/role-mapping");
+        let groups = json!({ "admin": "admin", "member": "member" });
+        let mapping = json!({ "defaultRole": "viewer", "groups": groups });
+        self.send("", Method::PUT, &path, mapping).await.expect("a role mapping");
         self.customers.push(Customer { id: organization.clone(), domain, token, connection });
         organization
     }

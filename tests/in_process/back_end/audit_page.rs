@@ -3,7 +3,6 @@
 use http::Request;
 use janua_pages::texts::{Catalogue, placeholders};
 use janua_state::frame::event_type::{EventType, matches};
-use janua_tests::saml::Provider;
 use serde_json::{Value, json};
 
 use super::{Product, data, register, text};
@@ -90,8 +89,8 @@ fn older(page: &TestResponse) -> Option<String> {
 }
 
 impl Product {
-    /// Lets a directory create the group "Finance" with new users. Returns the request that changes the connection.
-    async fn provision_group(&self, size: usize) -> String {
+    /// Lets a directory create the group "Finance" with new users.
+    async fn provision_group(&self, size: usize) {
         self.must("POST ~/domains", json!({ "domain": "acme.example", "verified": true })).await;
         let token = text(&self.must("POST ~/scim/token", json!({})).await["token"]);
         let mut members = Vec::new();
@@ -109,11 +108,6 @@ impl Product {
             "members": members,
         });
         assert_eq!(self.send(&token, "POST /scim/v2/Groups", group).await.status, 201);
-        let provider = Provider::start().await;
-        let metadata = provider.metadata().replace(&provider.sso_url(), "https://acme.example/sso");
-        let connection = json!({ "type": "saml", "metadataXml": metadata, "enabled": true });
-        let id = text(&self.must("POST ~/connections", connection).await["id"]);
-        format!("PATCH ~/connections/{id}")
     }
 }
 
@@ -137,18 +131,25 @@ async fn a_mapped_group_and_its_role_name_the_party_that_changed_the_mapping() {
     let product = Product::new().await;
     let alice = Reader::of(&product, "alice").await;
     let owner = &product.alice.token;
-    let update = product.provision_group(1).await;
+    product.provision_group(1).await;
     let role = json!({ "name": "Payer", "permissions": ["billing:read"] });
     let role = data(product.send(owner, "POST /roles", role).await);
-    data(product.send(owner, &update, json!({ "roleMapping": { "Finance": role["id"] } })).await);
+    for mapping in [
+        json!({ "groups": { "Finance": role["id"] } }),
+        json!({ "defaultRole": "viewer", "groups": {} }),
+    ] {
+        data(product.send(owner, "PUT ~/role-mapping", mapping).await);
+    }
     let expected = [
-        format!("The role of u0@acme.example changed from Member to Payer | {ALICE}"),
-        format!("The mapping of groups to roles was changed | {ALICE}"),
+        format!("The role of u0@acme.example changed from Member to Viewer | {ALICE}"),
+        format!("The group Finance no longer gives the role Payer | {ALICE}"),
+        format!("The default role changed from Member to Viewer | {ALICE}"),
+        format!("u0@acme.example received Payer | {ALICE}"),
+        format!("The group Finance now gives the role Payer | {ALICE}"),
         format!("The role Payer was created | {ALICE}"),
-        "A single sign-on connection was created | Janua (system)".into(),
     ];
     let shown = alice.rows("").await;
-    assert_eq!(shown[..4], expected);
+    assert_eq!(shown[..6], expected);
     assert!(shown.contains(&"The group Finance was created | Directory sync".into()), "{shown:?}");
 
     let link = text(&product.must("POST ~/setup-links", json!({})).await["url"]);
@@ -288,9 +289,9 @@ async fn a_name_is_neither_markup_nor_a_formula_and_exports_are_limited() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_export_ends_after_ten_thousand_events_and_says_so() {
     let product = Product::new().await;
-    let update = product.provision_group(100).await;
-    for role in ["admin", "viewer"].repeat(50) {
-        product.must(&update, json!({ "roleMapping": { "Finance": role } })).await;
+    product.provision_group(100).await;
+    for role in ["admin", "member"].repeat(50) {
+        product.must("PUT ~/role-mapping", json!({ "groups": { "Finance": role } })).await;
     }
     let file = Reader::of(&product, "alice").await.export("").await;
     let lines: Vec<_> = body(&file).lines().collect();

@@ -163,8 +163,8 @@ async fn a_role_from_the_groups_of_a_login_names_single_sign_on_as_its_actor() {
     let scene = Scene::start().await;
     let acme = scene.organization("acme", false).await;
     let connection = scene.connect(&acme, true).await;
-    let mapping = json!({ "roleMapping": { "it": "admin" } });
-    scene.manage(Method::PATCH, &format!("{acme}/connections/{connection}"), mapping).await;
+    let mapping = json!({ "groups": { "it": "admin" } });
+    scene.manage(Method::PUT, &format!("{acme}/role-mapping"), mapping).await;
     let mut claims = claims(ANN);
     for groups in [json!([]), json!(["it"])] {
         claims["groups"] = groups;

@@ -1,4 +1,4 @@
-//! IT staff and owners map groups to roles on the hosted pages.
+//! IT staff and owners map groups to roles, on the hosted pages and by the API.
 
 use janua_tests::Response;
 use janua_tests::node::answer;
@@ -10,6 +10,7 @@ use super::{Scene, claims};
 
 const SETUP: &str = "/ui/setup";
 const GROUPS: &str = "/ui/organization/groups";
+const MEMBER: &str = "/ui/organization/member";
 const ANN: &str = "ann@acme.example";
 
 /// An organization with an enabled connection.
@@ -63,8 +64,19 @@ impl Acme {
     }
 
     async fn mapping(&self) -> Value {
-        let path = format!("/connections/{}", self.connection);
-        self.send(Method::GET, &path, Value::Null).await.data()["roleMapping"].clone()
+        self.send(Method::GET, "/role-mapping", Value::Null).await.data()["groups"].clone()
+    }
+
+    async fn ann(&self) -> Value {
+        self.send(Method::GET, "/members?search=ann", Value::Null).await.data()["members"][0]
+            .clone()
+    }
+
+    /// Sends a request of the backend that may fail.
+    async fn try_send(&self, method: Method, path: &str, body: Value) -> Response {
+        let key = self.scene.node.keys().unwrap().secret_key();
+        let request = self.scene.api.request(method, &format!("{}{path}", self.path));
+        answer(request.header("X-API-Key", key).json(&body)).await
     }
 
     /// Returns the actor of the last event of a type.
@@ -90,7 +102,7 @@ async fn a_setup_link_maps_a_group_of_the_directory_and_removes_the_mapping() {
     staff.expect_text("Mapping saved.");
     staff.expect_text(r#"data-go="roles" aria-current="step""#);
     assert!(acme.ann_has("admin").await);
-    assert_eq!(acme.last_actor("connection_updated").await, "setup_link");
+    assert_eq!(acme.last_actor("role_mapping_changed").await, "setup_link");
     assert_eq!(acme.last_actor("role_changed").await, "setup_link");
 
     staff.submit(SETUP, &[("action", "unmap-group"), ("group", "Engineering")]).await;
@@ -99,13 +111,13 @@ async fn a_setup_link_maps_a_group_of_the_directory_and_removes_the_mapping() {
 }
 
 #[tokio::test]
-async fn a_typed_group_applies_at_the_next_login_and_precedes_lower_roles() {
+async fn a_typed_group_applies_at_the_next_login_and_the_highest_role_counts() {
     let acme = Acme::start().await;
     let mut staff = acme.open_link().await;
-    for (group, role) in [("Everyone", "viewer"), ("IT", "viewer"), ("IT", "admin")] {
+    for (group, role) in [("Everyone", "member"), ("IT", "member"), ("IT", "admin")] {
         staff.submit(SETUP, &map(group, role)).await;
     }
-    assert_eq!(acme.mapping().await, json!({ "IT": "admin", "Everyone": "viewer" }));
+    assert_eq!(acme.mapping().await, json!({ "IT": "admin", "Everyone": "member" }));
     let mut ann = claims(ANN);
     ann["groups"] = json!(["Everyone", "IT"]);
     acme.scene.log_in_at(&acme.connection, &ann).await.expect_ok(200);
@@ -125,6 +137,7 @@ async fn a_mapping_needs_a_short_name_and_a_role_of_the_organization_below_owner
     for (group, role, text) in [
         ("IT", "owner", "Choose a role from the list."),
         ("IT", teller, "Choose a role from the list."),
+        ("IT", "viewer", "Choose a lower default role."),
         (" ", "admin", "Enter a value."),
         (&long, "admin", "Enter a shorter name."),
     ] {
@@ -134,9 +147,8 @@ async fn a_mapping_needs_a_short_name_and_a_role_of_the_organization_below_owner
     }
     assert_eq!(acme.mapping().await, json!({}));
 
-    let full: Value = (0..200).map(|number| (number.to_string(), "viewer")).collect();
-    let path = format!("/connections/{}", acme.connection);
-    acme.send(Method::PATCH, &path, json!({ "roleMapping": full })).await;
+    let full: Value = (0..200).map(|number| (number.to_string(), "member")).collect();
+    acme.send(Method::PUT, "/role-mapping", json!({ "groups": full })).await;
     staff.submit(SETUP, &map("IT", "admin")).await;
     staff.expect_text("The list is full.");
 }
@@ -151,18 +163,88 @@ async fn an_owner_maps_groups_and_sees_the_failure_of_the_directory() {
     owner.go_to(&owner.link(GROUPS)).await;
     owner.expect_text("Last request");
     owner.expect_text("userName: is required");
-    owner.submit(GROUPS, &map("Engineering", "viewer")).await;
+    owner.submit(GROUPS, &[("action", "set-default-role"), ("defaultRole", "viewer")]).await;
+    owner.expect_text("Default role saved.");
+    owner.submit(GROUPS, &map("Sales", "member")).await;
     assert!(acme.ann_has("viewer").await);
-    assert!(acme.last_actor("connection_updated").await.starts_with("usr_"));
-    assert_eq!(acme.last_actor("role_changed").await, acme.last_actor("connection_updated").await);
+    let actor = acme.last_actor("role_mapping_changed").await;
+    assert!(actor.starts_with("usr_"));
+    assert_eq!(acme.last_actor("role_changed").await, actor);
 
-    let bank = acme.scene.organization("bank", false).await;
-    let foreign = acme.scene.connect(&bank, true).await;
-    let mut other_tab = owner.clone();
-    other_tab
-        .submit(GROUPS, &[&map("IT", "admin")[..], &[("connection", &foreign)]].concat())
-        .await;
-    assert_eq!(other_tab.page.status, 404);
+    owner.submit(GROUPS, &[("action", "set-default-role"), ("defaultRole", "admin")]).await;
+    assert_eq!(owner.page.status, 400);
+    owner.expect_text("Choose a lower default role.");
+}
+
+#[tokio::test]
+async fn the_pages_warn_before_the_first_entry_and_then_offer_no_form_for_the_role() {
+    let acme = Acme::start().await;
+    acme.push_group().await;
+    let id = acme.ann().await["id"].as_str().unwrap().to_owned();
+    let mut owner = acme.scene.sign_in_to(&acme.path, "owner").await;
+    owner.go_to(GROUPS).await;
+    assert!(!owner.page.text.contains(ANN), "she has only the default role");
+    let page_of_ann = format!("{MEMBER}?user={id}");
+    owner.go_to(&page_of_ann).await;
+    owner.expect_text("This role is set manually.");
+    owner.submit(MEMBER, &[("action", "save"), ("role", "admin")]).await;
+    let mut stale_tab = owner.clone();
+
+    owner.go_to(GROUPS).await;
+    for visitor in [&owner, &acme.open_link().await] {
+        visitor.expect_text("Their invitations and access keys can end");
+        visitor.expect_text(ANN);
+    }
+    owner.submit(GROUPS, &map("IT", "admin")).await;
+    assert!(!owner.page.text.contains(ANN) && acme.ann_has("member").await);
+    owner.go_to("/ui/organization/members").await;
+    owner.expect_text("From groups");
+    owner.go_to(&page_of_ann).await;
+    assert!(!owner.page.text.contains(r#"value="save""#));
+    stale_tab.submit(MEMBER, &[("action", "save"), ("role", "admin")]).await;
+    assert_eq!(stale_tab.page.status, 403);
+    assert!(!stale_tab.page.text.contains("work password"));
+}
+
+#[tokio::test]
+async fn a_demotion_on_the_page_ends_the_direct_permissions() {
+    let acme = Acme::start().await;
+    acme.push_group().await;
+    let id = acme.ann().await["id"].as_str().unwrap().to_owned();
+    let mut owner = acme.scene.sign_in_to(&acme.path, "owner").await;
+    owner.go_to(&format!("{MEMBER}?user={id}")).await;
+    let manages_members = async || acme.ann().await.to_string().contains("members:write");
+    owner.submit(MEMBER, &[("action", "save"), ("permissions", "members:write")]).await;
+    assert!(manages_members().await && acme.ann_has("member").await);
+
+    // A browser sends each checked box of a form, so the form of the role must have none.
+    let mut forms = owner.page.text.split("<form ");
+    let form = forms.find(|form| form.contains(r#"name="role""#)).unwrap();
+    assert!(!form.contains(r#"name="permissions""#));
+    owner.submit(MEMBER, &[("action", "save"), ("role", "viewer")]).await;
+    assert!(!manages_members().await && acme.ann_has("viewer").await);
+}
+
+#[tokio::test]
+async fn the_backend_changes_the_mapping_but_no_role_that_groups_decide() {
+    let acme = Acme::start().await;
+    acme.push_group().await;
+    let initial = acme.send(Method::GET, "/role-mapping", Value::Null).await;
+    assert_eq!(*initial.data(), json!({ "defaultRole": "member", "groups": {} }));
+    assert_eq!(acme.ann().await["roleSource"], "manual");
+    let narrowing = json!({ "groups": { "Engineering": "viewer" } });
+    let refused = acme.try_send(Method::PUT, "/role-mapping", narrowing).await;
+    assert!(refused.expect_error(400, "validation_error").text.contains("a lower defaultRole"));
+
+    let mapping = json!({ "defaultRole": "viewer", "groups": { "Engineering": "member" } });
+    assert_eq!(*acme.send(Method::PUT, "/role-mapping", mapping.clone()).await.data(), mapping);
+    let ann = acme.ann().await;
+    assert_eq!([&ann["role"], &ann["roleSource"]], ["member", "groups"]);
+    let path = format!("/members/{}/role", ann["id"].as_str().unwrap());
+    let refused = acme.try_send(Method::POST, &path, json!({ "role": "admin" })).await;
+    assert!(refused.expect_error(403, "managed_by_directory").text.contains("role mapping"));
+    let owner = acme.send(Method::POST, &path, json!({ "role": "owner" })).await;
+    assert_eq!(owner.data()["roleSource"], "manual");
 }
 
 #[tokio::test]
@@ -172,7 +254,7 @@ async fn an_administrator_neither_sees_nor_changes_the_mapping() {
     admin.go_to("/ui/organization/settings").await;
     let id = acme.path.rsplit('/').next().unwrap();
     let token = admin.cookie("janua-form").unwrap();
-    let fields = format!("action=map-group&group=IT&role=admin&connection={}", acme.connection);
+    let fields = "action=map-group&group=IT&role=admin";
     let request = admin
         .request(Method::POST, GROUPS)
         .header("content-type", "application/x-www-form-urlencoded")
@@ -198,8 +280,11 @@ async fn the_link_of_an_owner_offers_only_the_granted_features() {
     assert!(staff.page.text.contains("map-group") && !staff.page.text.contains("Engineering"));
     acme.grant(&["scim"]).await;
     let mut staff = acme.scene.open(&link).await;
-    assert!(!staff.page.text.contains("map-group") && staff.page.text.contains("Engineering"));
+    staff.expect_text(r#"<option value="Engineering">"#);
     staff.submit(SETUP, &map("Engineering", "admin")).await;
+    assert!(acme.ann_has("admin").await);
+    acme.grant(&[]).await;
+    staff.submit(SETUP, &[("action", "unmap-group"), ("group", "Engineering")]).await;
     assert_eq!(staff.page.status, 403);
-    assert_eq!(acme.mapping().await, json!({}));
+    assert_eq!(acme.mapping().await, json!({ "Engineering": "admin" }));
 }

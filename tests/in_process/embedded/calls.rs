@@ -91,6 +91,9 @@ async fn organizations_are_managed_with_members_invitations_and_setup_links() {
     tenant.setup_links(&acme.id).send("it@example.com").await.unwrap();
     product.janua.wait_for_mail("it@example.com", "single sign-on").await.unwrap();
     tenant.setup_links(&acme.id).revoke_all().await.unwrap();
+    let mapping = organizations.set_role_mapping(&acme.id, "viewer", &[("IT", "admin")]).await;
+    assert_eq!(mapping.as_ref().unwrap().groups["IT"], "admin");
+    assert_eq!(organizations.role_mapping(&acme.id).await, mapping);
 
     let members = tenant.members(&acme.id);
     let invitations = tenant.invitations(&acme.id);
