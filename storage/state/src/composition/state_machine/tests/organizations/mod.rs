@@ -256,7 +256,8 @@ fn the_loss_of_a_role_grants_nothing() {
 
 #[test]
 fn an_administrator_keeps_nothing_of_his_own_grants_after_a_demotion() {
-    let demotions: [fn(&mut World) -> Result<Member, Rejection>; 3] = [
+    type Demotion = fn(&mut World) -> Result<Member, Rejection>;
+    let demotions: [Demotion; 3] = [
         |world| world.set_role(ALICE, BOB, VIEWER),
         |world| world.act(acting(ALICE), AssignRole { role: VIEWER, user: user(BOB) }),
         |world| world.act(acting(ALICE), UnassignRole { role: ADMIN, user: user(BOB) }),
