@@ -467,7 +467,7 @@ class DefinedPermission(Model):
     privileged: bool | None = None
     """True if a secret key with this scope can obtain the login of a user. Absent otherwise."""
     roles: list[str] | None = None
-    """The system roles that the tenant has named. Absent for the permissions of every tenant."""
+    """The system roles that have it, with the higher ones. Absent for the permissions of every tenant."""
 
 
 class DeliveryError(Model):
@@ -616,6 +616,7 @@ class Event(Model):
             "organization.member_reactivated",
             "organization.role_changed",
             "organization.invite_created",
+            "organization.invite_resent",
             "organization.invite_accepted",
             "organization.invite_revoked",
             "role.created",
@@ -626,6 +627,7 @@ class Event(Model):
             "permission.deleted",
             "organization.resource_granted",
             "organization.resource_revoked",
+            "organization.role_mapping_changed",
             "group.created",
             "group.updated",
             "group.deleted",
@@ -1224,7 +1226,7 @@ class LoginBlocker(Model):
     """A rule that refuses a login."""
 
     code: str
-    """The error code of the login, `client_disabled`, `connection_failing` or `membership_suspended`."""
+    """The error code of the login, `client_disabled`, `connection_failing`, `member_removed` or `membership_suspended`."""
     connection_id: str | None = Field(None, alias="connectionId")
     """Id of the failing connection. Absent for any other code."""
     directory: str | None = None
@@ -1303,6 +1305,8 @@ class Member(Model):
     """Every permission that a role grants or that was granted directly."""
     role: str
     """Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
+    role_source: Literal["groups", "manual"] | str = Field(..., alias="roleSource")
+    """The party that decides the roles of a member: `groups` for the role mapping, or `manual` for members and your backend."""
     roles: list[str]
     """Every role of the member: the main role, and then the additional ones."""
     status: Literal["active", "suspended", "pending"] | str
@@ -1379,7 +1383,7 @@ class OrganizationSettings(Model):
     sso_fallback: bool | None = Field(None, alias="ssoFallback")
     """False if the tenant's providers never count as single sign-on. Absent if they do while no connection is enabled."""
     sso_required: bool = Field(..., alias="ssoRequired")
-    """True if members sign in by single sign-on only."""
+    """True if members, and all email addresses of its verified domains, need single sign-on."""
 
 
 class OutboxMail(Model):
@@ -1401,6 +1405,19 @@ class OutboxMail(Model):
     """Body of the email as plain text."""
     to: str
     """Email address of the recipient."""
+
+
+class OverviewOrganization(Model):
+    """An organization as the switcher shows it."""
+
+    id: str
+    """Unique id of the organization."""
+    logo: str | None = Field(...)
+    """URL of the organization's logo if it is an upload, and otherwise `null`."""
+    name: str
+    """Display name of the organization."""
+    slug: str
+    """Name of the organization in URLs."""
 
 
 class PageInfo(Model):
@@ -1712,6 +1729,15 @@ class Role(Model):
     """Permissions that the role grants. A custom role shows wildcards as you entered them."""
 
 
+class RoleMapping(Model):
+    """The roles that an organization gives through its directory and its connections."""
+
+    default_role: str = Field(..., alias="defaultRole")
+    """Role of members who join by single sign-on or SCIM. A member whose groups decide always has it."""
+    groups: dict[str, str]
+    """Role by group. With an entry, groups decide the roles of provisioned and linked members, except owners."""
+
+
 class Roles(Model):
     """A list of roles."""
 
@@ -1779,8 +1805,11 @@ class ServerFields(Model):
 
     external_id: str | None = Field(..., alias="externalId")
     """Id in the tenant's application."""
-    features: list[Literal["sso", "scim", "webhooks"] | str]
-    """Features that members may set up, besides those of the tenant setting `organizations.selfService`."""
+    features: list[str]
+    """
+    Features of the organization's plan: your own, which begin with `app:`, and those that its members may set up
+    besides the tenant setting `organizations.selfService`.
+    """
     max_members: int | None = Field(..., alias="maxMembers")
     """Maximum number of members; `null` for no limit."""
     metadata: dict[str, Any]
@@ -1826,12 +1855,25 @@ class Session(Model):
 class SessionOrganization(Model):
     """The organization in which a session acts."""
 
+    features: list[str]
+    """Features of the organization's plan."""
     id: str
     """Unique id of the organization."""
     name: str
     """Display name of the organization."""
     slug: str
     """Name of the organization in URLs."""
+
+
+class SessionOverview(Model):
+    """The organizations of a session's user, and the ways to a further one."""
+
+    can_create_organization: bool = Field(..., alias="canCreateOrganization")
+    """True if the session may create an organization."""
+    invitation_count: int = Field(..., alias="invitationCount")
+    """Number of open invitations to the user; 0 for an unverified email address and for a restricted session."""
+    organizations: list[OverviewOrganization]
+    """All organizations of the user. A restricted session sees only its own."""
 
 
 class SessionTokens(Refreshable):
@@ -2045,7 +2087,7 @@ class Branding(Model):
     terms_url: str = Field(..., alias="termsUrl")
     """URL of your terms of service, to which the hosted pages link; empty for none."""
     upgrade_url: str | None = Field(..., alias="upgradeUrl")
-    """URL at which an organization gets more seats; `null` for none."""
+    """URL at which an organization gets more seats or features; `null` for none."""
 
 
 class Impersonation(Model):
@@ -2476,6 +2518,8 @@ class UserPermissions(Model):
 class ValidAccessKey(Model):
     """A valid key."""
 
+    features: list[str]
+    """The features of the key's organization; empty without one."""
     key_id: str = Field(..., alias="keyId")
     """Id of the access key."""
     organization_id: str | None = Field(..., alias="organizationId")
@@ -2833,8 +2877,6 @@ class Connection(Model):
     """OIDC: client id at the provider; `null` until it is set."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
     """Time at which the connection was created."""
-    default_role: str = Field(..., alias="defaultRole")
-    """Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`."""
     enabled: bool
     """True if members can sign in through the connection."""
     groups_claim: str | None = Field(..., alias="groupsClaim")
@@ -2854,11 +2896,6 @@ class Connection(Model):
     """SAML: URL of the identity provider's metadata; `null` if it was uploaded."""
     redirect_uri: str = Field(..., alias="redirectUri")
     """OIDC: URL to register at the provider."""
-    role_mapping: dict[str, str] = Field(..., alias="roleMapping")
-    """
-    Role by the group that the provider sends, or by SCIM group. The first entry that applies
-    counts.
-    """
     sp_entity_id: str | None = Field(..., alias="spEntityId")
     """SAML: entity id of the service provider, also called audience."""
     sp_metadata_url: str | None = Field(..., alias="spMetadataUrl")
@@ -2926,6 +2963,8 @@ class CurrentSession(Model):
     access_token: str | None = Field(..., alias="accessToken")
     """Replacement for the presented token, with the present claims and the same expiry; `null` if no claim has changed."""
     organization: SessionOrganization | None = Field(...)
+    overview: SessionOverview | None = None
+    """The data of the organization switcher. Absent unless the request has asked for it."""
     user: Profile
     """Profile of the user."""
 
@@ -3448,8 +3487,16 @@ class SelectedTenant(Model):
 
     colors: TenantColors | None = None
     """The tenant's colour for your own components. Absent without `branding.primaryColor`."""
+    dark_logo_url: str | None = Field(None, alias="darkLogoUrl")
+    """URL of the logo for dark mode. Absent without `branding.darkLogoUrl`."""
     id: str
     """Id of the tenant, as in the claim `tid` and in the parameter `tenant` of hosted pages."""
+    logo_url: str | None = Field(None, alias="logoUrl")
+    """URL of the product's logo. Absent without a logo."""
+    name: str
+    """Name of the product, as the hosted pages show it."""
+    upgrade_url: str | None = Field(None, alias="upgradeUrl")
+    """URL at which an organization changes its plan. Absent without `branding.upgradeUrl`."""
 
 
 class SessionCheck(Model):
@@ -3459,9 +3506,15 @@ class SessionCheck(Model):
     """New access token with the present claims."""
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
     """Expiry time of the access token."""
+    groups: list[str]
+    """Those of the requested groups that the user has or inherits. An unverified user and a restricted session have none."""
     organization: SessionOrganization | None = Field(...)
+    overview: SessionOverview | None = None
+    """The data of the organization switcher. Absent unless the request has asked for it."""
     permissions: list[str]
     """All permissions of the user in that organization, also if they are too long for the token."""
+    unknown_groups: list[str] = Field(..., alias="unknownGroups")
+    """The requested names that no group of the tenant has."""
     user: Profile
     """Profile of the user."""
 

@@ -19,7 +19,7 @@ class DefinedPermission(TypedDict):
     privileged: NotRequired[bool]
     """True if a secret key with this scope can obtain the login of a user. Absent otherwise."""
     roles: NotRequired[list[str]]
-    """The system roles that the tenant has named. Absent for the permissions of every tenant."""
+    """The system roles that have it, with the higher ones. Absent for the permissions of every tenant."""
 
 
 class DeliveryError(TypedDict):
@@ -52,6 +52,8 @@ class Member(TypedDict):
     """Every permission that a role grants or that was granted directly."""
     role: str
     """Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
+    roleSource: Literal["groups", "manual"] | str
+    """The party that decides the roles of a member: `groups` for the role mapping, or `manual` for members and your backend."""
     roles: list[str]
     """Every role of the member: the main role, and then the additional ones."""
     status: Literal["active", "suspended", "pending"] | str
@@ -78,7 +80,7 @@ class OrganizationSettings(TypedDict):
     ssoFallback: NotRequired[bool]
     """False if the tenant's providers never count as single sign-on. Absent if they do while no connection is enabled."""
     ssoRequired: bool
-    """True if members sign in by single sign-on only."""
+    """True if members, and all email addresses of its verified domains, need single sign-on."""
 
 
 class Profile(TypedDict):
@@ -164,8 +166,11 @@ class ServerFields(TypedDict):
 
     externalId: str | None
     """Id in the tenant's application."""
-    features: list[Literal["sso", "scim", "webhooks"] | str]
-    """Features that members may set up, besides those of the tenant setting `organizations.selfService`."""
+    features: list[str]
+    """
+    Features of the organization's plan: your own, which begin with `app:`, and those that its members may set up
+    besides the tenant setting `organizations.selfService`.
+    """
     maxMembers: int | None
     """Maximum number of members; `null` for no limit."""
     metadata: dict[str, Any]

@@ -219,11 +219,24 @@ class CheckPermissionsRequest(TypedDict):
 
 
 class CheckSessionRequest(TypedDict):
-    """Request to check the session of a refresh token."""
+    """Request to check a session. It has either `refreshToken` or `accessToken`."""
 
+    accept_clients: NotRequired[list[str] | None]
+    """Client IDs of the applications whose access tokens you accept, besides the application of your secret key."""
+    access_token: NotRequired[str | None]
+    """An access token that your API has received. Tokens of the OpenID provider are refused."""
+    allow_tokens_without_client: NotRequired[bool | None]
+    """True if you accept an access token without the claim `client_id`, such as one from `POST /auth/login`."""
+    groups: NotRequired[list[str] | None]
+    """Names of the tenant's groups. The response lists those that the user has."""
     organization_id: NotRequired[str | None]
-    """The organization to act in; by default that of the session. The response never names another one."""
-    refresh_token: str
+    """
+    The organization to act in; by default that of the access token, else that of the session. The response never
+    names another one.
+    """
+    overview: NotRequired[bool | None]
+    """True adds the data of the organization switcher to the response."""
+    refresh_token: NotRequired[str | None]
     """Latest refresh token of the session."""
 
 
@@ -326,7 +339,7 @@ class CodeRequest(TypedDict):
     """Request with a second-factor code."""
 
     code: str
-    """Current code of the authenticator app. A step-up also accepts a backup code."""
+    """Current code of the authenticator app."""
 
 
 class ConfigurationDocument(TypedDict):
@@ -359,8 +372,6 @@ class ConnectionRequest(TypedDict):
     """OIDC: client id at the provider. Required, unless `enabled` is false."""
     client_secret: NotRequired[str | None]
     """OIDC: client secret at the provider. It is never returned."""
-    default_role: NotRequired[str | None]
-    """Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`."""
     enabled: NotRequired[bool | None]
     """True if members can sign in with it."""
     groups_claim: NotRequired[str | None]
@@ -378,11 +389,6 @@ class ConnectionRequest(TypedDict):
     """
     metadata_xml: NotRequired[str | None]
     """SAML: the provider's metadata, at most 512 KiB. It replaces `metadataUrl`, and is never returned."""
-    role_mapping: NotRequired[dict[str, str] | None]
-    """
-    Role by the group that the provider sends, or by the name or `externalId` of a SCIM group. The first entry that
-    applies counts. No entry can give `owner`.
-    """
     sp_entity_id: NotRequired[str | None]
     """SAML: entity id of a former service provider. Only a server sets it."""
     trust_mfa: NotRequired[bool | None]
@@ -664,6 +670,7 @@ class CreateWebhookRequest(TypedDict):
             "organization.member_reactivated",
             "organization.role_changed",
             "organization.invite_created",
+            "organization.invite_resent",
             "organization.invite_accepted",
             "organization.invite_revoked",
             "role.created",
@@ -674,6 +681,7 @@ class CreateWebhookRequest(TypedDict):
             "permission.deleted",
             "organization.resource_granted",
             "organization.resource_revoked",
+            "organization.role_mapping_changed",
             "group.created",
             "group.updated",
             "group.deleted",
@@ -1065,14 +1073,14 @@ class LoginStepRequest(TypedDict):
 
 
 class MemberRoleRequest(TypedDict):
-    """Changes to the role of a member: absent fields stay unchanged."""
+    """Changes to the role and the direct permissions of a member. If groups decide them, only the role `owner` is accepted."""
 
     permissions: NotRequired[list[str] | None]
     """Permissions that no role grants. They replace the previous ones."""
     role: NotRequired[str | None]
     """
-    Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role. It overrules all roles that groups
-    give now.
+    Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role. It replaces all roles of the member,
+    and the direct permissions that the request does not repeat.
     """
 
 
@@ -1130,7 +1138,7 @@ class PermissionLine(TypedDict):
     name: NotRequired[str | None]
     """Display name of the permission; its id by default."""
     roles: NotRequired[list[str] | None]
-    """System roles that have the permission, with the higher ones; `owner` by default. An empty list means `admin`."""
+    """System roles that have the permission, with the higher ones; `owner` by default."""
     type: Literal["permission"]
     """Type of the line."""
 
@@ -1177,16 +1185,6 @@ class RegisterRequest(TypedDict):
     """Password. The tenant's password policy applies too: 8 to 256 characters by default."""
     username: NotRequired[str | None]
     """Username of the new account. It needs the tenant setting `usernames.assignedBy: users`."""
-
-
-class RemovePasskeyRequest(TypedDict):
-    """
-    Request to remove a passkey. A session without a recent login and without a second factor
-    confirms the password.
-    """
-
-    password: NotRequired[str | None]
-    """Current password, for a session without a recent login and without a second factor."""
 
 
 class RenameRequest(TypedDict):
@@ -1257,6 +1255,30 @@ class RoleLine(TypedDict):
     """Permissions that the role grants; at most 100."""
     type: Literal["role"]
     """Type of the line."""
+
+
+class RoleMappingLine(TypedDict):
+    """
+    The role mapping of an imported organization. It names roles by key, as memberships do, so its custom roles must
+    have come earlier: repeat the organization's line after them.
+    """
+
+    default_role: str
+    """Key of the role of members who join by single sign-on or SCIM."""
+    groups: NotRequired[dict[str, str]]
+    """The key of the role that each group adds; at most 200 entries."""
+
+
+class RoleMappingRequest(TypedDict):
+    """Changes to a role mapping. Nothing in it can give the role `owner`."""
+
+    default_role: NotRequired[str | None]
+    """Role of members who join by single sign-on or SCIM. A member whose groups decide always has it."""
+    groups: NotRequired[dict[str, str] | None]
+    """
+    Role by the group that a login sends, or by the name or `externalId` of a SCIM group. The object replaces all
+    entries, and has at most 200. A system role must not be below `defaultRole`.
+    """
 
 
 class SamlCertificateRequest(TypedDict):
@@ -1397,7 +1419,10 @@ class SettingsRequest(TypedDict):
     Only an owner or a server changes it.
     """
     sso_required: NotRequired[bool | None]
-    """True if members sign in by single sign-on only. Only an owner or a server changes it."""
+    """
+    True if members, and all email addresses of its verified domains, need single sign-on.
+    Only an owner or a server changes it.
+    """
 
 
 class SetupLinkRequest(TypedDict):
@@ -1473,7 +1498,7 @@ class Branding(TypedDict):
     terms_url: NotRequired[str | None]
     """URL of your terms of service, to which the hosted pages link; empty for none."""
     upgrade_url: NotRequired[str | None]
-    """URL at which an organization gets more seats; `null` for none."""
+    """URL at which an organization gets more seats or features; `null` for none."""
 
 
 class Impersonation(TypedDict):
@@ -1885,8 +1910,11 @@ class UpdateOrganizationRequest(TypedDict):
     """Main domain of the organization; `null` removes it. Setting it does not verify it."""
     external_id: NotRequired[str | None]
     """Id in the tenant's application, unique in the tenant. Only a server changes it."""
-    features: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
-    """Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them."""
+    features: NotRequired[list[str] | None]
+    """
+    Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+    The list replaces the previous one. Only a server changes it.
+    """
     logo: NotRequired[str | None]
     """HTTPS URL of the organization's logo; `null` removes it."""
     max_members: NotRequired[int | None]
@@ -1916,7 +1944,7 @@ class UpdatePermissionRequest(TypedDict):
     name: NotRequired[str | None]
     """New display name of the permission."""
     roles: NotRequired[list[str] | None]
-    """System roles that have the permission, with the higher ones. An empty list restores the default."""
+    """System roles that have the permission, with the higher ones; at least one."""
 
 
 class UpdateRequest(TypedDict):
@@ -2098,6 +2126,7 @@ class UpdateWebhookRequest(TypedDict):
                 "organization.member_reactivated",
                 "organization.role_changed",
                 "organization.invite_created",
+                "organization.invite_resent",
                 "organization.invite_accepted",
                 "organization.invite_revoked",
                 "role.created",
@@ -2108,6 +2137,7 @@ class UpdateWebhookRequest(TypedDict):
                 "permission.deleted",
                 "organization.resource_granted",
                 "organization.resource_revoked",
+                "organization.role_mapping_changed",
                 "group.created",
                 "group.updated",
                 "group.deleted",
@@ -2241,7 +2271,10 @@ class UserLine(TypedDict):
     has_password: NotRequired[bool | None]
     """False removes the password of an earlier import. So does true without a hash, if the line verifies the address."""
     has_totp: NotRequired[bool | None]
-    """False removes the authenticator app of an earlier import."""
+    """
+    False removes the authenticator app of an earlier import. True without `totpSecret` suspends a user who has no
+    second factor in Janua.
+    """
     id: NotRequired[str | int | None]
     """Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import."""
     identities: NotRequired[list[ImportedIdentity] | None]
@@ -2844,6 +2877,13 @@ class ScimUsersQuery(TypedDict):
     """Position of the first resource, from 1."""
 
 
+class CurrentQuery(TypedDict):
+    """Parameters of `GET /sessions/current`."""
+
+    overview: NotRequired[bool]
+    """True adds the data of the organization switcher to the response."""
+
+
 class ImportQuery(TypedDict):
     """Parameters of `POST /tenant/import`."""
 
@@ -3025,7 +3065,7 @@ class BeginRegistrationRequest(TypedDict):
     address.
     """
     password: NotRequired[str | None]
-    """Current password, for a session without a recent login and without a second factor."""
+    """Current password, for a user without an authenticator app or passkey whose login is not recent."""
 
 
 class ClientAccess(TypedDict):
@@ -3089,8 +3129,11 @@ class CreateOrganizationRequest(TypedDict):
     """Main domain."""
     external_id: NotRequired[str | None]
     """Id in the tenant's application, unique in the tenant. Only a server sets it."""
-    features: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
-    """Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server sets them."""
+    features: NotRequired[list[str] | None]
+    """
+    Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+    Only a server sets them.
+    """
     logo: NotRequired[str | None]
     """HTTPS URL of the organization's logo."""
     max_members: NotRequired[int | None]
@@ -3182,7 +3225,10 @@ class ImportLine(TypedDict):
     has_password: NotRequired[bool | None]
     """False removes the password of an earlier import. So does true without a hash, if the line verifies the address."""
     has_totp: NotRequired[bool | None]
-    """False removes the authenticator app of an earlier import."""
+    """
+    False removes the authenticator app of an earlier import. True without `totpSecret` suspends a user who has no
+    second factor in Janua.
+    """
     id: NotRequired[str | int | None]
     """Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import."""
     identities: NotRequired[list[ImportedIdentity] | None]
@@ -3288,8 +3334,11 @@ class OrganizationLine(TypedDict):
     """All domains of the organization. An imported domain ends if a later list lacks it."""
     external_id: NotRequired[str | None]
     """Id in the tenant's application, unique in the tenant. Only a server changes it."""
-    features: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
-    """Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them."""
+    features: NotRequired[list[str] | None]
+    """
+    Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+    The list replaces the previous one. Only a server changes it.
+    """
     former_id: str
     """Id in the former system, and the default of `externalId`. It identifies the organization in later lines and imports."""
     id: NotRequired[str | None]
@@ -3304,6 +3353,7 @@ class OrganizationLine(TypedDict):
     """Display name of the organization."""
     plan: NotRequired[str | None]
     """Name of the subscription plan. It is ignored unless a server sends it."""
+    role_mapping: NotRequired[RoleMappingLine | None]
     settings: NotRequired[SettingsRequest | None]
     slug: NotRequired[str | None]
     """New name in URLs, unique in the tenant."""
@@ -3338,6 +3388,14 @@ class SignedCredential(TypedDict):
     """Response of the authenticator, with the signature and the signed data."""
     type: str
     """Always `public-key`."""
+
+
+class StepUpRequest(TypedDict):
+    """The factor of a step-up: a code or a passkey."""
+
+    code: NotRequired[str | None]
+    """Current code of the authenticator app, or a backup code."""
+    credential: NotRequired[SignedCredential | None]
 
 
 TenantImportLine: TypeAlias = UserLine | PermissionLine | OrganizationLine | RoleLine

@@ -120,6 +120,7 @@ export interface Operations {
   'GET /organizations/{orgId}/members': { input: types.GetOrganizationsOrgIdMembersData; output: types.GetOrganizationsOrgIdMembersResponse };
   'GET /organizations/{orgId}/members/{userId}': { input: types.GetOrganizationsOrgIdMembersUserIdData; output: types.GetOrganizationsOrgIdMembersUserIdResponse };
   'GET /organizations/{orgId}/members/{userId}/resources': { input: types.GetOrganizationsOrgIdMembersUserIdResourcesData; output: types.GetOrganizationsOrgIdMembersUserIdResourcesResponse };
+  'GET /organizations/{orgId}/role-mapping': { input: types.GetOrganizationsOrgIdRoleMappingData; output: types.GetOrganizationsOrgIdRoleMappingResponse };
   'GET /organizations/{orgId}/scim': { input: types.GetOrganizationsOrgIdScimData; output: types.GetOrganizationsOrgIdScimResponse };
   'GET /passkeys': { input: types.GetPasskeysData; output: types.GetPasskeysResponse };
   'GET /permissions': { input: types.GetPermissionsData; output: types.GetPermissionsResponse };
@@ -307,6 +308,7 @@ export interface Operations {
   'POST /users/me/change-password': { input: types.PostUsersMeChangePasswordData; output: types.PostUsersMeChangePasswordResponse };
   'POST /users/me/mfa/backup-codes': { input: types.PostUsersMeMfaBackupCodesData; output: types.PostUsersMeMfaBackupCodesResponse };
   'POST /users/me/mfa/step-up': { input: types.PostUsersMeMfaStepUpData; output: types.PostUsersMeMfaStepUpResponse };
+  'POST /users/me/mfa/step-up/challenge': { input: types.PostUsersMeMfaStepUpChallengeData; output: types.PostUsersMeMfaStepUpChallengeResponse };
   'POST /users/me/mfa/totp/enroll': { input: types.PostUsersMeMfaTotpEnrollData; output: types.PostUsersMeMfaTotpEnrollResponse };
   'POST /users/me/mfa/totp/verify': { input: types.PostUsersMeMfaTotpVerifyData; output: types.PostUsersMeMfaTotpVerifyResponse };
   'POST /users/me/verify-email/confirm': { input: types.PostUsersMeVerifyEmailConfirmData; output: types.PostUsersMeVerifyEmailConfirmResponse };
@@ -337,6 +339,7 @@ export interface Operations {
   'PUT /organizations/{orgId}': { input: types.PutOrganizationsOrgIdData; output: types.PutOrganizationsOrgIdResponse };
   'PUT /organizations/{orgId}/logo': { input: types.PutOrganizationsOrgIdLogoData; output: types.PutOrganizationsOrgIdLogoResponse };
   'PUT /organizations/{orgId}/members/{userId}/resources/{resourceId}': { input: types.PutOrganizationsOrgIdMembersUserIdResourcesResourceIdData; output: types.PutOrganizationsOrgIdMembersUserIdResourcesResourceIdResponse };
+  'PUT /organizations/{orgId}/role-mapping': { input: types.PutOrganizationsOrgIdRoleMappingData; output: types.PutOrganizationsOrgIdRoleMappingResponse };
   'PUT /scim/v2/Groups/{groupId}': { input: types.PutScimV2GroupsGroupIdData; output: types.PutScimV2GroupsGroupIdResponse };
   'PUT /scim/v2/Users/{userId}': { input: types.PutScimV2UsersUserIdData; output: types.PutScimV2UsersUserIdResponse };
   'PUT /tenant/configuration': { input: types.PutTenantConfigurationData; output: types.PutTenantConfigurationResponse };

@@ -738,7 +738,7 @@ export type BeginRegistrationRequest = {
      */
     displayName?: string | null;
     /**
-     * Current password, for a session without a recent login and without a second factor.
+     * Current password, for a user without an authenticator app or passkey whose login is not recent.
      */
     password?: string | null;
 };
@@ -901,17 +901,38 @@ export type CheckPermissionsRequest = {
 };
 
 /**
- * Request to check the session of a refresh token.
+ * Request to check a session. It has either `refreshToken` or `accessToken`.
  */
 export type CheckSessionRequest = {
     /**
-     * The organization to act in; by default that of the session. The response never names another one.
+     * Client IDs of the applications whose access tokens you accept, besides the application of your secret key.
+     */
+    acceptClients?: Array<string> | null;
+    /**
+     * An access token that your API has received. Tokens of the OpenID provider are refused.
+     */
+    accessToken?: string | null;
+    /**
+     * True if you accept an access token without the claim `client_id`, such as one from `POST /auth/login`.
+     */
+    allowTokensWithoutClient?: boolean | null;
+    /**
+     * Names of the tenant's groups. The response lists those that the user has.
+     */
+    groups?: Array<string> | null;
+    /**
+     * The organization to act in; by default that of the access token, else that of the session. The response never
+     * names another one.
      */
     organizationId?: string | null;
     /**
+     * True adds the data of the organization switcher to the response.
+     */
+    overview?: boolean | null;
+    /**
      * Latest refresh token of the session.
      */
-    refreshToken: string;
+    refreshToken?: string | null;
 };
 
 /**
@@ -2038,7 +2059,7 @@ export type ClusterView = {
  */
 export type CodeRequest = {
     /**
-     * Current code of the authenticator app. A step-up also accepts a backup code.
+     * Current code of the authenticator app.
      */
     code: string;
 };
@@ -2226,7 +2247,7 @@ export type ConfigureRequest = {
              */
             termsUrl?: string | null;
             /**
-             * URL at which an organization gets more seats; `null` for none.
+             * URL at which an organization gets more seats or features; `null` for none.
              */
             upgradeUrl?: string | null;
         } | null;
@@ -2655,10 +2676,6 @@ export type Connection = {
      */
     createdAt: string;
     /**
-     * Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`.
-     */
-    defaultRole: string;
-    /**
      * True if members can sign in through the connection.
      */
     enabled: boolean;
@@ -2712,13 +2729,6 @@ export type Connection = {
      * OIDC: URL to register at the provider.
      */
     redirectUri: string;
-    /**
-     * Role by the group that the provider sends, or by SCIM group. The first entry that applies
-     * counts.
-     */
-    roleMapping: {
-        [key: string]: string;
-    };
     /**
      * SAML: entity id of the service provider, also called audience.
      */
@@ -2820,10 +2830,6 @@ export type ConnectionRequest = {
      */
     clientSecret?: string | null;
     /**
-     * Role of users who join by their first login or by SCIM; `member` by default. It cannot be `owner`.
-     */
-    defaultRole?: string | null;
-    /**
      * True if members can sign in with it.
      */
     enabled?: boolean | null;
@@ -2852,13 +2858,6 @@ export type ConnectionRequest = {
      * SAML: the provider's metadata, at most 512 KiB. It replaces `metadataUrl`, and is never returned.
      */
     metadataXml?: string | null;
-    /**
-     * Role by the group that the provider sends, or by the name or `externalId` of a SCIM group. The first entry that
-     * applies counts. No entry can give `owner`.
-     */
-    roleMapping?: {
-        [key: string]: string;
-    } | null;
     /**
      * SAML: entity id of a former service provider. Only a server sets it.
      */
@@ -3027,9 +3026,10 @@ export type CreateOrganizationRequest = {
      */
     externalId?: string | null;
     /**
-     * Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server sets them.
+     * Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+     * Only a server sets them.
      */
-    features?: Array<OrganizationFeature> | null;
+    features?: Array<string> | null;
     /**
      * HTTPS URL of the organization's logo.
      */
@@ -3088,7 +3088,8 @@ export type CreateOrganizationRequest = {
          */
         ssoFallback?: boolean | null;
         /**
-         * True if members sign in by single sign-on only. Only an owner or a server changes it.
+         * True if members, and all email addresses of its verified domains, need single sign-on.
+         * Only an owner or a server changes it.
          */
         ssoRequired?: boolean | null;
     } | null;
@@ -3270,7 +3271,7 @@ export type CreateTenantRequest = {
              */
             termsUrl?: string | null;
             /**
-             * URL at which an organization gets more seats; `null` for none.
+             * URL at which an organization gets more seats or features; `null` for none.
              */
             upgradeUrl?: string | null;
         } | null;
@@ -3722,7 +3723,7 @@ export type CreateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'mail.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
+    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'mail.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
     /**
      * Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
      */
@@ -3834,6 +3835,10 @@ export type CurrentSession = {
      */
     organization: {
         /**
+         * Features of the organization's plan.
+         */
+        features: Array<string>;
+        /**
          * Unique id of the organization.
          */
         id: string;
@@ -3846,6 +3851,10 @@ export type CurrentSession = {
          */
         slug: string;
     } | null;
+    /**
+     * The data of the organization switcher. Absent unless the request has asked for it.
+     */
+    overview?: SessionOverview;
     /**
      * Profile of the user.
      */
@@ -3931,7 +3940,7 @@ export type CurrentTenant = Tenant & {
              */
             termsUrl: string;
             /**
-             * URL at which an organization gets more seats; `null` for none.
+             * URL at which an organization gets more seats or features; `null` for none.
              */
             upgradeUrl: string | null;
         };
@@ -4397,7 +4406,7 @@ export type DefinedPermission = {
      */
     privileged?: boolean;
     /**
-     * The system roles that the tenant has named. Absent for the permissions of every tenant.
+     * The system roles that have it, with the higher ones. Absent for the permissions of every tenant.
      */
     roles?: Array<string>;
 };
@@ -4609,7 +4618,7 @@ export type DescribedType = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     };
     /**
      * Fields of `data.object` besides `id` and those of the resource.
@@ -4913,7 +4922,7 @@ export type Events = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     }>;
     /**
      * True if there are more events now.
@@ -5718,7 +5727,8 @@ export type ImportLine = {
      */
     hasPassword?: boolean | null;
     /**
-     * False removes the authenticator app of an earlier import.
+     * False removes the authenticator app of an earlier import. True without `totpSecret` suspends a user who has no
+     * second factor in Janua.
      */
     hasTotp?: boolean | null;
     /**
@@ -6848,7 +6858,7 @@ export type LoggedInUser = {
  */
 export type LoginBlocker = {
     /**
-     * The error code of the login, `client_disabled`, `connection_failing` or `membership_suspended`.
+     * The error code of the login, `client_disabled`, `connection_failing`, `member_removed` or `membership_suspended`.
      */
     code: string;
     /**
@@ -7054,6 +7064,10 @@ export type Member = {
      */
     role: string;
     /**
+     * The party that decides the roles of a member: `groups` for the role mapping, or `manual` for members and your backend.
+     */
+    roleSource: 'groups' | 'manual';
+    /**
      * Every role of the member: the main role, and then the additional ones.
      */
     roles: Array<string>;
@@ -7068,7 +7082,7 @@ export type Member = {
 };
 
 /**
- * Changes to the role of a member: absent fields stay unchanged.
+ * Changes to the role and the direct permissions of a member. If groups decide them, only the role `owner` is accepted.
  */
 export type MemberRoleRequest = {
     /**
@@ -7076,8 +7090,8 @@ export type MemberRoleRequest = {
      */
     permissions?: Array<string> | null;
     /**
-     * Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role. It overrules all roles that groups
-     * give now.
+     * Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role. It replaces all roles of the member,
+     * and the direct permissions that the request does not repeat.
      */
     role?: string | null;
 };
@@ -7558,11 +7572,6 @@ export type Organization = ServerFields & {
 };
 
 /**
- * A feature that owners can set up only if the tenant has granted it.
- */
-export type OrganizationFeature = 'sso' | 'scim' | 'webhooks';
-
-/**
  * An organization to be imported. An absent field changes nothing.
  */
 export type OrganizationLine = {
@@ -7583,9 +7592,10 @@ export type OrganizationLine = {
      */
     externalId?: string | null;
     /**
-     * Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them.
+     * Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+     * The list replaces the previous one. Only a server changes it.
      */
-    features?: Array<OrganizationFeature> | null;
+    features?: Array<string> | null;
     /**
      * Id in the former system, and the default of `externalId`. It identifies the organization in later lines and imports.
      */
@@ -7616,6 +7626,21 @@ export type OrganizationLine = {
      * Name of the subscription plan. It is ignored unless a server sends it.
      */
     plan?: string | null;
+    /**
+     * The default role, and the roles of groups.
+     */
+    roleMapping?: {
+        /**
+         * Key of the role of members who join by single sign-on or SCIM.
+         */
+        defaultRole: string;
+        /**
+         * The key of the role that each group adds; at most 200 entries.
+         */
+        groups?: {
+            [key: string]: string;
+        };
+    } | null;
     /**
      * Changes to the rules for members. Absent settings stay unchanged, and `null` restores the
      * default of one.
@@ -7648,7 +7673,8 @@ export type OrganizationLine = {
          */
         ssoFallback?: boolean | null;
         /**
-         * True if members sign in by single sign-on only. Only an owner or a server changes it.
+         * True if members, and all email addresses of its verified domains, need single sign-on.
+         * Only an owner or a server changes it.
          */
         ssoRequired?: boolean | null;
     } | null;
@@ -7699,7 +7725,7 @@ export type OrganizationSettings = {
      */
     ssoFallback?: boolean;
     /**
-     * True if members sign in by single sign-on only.
+     * True if members, and all email addresses of its verified domains, need single sign-on.
      */
     ssoRequired: boolean;
 };
@@ -7810,6 +7836,28 @@ export type OutboxMail = {
      * Email address of the recipient.
      */
     to: string;
+};
+
+/**
+ * An organization as the switcher shows it.
+ */
+export type OverviewOrganization = {
+    /**
+     * Unique id of the organization.
+     */
+    id: string;
+    /**
+     * URL of the organization's logo if it is an upload, and otherwise `null`.
+     */
+    logo: string | null;
+    /**
+     * Display name of the organization.
+     */
+    name: string;
+    /**
+     * Name of the organization in URLs.
+     */
+    slug: string;
 };
 
 /**
@@ -8050,7 +8098,7 @@ export type PermissionLine = {
      */
     name?: string | null;
     /**
-     * System roles that have the permission, with the higher ones; `owner` by default. An empty list means `admin`.
+     * System roles that have the permission, with the higher ones; `owner` by default.
      */
     roles?: Array<string> | null;
     /**
@@ -8321,17 +8369,6 @@ export type RemainingAccess = {
      * `api_key`, `access_key`, `scim_token`, `setup_link`, `invitation`, `client`, `trusted_issuer`, `webhook`, `hook`, `connection` or `settings`.
      */
     type: string;
-};
-
-/**
- * Request to remove a passkey. A session without a recent login and without a second factor
- * confirms the password.
- */
-export type RemovePasskeyRequest = {
-    /**
-     * Current password, for a session without a recent login and without a second factor.
-     */
-    password?: string | null;
 };
 
 /**
@@ -8633,6 +8670,56 @@ export type RoleLine = {
      * Type of the line.
      */
     type: 'role';
+};
+
+/**
+ * The roles that an organization gives through its directory and its connections.
+ */
+export type RoleMapping = {
+    /**
+     * Role of members who join by single sign-on or SCIM. A member whose groups decide always has it.
+     */
+    defaultRole: string;
+    /**
+     * Role by group. With an entry, groups decide the roles of provisioned and linked members, except owners.
+     */
+    groups: {
+        [key: string]: string;
+    };
+};
+
+/**
+ * The role mapping of an imported organization. It names roles by key, as memberships do, so its custom roles must
+ * have come earlier: repeat the organization's line after them.
+ */
+export type RoleMappingLine = {
+    /**
+     * Key of the role of members who join by single sign-on or SCIM.
+     */
+    defaultRole: string;
+    /**
+     * The key of the role that each group adds; at most 200 entries.
+     */
+    groups?: {
+        [key: string]: string;
+    };
+};
+
+/**
+ * Changes to a role mapping. Nothing in it can give the role `owner`.
+ */
+export type RoleMappingRequest = {
+    /**
+     * Role of members who join by single sign-on or SCIM. A member whose groups decide always has it.
+     */
+    defaultRole?: string | null;
+    /**
+     * Role by the group that a login sends, or by the name or `externalId` of a SCIM group. The object replaces all
+     * entries, and has at most 200. A system role must not be below `defaultRole`.
+     */
+    groups?: {
+        [key: string]: string;
+    } | null;
 };
 
 /**
@@ -9300,9 +9387,25 @@ export type SelectedTenant = {
      */
     colors?: TenantColors;
     /**
+     * URL of the logo for dark mode. Absent without `branding.darkLogoUrl`.
+     */
+    darkLogoUrl?: string;
+    /**
      * Id of the tenant, as in the claim `tid` and in the parameter `tenant` of hosted pages.
      */
     id: string;
+    /**
+     * URL of the product's logo. Absent without a logo.
+     */
+    logoUrl?: string;
+    /**
+     * Name of the product, as the hosted pages show it.
+     */
+    name: string;
+    /**
+     * URL at which an organization changes its plan. Absent without `branding.upgradeUrl`.
+     */
+    upgradeUrl?: string;
 };
 
 /**
@@ -9450,9 +9553,10 @@ export type ServerFields = {
      */
     externalId: string | null;
     /**
-     * Features that members may set up, besides those of the tenant setting `organizations.selfService`.
+     * Features of the organization's plan: your own, which begin with `app:`, and those that its members may set up
+     * besides the tenant setting `organizations.selfService`.
      */
-    features: Array<OrganizationFeature>;
+    features: Array<string>;
     /**
      * Maximum number of members; `null` for no limit.
      */
@@ -9551,9 +9655,17 @@ export type SessionCheck = {
      */
     expiresAt: string;
     /**
+     * Those of the requested groups that the user has or inherits. An unverified user and a restricted session have none.
+     */
+    groups: Array<string>;
+    /**
      * Organization in which the session acts; `null` if there is none, or if it does not admit the session.
      */
     organization: {
+        /**
+         * Features of the organization's plan.
+         */
+        features: Array<string>;
         /**
          * Unique id of the organization.
          */
@@ -9568,9 +9680,17 @@ export type SessionCheck = {
         slug: string;
     } | null;
     /**
+     * The data of the organization switcher. Absent unless the request has asked for it.
+     */
+    overview?: SessionOverview;
+    /**
      * All permissions of the user in that organization, also if they are too long for the token.
      */
     permissions: Array<string>;
+    /**
+     * The requested names that no group of the tenant has.
+     */
+    unknownGroups: Array<string>;
     /**
      * Profile of the user.
      */
@@ -9581,6 +9701,10 @@ export type SessionCheck = {
  * The organization in which a session acts.
  */
 export type SessionOrganization = {
+    /**
+     * Features of the organization's plan.
+     */
+    features: Array<string>;
     /**
      * Unique id of the organization.
      */
@@ -9593,6 +9717,24 @@ export type SessionOrganization = {
      * Name of the organization in URLs.
      */
     slug: string;
+};
+
+/**
+ * The organizations of a session's user, and the ways to a further one.
+ */
+export type SessionOverview = {
+    /**
+     * True if the session may create an organization.
+     */
+    canCreateOrganization: boolean;
+    /**
+     * Number of open invitations to the user; 0 for an unverified email address and for a restricted session.
+     */
+    invitationCount: number;
+    /**
+     * All organizations of the user. A restricted session sees only its own.
+     */
+    organizations: Array<OverviewOrganization>;
 };
 
 /**
@@ -9724,7 +9866,8 @@ export type SettingsRequest = {
      */
     ssoFallback?: boolean | null;
     /**
-     * True if members sign in by single sign-on only. Only an owner or a server changes it.
+     * True if members, and all email addresses of its verified domains, need single sign-on.
+     * Only an owner or a server changes it.
      */
     ssoRequired?: boolean | null;
 };
@@ -9897,6 +10040,42 @@ export type StartedLink = {
 };
 
 /**
+ * The factor of a step-up: a code or a passkey.
+ */
+export type StepUpRequest = {
+    /**
+     * Current code of the authenticator app, or a backup code.
+     */
+    code?: string | null;
+    /**
+     * Signed assertion of a passkey, instead of `code`. Its challenge comes from `POST
+     * /users/me/mfa/step-up/challenge`.
+     */
+    credential?: {
+        /**
+         * The `deviceToken` of an earlier login.
+         */
+        deviceToken?: string | null;
+        /**
+         * Credential id from the result of `navigator.credentials.get()`, base64url.
+         */
+        id: string;
+        /**
+         * Same value as `id`, base64url.
+         */
+        rawId: string;
+        /**
+         * Response of the authenticator, with the signature and the signed data.
+         */
+        response: SignedResponse;
+        /**
+         * Always `public-key`.
+         */
+        type: string;
+    } | null;
+};
+
+/**
  * Duration for which the verified second factor counts as recent.
  */
 export type SteppedUp = {
@@ -10063,7 +10242,7 @@ export type Tenant = {
              */
             termsUrl: string;
             /**
-             * URL at which an organization gets more seats; `null` for none.
+             * URL at which an organization gets more seats or features; `null` for none.
              */
             upgradeUrl: string | null;
         };
@@ -10707,7 +10886,7 @@ export type TenantWithKeys = {
              */
             termsUrl: string;
             /**
-             * URL at which an organization gets more seats; `null` for none.
+             * URL at which an organization gets more seats or features; `null` for none.
              */
             upgradeUrl: string | null;
         };
@@ -11327,9 +11506,10 @@ export type UpdateOrganizationRequest = {
      */
     externalId?: string | null;
     /**
-     * Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them.
+     * Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+     * The list replaces the previous one. Only a server changes it.
      */
-    features?: Array<OrganizationFeature> | null;
+    features?: Array<string> | null;
     /**
      * HTTPS URL of the organization's logo; `null` removes it.
      */
@@ -11384,7 +11564,8 @@ export type UpdateOrganizationRequest = {
          */
         ssoFallback?: boolean | null;
         /**
-         * True if members sign in by single sign-on only. Only an owner or a server changes it.
+         * True if members, and all email addresses of its verified domains, need single sign-on.
+         * Only an owner or a server changes it.
          */
         ssoRequired?: boolean | null;
     } | null;
@@ -11419,7 +11600,7 @@ export type UpdatePermissionRequest = {
      */
     name?: string | null;
     /**
-     * System roles that have the permission, with the higher ones. An empty list restores the default.
+     * System roles that have the permission, with the higher ones; at least one.
      */
     roles?: Array<string> | null;
 };
@@ -11631,7 +11812,7 @@ export type UpdateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'mail.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
+    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'mail.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
     /**
      * Headers that replace all others; `null` or `{}` removes them.
      */
@@ -11829,7 +12010,8 @@ export type UserLine = {
      */
     hasPassword?: boolean | null;
     /**
-     * False removes the authenticator app of an earlier import.
+     * False removes the authenticator app of an earlier import. True without `totpSecret` suspends a user who has no
+     * second factor in Janua.
      */
     hasTotp?: boolean | null;
     /**
@@ -12023,6 +12205,10 @@ export type Users = PageInfo & {
  * A valid key.
  */
 export type ValidAccessKey = {
+    /**
+     * The features of the key's organization; empty without one.
+     */
+    features: Array<string>;
     /**
      * Id of the access key.
      */
@@ -12337,7 +12523,7 @@ export type ConfigureRequestWritable = {
              */
             termsUrl?: string | null;
             /**
-             * URL at which an organization gets more seats; `null` for none.
+             * URL at which an organization gets more seats or features; `null` for none.
              */
             upgradeUrl?: string | null;
         } | null;
@@ -12777,7 +12963,7 @@ export type CreateTenantRequestWritable = {
              */
             termsUrl?: string | null;
             /**
-             * URL at which an organization gets more seats; `null` for none.
+             * URL at which an organization gets more seats or features; `null` for none.
              */
             upgradeUrl?: string | null;
         } | null;
@@ -17682,6 +17868,54 @@ export type PostOrganizationsOrgIdMembersUserIdRoleResponses = {
 
 export type PostOrganizationsOrgIdMembersUserIdRoleResponse = PostOrganizationsOrgIdMembersUserIdRoleResponses[keyof PostOrganizationsOrgIdMembersUserIdRoleResponses];
 
+export type GetOrganizationsOrgIdRoleMappingData = {
+    body?: never;
+    path: {
+        orgId: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/role-mapping';
+};
+
+export type GetOrganizationsOrgIdRoleMappingResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: RoleMapping;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type GetOrganizationsOrgIdRoleMappingResponse = GetOrganizationsOrgIdRoleMappingResponses[keyof GetOrganizationsOrgIdRoleMappingResponses];
+
+export type PutOrganizationsOrgIdRoleMappingData = {
+    body: RoleMappingRequest;
+    path: {
+        orgId: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/role-mapping';
+};
+
+export type PutOrganizationsOrgIdRoleMappingResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: RoleMapping;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PutOrganizationsOrgIdRoleMappingResponse = PutOrganizationsOrgIdRoleMappingResponses[keyof PutOrganizationsOrgIdRoleMappingResponses];
+
 export type GetOrganizationsOrgIdScimData = {
     body?: never;
     path: {
@@ -17879,7 +18113,7 @@ export type GetPasskeysResponses = {
 export type GetPasskeysResponse = GetPasskeysResponses[keyof GetPasskeysResponses];
 
 export type DeletePasskeysCredentialIdData = {
-    body?: RemovePasskeyRequest;
+    body?: never;
     path: {
         credentialId: string;
     };
@@ -18954,7 +19188,12 @@ export type PostSessionsCheckResponse = PostSessionsCheckResponses[keyof PostSes
 export type GetSessionsCurrentData = {
     body?: never;
     path?: never;
-    query?: never;
+    query?: {
+        /**
+         * True adds the data of the organization switcher to the response.
+         */
+        overview?: boolean;
+    };
     url: '/sessions/current';
 };
 
@@ -20495,7 +20734,7 @@ export type PostUsersMeMfaBackupCodesResponses = {
 export type PostUsersMeMfaBackupCodesResponse = PostUsersMeMfaBackupCodesResponses[keyof PostUsersMeMfaBackupCodesResponses];
 
 export type PostUsersMeMfaStepUpData = {
-    body: CodeRequest;
+    body: StepUpRequest;
     path?: never;
     query?: never;
     url: '/users/me/mfa/step-up';
@@ -20515,6 +20754,28 @@ export type PostUsersMeMfaStepUpResponses = {
 };
 
 export type PostUsersMeMfaStepUpResponse = PostUsersMeMfaStepUpResponses[keyof PostUsersMeMfaStepUpResponses];
+
+export type PostUsersMeMfaStepUpChallengeData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/users/me/mfa/step-up/challenge';
+};
+
+export type PostUsersMeMfaStepUpChallengeResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: RequestOptions;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostUsersMeMfaStepUpChallengeResponse = PostUsersMeMfaStepUpChallengeResponses[keyof PostUsersMeMfaStepUpChallengeResponses];
 
 export type DeleteUsersMeMfaTotpData = {
     body: PasswordAndCodeRequest;

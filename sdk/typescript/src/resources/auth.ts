@@ -385,7 +385,8 @@ export class OAuth extends Resource {
    *
    * `POST /auth/oauth/{provider}/link` needs the access token of a session.
    * @throws JanuaError with `invalid_credentials`, `insufficient_permissions`, `login_method_disabled`,
-   * `managed_by_directory`, `password_expired`, `resource_not_found`, `account_locked` or a common code.
+   * `managed_by_directory`, `mfa_required`, `password_expired`, `resource_not_found`, `account_locked` or a common
+   * code.
    */
   link(provider: string, link: Body<'POST /auth/oauth/{provider}/link'>, options?: CallOptions) {
     return this.request('POST /auth/oauth/{provider}/link', { path: { provider }, body: link }, options);

@@ -35,8 +35,8 @@ export class CurrentUser extends Resource {
    *
    * `PUT /users/me` needs the access token of a session.
    * @throws JanuaError with `invalid_credentials`, `denied_by_hook`, `email_domain_not_allowed`,
-   * `insufficient_permissions`, `mfa_required`, `password_expired`, `sso_required`, `member_provisioned`,
-   * `account_locked`, `hook_failed` or a common code.
+   * `insufficient_permissions`, `mfa_required`, `password_expired`, `member_provisioned`, `account_locked`,
+   * `hook_failed` or a common code.
    */
   update(changes: Body<'PUT /users/me'>, options?: CallOptions) {
     return this.request('PUT /users/me', { body: changes }, options);
@@ -66,8 +66,8 @@ export class CurrentUser extends Resource {
    * Deletes the account.
    *
    * `DELETE /users/me` needs the access token of a session.
-   * @throws JanuaError with `invalid_credentials`, `insufficient_permissions`, `password_expired`, `last_owner`,
-   * `member_provisioned`, `account_locked` or a common code.
+   * @throws JanuaError with `invalid_credentials`, `insufficient_permissions`, `mfa_required`, `password_expired`,
+   * `last_owner`, `member_provisioned`, `account_locked` or a common code.
    */
   delete(confirmation: Body<'DELETE /users/me'>, options?: CallOptions) {
     return this.request('DELETE /users/me', { body: confirmation }, options);
@@ -207,7 +207,8 @@ export class SecondFactors extends Resource {
    * Confirms the current session with a code or a passkey, before a sensitive change.
    *
    * `POST /users/me/mfa/step-up` needs the access token of a session.
-   * @throws JanuaError with `invalid_mfa_code`, `insufficient_permissions`, `account_locked` or a common code.
+   * @throws JanuaError with `invalid_credentials`, `invalid_mfa_code`, `token_used`, `insufficient_permissions`,
+   * `account_locked` or a common code.
    */
   stepUp(factor: Body<'POST /users/me/mfa/step-up'>, options?: CallOptions) {
     return this.request('POST /users/me/mfa/step-up', { body: factor }, options);
@@ -298,8 +299,8 @@ export class Passkeys extends Resource {
    * Removes a passkey of the current user.
    *
    * `DELETE /passkeys/{credentialId}` needs the access token of a session.
-   * @throws JanuaError with `invalid_credentials`, `insufficient_permissions`, `mfa_required`, `password_expired`,
-   * `resource_not_found`, `last_login_method`, `account_locked` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `mfa_required`, `resource_not_found`, `last_login_method` or a
+   * common code.
    */
   delete(credentialId: string, options?: CallOptions) {
     return this.request('DELETE /passkeys/{credentialId}', { path: { credentialId } }, options);

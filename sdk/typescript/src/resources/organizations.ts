@@ -176,8 +176,8 @@ export class Members extends Resource {
    * Replaces all roles and direct permissions of a member. If `roleSource` is `groups`, it can only make an owner.
    *
    * `POST /organizations/{orgId}/members/{userId}/role` needs the permission `members:write` in the organization.
-   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-   * `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `managed_by_directory`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
    */
   updateRole(
     orgId: string,

@@ -63,8 +63,8 @@ export class Roles extends Resource {
    * Gives a member a role: a system role replaces the main role, a custom one is added.
    *
    * `POST /roles/{roleId}/members` needs the permission `roles:write` in the organization.
-   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-   * `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `managed_by_directory`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
    */
   addMember(roleId: string, member: Body<'POST /roles/{roleId}/members'>, options?: CallOptions) {
     return this.request('POST /roles/{roleId}/members', { path: { roleId }, body: member }, options);
@@ -74,8 +74,8 @@ export class Roles extends Resource {
    * Takes a role from a member; a member without a main role becomes a viewer.
    *
    * `DELETE /roles/{roleId}/members/{userId}` needs the permission `roles:write` in the organization.
-   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-   * `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `managed_by_directory`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
    */
   removeMember(roleId: string, userId: string, options?: CallOptions) {
     return this.request('DELETE /roles/{roleId}/members/{userId}', { path: { roleId, userId } }, options);

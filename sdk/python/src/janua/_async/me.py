@@ -46,8 +46,8 @@ class AsyncCurrentUser(AsyncResource):
 
         `PUT /users/me` needs the access token of a session.
         Raises `APIError` with `invalid_credentials`, `denied_by_hook`, `email_domain_not_allowed`,
-        `insufficient_permissions`, `mfa_required`, `password_expired`, `sso_required`, `member_provisioned`,
-        `account_locked`, `hook_failed` or a common code.
+        `insufficient_permissions`, `mfa_required`, `password_expired`, `member_provisioned`, `account_locked`,
+        `hook_failed` or a common code.
         """
         return await self._call(models.UpdatedProfile, "PUT", "/users/me", encode(params.UpdateRequest, fields))
 
@@ -72,8 +72,8 @@ class AsyncCurrentUser(AsyncResource):
         """Delete the current user's account.
 
         `DELETE /users/me` needs the access token of a session.
-        Raises `APIError` with `invalid_credentials`, `insufficient_permissions`, `password_expired`, `last_owner`,
-        `member_provisioned`, `account_locked` or a common code.
+        Raises `APIError` with `invalid_credentials`, `insufficient_permissions`, `mfa_required`, `password_expired`,
+        `last_owner`, `member_provisioned`, `account_locked` or a common code.
         """
         await self._run("DELETE", "/users/me", encode(params.DeleteRequest, fields))
 
@@ -243,7 +243,8 @@ class AsyncSecondFactors(AsyncResource):
         """Confirm the session with a code or a passkey, before a sensitive change.
 
         `POST /users/me/mfa/step-up` needs the access token of a session.
-        Raises `APIError` with `invalid_mfa_code`, `insufficient_permissions`, `account_locked` or a common code.
+        Raises `APIError` with `invalid_credentials`, `invalid_mfa_code`, `token_used`, `insufficient_permissions`,
+        `account_locked` or a common code.
         """
         return await self._call(models.SteppedUp, "POST", "/users/me/mfa/step-up", encode(params.StepUpRequest, fields))
 
@@ -281,8 +282,8 @@ class AsyncPasskeys(AsyncResource):
         """Remove a passkey of the current user.
 
         `DELETE /passkeys/{credentialId}` needs the access token of a session.
-        Raises `APIError` with `invalid_credentials`, `insufficient_permissions`, `mfa_required`, `password_expired`,
-        `resource_not_found`, `last_login_method`, `account_locked` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `mfa_required`, `resource_not_found`, `last_login_method` or
+        a common code.
         """
         await self._run("DELETE", f"/passkeys/{segment(credential_id)}")
 

@@ -201,8 +201,8 @@ class AsyncMembers(AsyncResource):
         """Replace all roles and direct permissions of a member. If groups decide them, it can only make an owner.
 
         `POST /organizations/{orgId}/members/{userId}/role` needs the permission `members:write` in the organization.
-        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-        `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `managed_by_directory`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
         """
         return await self._call(
             models.Member,

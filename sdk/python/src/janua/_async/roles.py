@@ -61,8 +61,8 @@ class AsyncRoles(AsyncResource):
         """Give a member a role: a system role replaces the main role, a custom one is added.
 
         `POST /roles/{roleId}/members` needs the permission `roles:write` in the organization.
-        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-        `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `managed_by_directory`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
         """
         return await self._call(
             models.Member, "POST", f"/roles/{segment(role_id)}/members", encode(params.AssignRoleRequest, fields)
@@ -72,8 +72,8 @@ class AsyncRoles(AsyncResource):
         """Take a role from a member; a member without a main role becomes a viewer.
 
         `DELETE /roles/{roleId}/members/{userId}` needs the permission `roles:write` in the organization.
-        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-        `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `managed_by_directory`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
         """
         return await self._call(models.Member, "DELETE", f"/roles/{segment(role_id)}/members/{segment(user_id)}")
 

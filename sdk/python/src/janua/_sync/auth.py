@@ -310,7 +310,8 @@ class OAuth(Resource):
 
         `POST /auth/oauth/{provider}/link` needs the access token of a session.
         Raises `APIError` with `invalid_credentials`, `insufficient_permissions`, `login_method_disabled`,
-        `managed_by_directory`, `password_expired`, `resource_not_found`, `account_locked` or a common code.
+        `managed_by_directory`, `mfa_required`, `password_expired`, `resource_not_found`, `account_locked` or a common
+        code.
         """
         return self._call(
             models.StartedLink,

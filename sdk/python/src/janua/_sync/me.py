@@ -46,8 +46,8 @@ class CurrentUser(Resource):
 
         `PUT /users/me` needs the access token of a session.
         Raises `APIError` with `invalid_credentials`, `denied_by_hook`, `email_domain_not_allowed`,
-        `insufficient_permissions`, `mfa_required`, `password_expired`, `sso_required`, `member_provisioned`,
-        `account_locked`, `hook_failed` or a common code.
+        `insufficient_permissions`, `mfa_required`, `password_expired`, `member_provisioned`, `account_locked`,
+        `hook_failed` or a common code.
         """
         return self._call(models.UpdatedProfile, "PUT", "/users/me", encode(params.UpdateRequest, fields))
 
@@ -72,8 +72,8 @@ class CurrentUser(Resource):
         """Delete the current user's account.
 
         `DELETE /users/me` needs the access token of a session.
-        Raises `APIError` with `invalid_credentials`, `insufficient_permissions`, `password_expired`, `last_owner`,
-        `member_provisioned`, `account_locked` or a common code.
+        Raises `APIError` with `invalid_credentials`, `insufficient_permissions`, `mfa_required`, `password_expired`,
+        `last_owner`, `member_provisioned`, `account_locked` or a common code.
         """
         self._run("DELETE", "/users/me", encode(params.DeleteRequest, fields))
 
@@ -235,13 +235,22 @@ class SecondFactors(Resource):
             models.BackupCodes, "POST", "/users/me/mfa/backup-codes", encode(params.PasswordRequest, fields)
         )
 
-    def step_up(self, **fields: Unpack[params.CodeRequest]) -> models.SteppedUp:
-        """Verify a second factor again, for actions that require it.
+    def step_up(self, **fields: Unpack[params.StepUpRequest]) -> models.SteppedUp:
+        """Confirm the session with a code or a passkey, before a sensitive change.
 
         `POST /users/me/mfa/step-up` needs the access token of a session.
-        Raises `APIError` with `invalid_mfa_code`, `insufficient_permissions`, `account_locked` or a common code.
+        Raises `APIError` with `invalid_credentials`, `invalid_mfa_code`, `token_used`, `insufficient_permissions`,
+        `account_locked` or a common code.
         """
-        return self._call(models.SteppedUp, "POST", "/users/me/mfa/step-up", encode(params.CodeRequest, fields))
+        return self._call(models.SteppedUp, "POST", "/users/me/mfa/step-up", encode(params.StepUpRequest, fields))
+
+    def begin_step_up(self) -> models.RequestOptions:
+        """Start a step-up with a passkey.
+
+        `POST /users/me/mfa/step-up/challenge` needs the access token of a session.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
+        return self._call(models.RequestOptions, "POST", "/users/me/mfa/step-up/challenge")
 
 
 class Passkeys(Resource):
@@ -265,14 +274,14 @@ class Passkeys(Resource):
             models.Passkey, "PATCH", f"/passkeys/{segment(credential_id)}", encode(params.RenameRequest, fields)
         )
 
-    def delete(self, credential_id: str, **fields: Unpack[params.RemovePasskeyRequest]) -> None:
+    def delete(self, credential_id: str) -> None:
         """Remove a passkey of the current user.
 
         `DELETE /passkeys/{credentialId}` needs the access token of a session.
-        Raises `APIError` with `invalid_credentials`, `insufficient_permissions`, `mfa_required`, `password_expired`,
-        `resource_not_found`, `last_login_method`, `account_locked` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `mfa_required`, `resource_not_found`, `last_login_method` or
+        a common code.
         """
-        self._run("DELETE", f"/passkeys/{segment(credential_id)}", encode(params.RemovePasskeyRequest, fields))
+        self._run("DELETE", f"/passkeys/{segment(credential_id)}")
 
 
 class Sessions(Resource):

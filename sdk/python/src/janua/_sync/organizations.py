@@ -5,7 +5,7 @@ from typing_extensions import Unpack
 from .. import models, params
 from .._wire import encode, segment
 from .resource import List, Resource
-from .single_sign_on import Connections, Domains, ScimTokens, SetupLinks
+from .single_sign_on import Connections, Domains, RoleMappings, ScimTokens, SetupLinks
 from .transport import Transport
 
 
@@ -18,6 +18,7 @@ class Organizations(Resource):
         self.invites = Invites(transport)
         self.connections = Connections(transport)
         self.domains = Domains(transport)
+        self.role_mapping = RoleMappings(transport)
         self.setup_links = SetupLinks(transport)
         self.scim_tokens = ScimTokens(transport)
 
@@ -189,11 +190,11 @@ class Members(Resource):
     def update_role(
         self, organization_id: str, user_id: str, **fields: Unpack[params.MemberRoleRequest]
     ) -> models.Member:
-        """Change the role and the permissions of a member.
+        """Replace all roles and direct permissions of a member. If groups decide them, it can only make an owner.
 
         `POST /organizations/{orgId}/members/{userId}/role` needs the permission `members:write` in the organization.
-        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-        `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `managed_by_directory`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
         """
         return self._call(
             models.Member,

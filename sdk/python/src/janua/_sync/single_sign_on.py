@@ -136,6 +136,36 @@ class Domains(Resource):
         self._run("DELETE", f"/organizations/{segment(organization_id)}/domains/{segment(domain)}")
 
 
+class RoleMappings(Resource):
+    """The roles that an organization gives through single sign-on and its directory."""
+
+    def get(self, organization_id: str) -> models.RoleMapping:
+        """Get the default role, and the role of each mapped group.
+
+        `GET /organizations/{orgId}/role-mapping` needs the permission `settings:read` in the organization.
+        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        """
+        return self._call(models.RoleMapping, "GET", f"/organizations/{segment(organization_id)}/role-mapping")
+
+    def set(self, organization_id: str, **fields: Unpack[params.RoleMappingRequest]) -> models.RoleMapping:
+        """Replace the mapping.
+
+        With an entry in `groups`, the groups decide the roles of members who use single sign-on or come from the
+        directory. These members lose their other roles and direct permissions, unless they are owners.
+
+        `PUT /organizations/{orgId}/role-mapping` needs the permission `settings:write` in the organization.
+        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        """
+        return self._call(
+            models.RoleMapping,
+            "PUT",
+            f"/organizations/{segment(organization_id)}/role-mapping",
+            encode(params.RoleMappingRequest, fields),
+        )
+
+
 class SetupLinks(Resource):
     """Links by which a customer sets up single sign-on."""
 

@@ -119,7 +119,7 @@ class Users(Resource):
         return self._call(models.ManagedUser, "POST", f"/users/{segment(user_id)}/unlock")
 
     def reset_mfa(self, user_id: str) -> models.ManagedUser:
-        """Remove the authenticator app and the backup codes of a user, and end all sessions.
+        """Remove the authenticator app, backup codes and passkeys of a user, and end all sessions.
 
         `DELETE /users/{userId}/mfa` needs the permission `users:support`.
         Raises `APIError` with `insufficient_permissions`, `resource_not_found` or a common code.
