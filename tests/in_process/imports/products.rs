@@ -108,6 +108,16 @@ async fn an_organization_arrives_with_the_features_of_its_plan() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_refused_value_does_not_fall_back_to_a_wider_default() {
+    let tenant = Tenant::with_product().await;
+    let permission = json!({ "type": "permission", "id": "backoffice:access", "roles": [] });
+    let mapping = json!({ "roleMapping": { "defaultRole": "viewer", "groups": { "IT": "" } } });
+    for line in [permission, acme(&mapping)] {
+        assert_eq!(tenant.line(line).await, "failed validation_error");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_role_mapping_follows_its_source_until_it_changes_in_janua() {
     let tenant = Tenant::with_product().await;
     let line = |default_role: &str, role: &str| {

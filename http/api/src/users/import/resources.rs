@@ -134,7 +134,8 @@ fn user(mut fields: Fields, losses: &mut Vec<Detail>) -> Result<ForeignUser, Err
 
 fn permission(mut fields: Fields, losses: &mut Vec<Detail>) -> Result<ImportedPermission, Error> {
     reject_unknown(&fields, &PERMISSION, "")?;
-    let line: PermissionLine = without_invalid(&mut fields, &["id"], losses, decode)?;
+    // Without refused `roles`, the default would give the permission to whoever creates an organization.
+    let line: PermissionLine = without_invalid(&mut fields, &["id", "roles"], losses, decode)?;
     Ok(ImportedPermission(UpdatePermission {
         permission: line.id.value()?,
         name: line.name.value()?,
@@ -169,7 +170,8 @@ fn organization(
     mut fields: Fields,
     losses: &mut Vec<Detail>,
 ) -> Result<ForeignOrganization, Error> {
-    const ESSENTIAL: [&str; 3] = ["formerId", "name", "settings"];
+    // The defaults of `settings` and `roleMapping` may admit more than the refused values.
+    const ESSENTIAL: [&str; 4] = ["formerId", "name", "settings", "roleMapping"];
     reject_unknown(&fields, &ORGANIZATION, "")?;
     if let Some(Value::Object(settings)) = fields.get("settings") {
         reject_unknown(settings, &SETTINGS, "settings.")?;
