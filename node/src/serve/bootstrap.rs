@@ -3,8 +3,8 @@
 //! Decision: the node calls the endpoints that `janua apply` calls. Rules, events and forwarding to the leader are
 //! therefore the same.
 //!
-//! Invariant: a node serves no client until it has applied a file once. Otherwise a typo beside `registration: closed`
-//! would leave the default, and strangers could register.
+//! Invariant: a node serves no client until it has applied a file for its tenant once. Otherwise a typo beside
+//! `registration: closed` would leave the default, and strangers could register.
 //!
 //! Decision: at later starts, a fault of the file only keeps the node unready. The tenant has the rules of the last good
 //! file, and the node still counts for the quorum. A conflict with stored state is only a warning. It can arise without
@@ -33,7 +33,7 @@ use crate::config::Config;
 use crate::document::{Document, Fault, PATH};
 use crate::error::{Error, failed};
 
-/// Empty file in the data directory that records that this node has once applied a document.
+/// File in the data directory with the name of the tenant to which this node has applied a document.
 ///
 /// Decision: the node cannot ask the tenant instead, because a file that cannot be read names no tenant.
 const APPLIED_ONCE: &str = "configuration-applied";
@@ -61,9 +61,24 @@ impl DocumentFile {
         Some(Self { path, applied_once: config.node.data_dir.join(APPLIED_ONCE) })
     }
 
+    /// True if this node has applied no file yet, or only files of another tenant.
+    fn is_first(&self) -> bool {
+        let Ok(applied) = fs::read_to_string(&self.applied_once) else { return true };
+        Document::read(&self.path).is_ok_and(|document| tenant_of(&document).as_str() != applied)
+    }
+
+    /// Records that the file is no longer the first one.
+    fn record_tenant(&self) {
+        let Ok(document) = Document::read(&self.path) else { return };
+        // Without this record the next start is only stricter, so a full disk need not end this one.
+        if let Err(error) = fs::write(&self.applied_once, tenant_of(&document).as_str()) {
+            tracing::warn!(%error, file = %self.applied_once.display(), "the file cannot be written");
+        }
+    }
+
     /// Refuses a first file with a fault that shows without a tenant, before the node creates or joins a cluster.
     pub fn check_if_first(&self) -> Result<(), Error> {
-        if self.applied_once.exists() {
+        if !self.is_first() {
             return Ok(());
         }
         let checked = Document::read(&self.path).and_then(|document| document.check_form());
@@ -81,7 +96,7 @@ impl DocumentFile {
         mount: Mount,
         stop: CancellationToken,
     ) -> Result<(), Error> {
-        let is_first = !self.applied_once.exists();
+        let is_first = self.is_first();
         let applying = stop.run_until_cancelled_owned(async move {
             let problems = match apply(&self.path, &mount).await {
                 Ok(warnings) => DocumentProblems { faults: Vec::new(), warnings },
@@ -90,9 +105,8 @@ impl DocumentFile {
                 }
                 Err(faults) => refuse(&faults),
             };
-            // Without this file the next start is only stricter, so a full disk need not end this one.
-            if is_first && let Err(error) = fs::write(&self.applied_once, "") {
-                tracing::warn!(%error, file = %self.applied_once.display(), "the file cannot be written");
+            if is_first {
+                self.record_tenant();
             }
             if let Some(app) = app.upgrade() {
                 app.document_problems.set(problems).ok();
@@ -115,6 +129,10 @@ impl DocumentFile {
             .map_err(failed)?
             .unwrap_or_else(|| Err(failed("the node has stopped during its start")))
     }
+}
+
+fn tenant_of(document: &Document) -> TenantId {
+    document.tenant.clone().unwrap_or_else(TenantId::default_tenant)
 }
 
 /// Creates the error that ends a start.
@@ -146,7 +164,7 @@ async fn apply(file: &Path, mount: &Mount) -> Result<Vec<String>, Vec<Fault>> {
     let document = Document::read(file)?;
     // These faults must show without a quorum too.
     document.check_form()?;
-    let tenant = document.tenant.clone().unwrap_or_else(TenantId::default_tenant);
+    let tenant = tenant_of(&document);
     create_if_missing(mount, &tenant, &document).await?;
     let request = || Request::put(PATH).header("x-tenant-id", tenant.as_str());
     match call(mount, request, Some(&document.resolved)).await {

@@ -4,6 +4,7 @@ use http::Method;
 use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
 use janua_tests::wait;
+use serde_json::json;
 
 use super::{Application, builder};
 
@@ -32,6 +33,17 @@ async fn a_node_does_not_start_until_it_has_applied_a_file() {
     std::fs::write(&file, "{settings: {registration: closed}}").unwrap();
     let application = Application::in_directory(directory, |it| it.configuration(&file)).await;
     application.api.registration("stranger@example.com", PASSWORD).await.expect_http(403);
+    application.node.shutdown().await.unwrap();
+
+    // The first file of another tenant is as strict, and the tenant that it leaves behind is closed.
+    let faulty = "{tenant: acme, settings: {registration: closed, login: {mfaGroups: [typo]}}}";
+    std::fs::write(&file, faulty).unwrap();
+    let directory = application.directory;
+    builder(directory.path()).configuration(&file).start().await.unwrap_err();
+    let application = Application::in_directory(directory, |it| it).await;
+    let stranger = json!({ "email": "stranger@example.com", "password": PASSWORD });
+    let request = application.api.request(Method::POST, "/auth/register").json(&stranger);
+    answer(request.header("X-Tenant-ID", "acme")).await.expect_http(403);
 }
 
 #[tokio::test]
