@@ -1,5 +1,7 @@
 //! HTTP client for the operator API of a running node.
 
+use std::fs;
+use std::io::ErrorKind;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -15,7 +17,7 @@ use serde_json::{Map, Value};
 use url::form_urlencoded::Serializer;
 
 use crate::failure::{Failure, failed};
-use crate::location::{Location, last_dev_server};
+use crate::location::{INSTALLED_CONFIG, Location, last_dev_server};
 use crate::offline::block_on;
 use crate::output::{print_error, print_result, printable, shell_word};
 use crate::reply::{self, Envelope};
@@ -25,6 +27,9 @@ const TOKEN: &str = "JANUA_OPERATOR_TOKEN";
 
 /// Variable with a secret key, for the commands that accept one.
 const SECRET_KEY: &str = "JANUA_SECRET_KEY";
+
+/// The default of `node.data_dir`.
+const DEFAULT_DATA_DIRECTORY: &str = "data";
 
 /// Timeout for connecting, and for each read.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -218,7 +223,10 @@ impl Remote {
         let names_node = token.is_some()
             || self.location.is_given()
             || self.location.file()?.is_some()
-            || config.node.data_dir.is_absolute()
+            || Path::new(INSTALLED_CONFIG).try_exists().unwrap_or(true)
+            || config.node.data_dir != Path::new(DEFAULT_DATA_DIRECTORY)
+            || fs::read_dir(&config.node.data_dir)
+                .is_err_and(|error| error.kind() == ErrorKind::PermissionDenied)
             || data_dir::has_data(&config.node.data_dir);
         if !names_node && let Some((directory, access)) = last_dev_server() {
             print_error(&format!("Using the development server in {}", directory.display()));
@@ -251,7 +259,7 @@ impl Remote {
             if self.address.url.is_some() { client } else { client.no_proxy() }
         };
         let http = if let Some(path) = &self.address.ca_certificate {
-            let pem = std::fs::read(path)
+            let pem = fs::read(path)
                 .map_err(|error| failed(format!("{} cannot be read: {error}", path.display())))?;
             let certificate = reqwest::Certificate::from_pem(&pem).map_err(unusable)?;
             client().add_root_certificate(certificate).build().map_err(unusable)?
