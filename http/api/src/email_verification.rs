@@ -22,13 +22,14 @@ pub fn capability() -> Capability {
             .describes("Send a verification mail to the current user"),
         post("/users/me/verify-email/confirm", Access::Session, Limit::Api, confirm)
             .describes("Verify the current user's address with a mailed token")
-            .errors(&[Code::RegistrationDomainNotAllowed])
+            .errors(&[Code::RegistrationDomainNotAllowed, Code::SsoRequired])
             .errors(&[Code::MemberProvisioned, Code::TokenUsed]),
         post("/auth/verify-email", Access::Public, Limit::Authentication, confirm_unsigned)
             .describes(
                 "Verify an address with a mailed token, and the password or an access token of the account",
             )
             .errors(&[Code::RegistrationDomainNotAllowed, Code::InsufficientPermissions])
+            .errors(&[Code::SsoRequired])
             .tenant_from_body()
             .errors(&[
                 Code::MemberProvisioned,

@@ -211,3 +211,25 @@ async fn an_embedding_application_receives_a_deactivation_and_its_end() {
     let reactivated = EventKind::MemberReactivated { organization_id, user_id: ann };
     assert_eq!(events.next().await.unwrap().unwrap().kind, reactivated);
 }
+
+#[tokio::test]
+async fn a_removed_employee_cannot_move_her_account_out_of_required_single_sign_on() {
+    let acme = Company::start().await;
+    let scene = &acme.scene;
+    let required = json!({ "settings": { "ssoRequired": true } });
+    scene.manage(Method::PATCH, &acme.path, required).await;
+    let login = acme.sign_in("ann@acme.example").await.expect_ok(200);
+    let session = Session::of(&scene.api, login.data());
+    let private = json!({ "email": "ann@example.com" });
+    session.put("/users/me", private.clone()).await.expect_ok(200);
+    let link = json!({ "token": scene.last_mail("ann@example.com").await.unwrap().token() });
+
+    acme.remove(&login.text_of("user.id")).await;
+    session.put("/users/me", private).await.expect_error(403, "sso_required");
+    let confirm = async || session.post("/users/me/verify-email/confirm", link.clone()).await;
+    confirm().await.expect_error(403, "sso_required");
+
+    let member = json!({ "userId": login.text_of("user.id"), "role": "member" });
+    scene.manage(Method::POST, &format!("{}/members", acme.path), member).await;
+    confirm().await.expect_ok(200);
+}

@@ -53,7 +53,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Update the current user's profile")
             .errors(&[Code::RegistrationDomainNotAllowed, Code::DeniedByHook, Code::HookFailed])
             .errors(REAUTHENTICATION)
-            .errors(&[Code::MemberProvisioned, Code::MfaRequired]),
+            .errors(&[Code::MemberProvisioned, Code::MfaRequired, Code::SsoRequired]),
         delete("/users/me", Access::Session, Limit::Api, remove)
             .describes("Delete the current user's account")
             .errors(REAUTHENTICATION)

@@ -15,7 +15,7 @@ use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::frame::{outbox, subject_index};
 use crate::identity::groups::{GroupSource, Scope};
-use crate::identity::organizations::search;
+use crate::identity::organizations::{Member, search};
 use crate::identity::reset::{self, ResetCause};
 use crate::identity::users::{AccountField, EmailOwner, PendingEmail, Profile, User};
 use crate::identity::{decisions, organizations, users};
@@ -62,6 +62,7 @@ impl Command for RequestChange {
         context.view().login_policy()?.account.require_editable(AccountField::Email)?;
         context.view().require_no_directory(&user)?;
         require_no_waiting_directory(context, &user)?;
+        require_not_locked_out(context, &user)?;
         context.view().require_domain_of(&self.email)?;
         context.require_recent_factor()?;
         self.limit.take(context, &self.email)?;
@@ -95,6 +96,7 @@ pub(super) fn complete(
 ) -> Result<(), ApplyError> {
     context.view().login_policy()?.account.require_editable(AccountField::Email)?;
     context.view().require_domain_of(&email)?;
+    require_not_locked_out(context, user)?;
     let id = user.profile.id;
     let old = user.profile.email.clone().filter(|_| user.profile.email_verified);
     replace(context, user, email)?;
@@ -103,6 +105,21 @@ pub(super) fn complete(
     let payload = EarlierEmail { user: id, email: old };
     // Under the old address, the mail would end with any account that registers it.
     undo.send_to(context, Subject::UserChallenge(id), &payload, Urgency::Urgent)
+}
+
+/// Rejects a user whose address needs the single sign-on of an organization to which they do not belong.
+///
+/// Invariant: only the backend frees such an account. A removed employee could otherwise move it to a private address,
+/// where her old password and refresh tokens would work again.
+fn require_not_locked_out(context: &ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
+    match context.view().organization_requiring_sso(user.profile.email())? {
+        Some(organization)
+            if !context.contains::<Member>((organization.id, user.profile.id))? =>
+        {
+            Err(Rejection::SsoRequired.into())
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Rejects an unverified account that the tenant's directory has matched by its address. The directory keeps the id of
