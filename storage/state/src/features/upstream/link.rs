@@ -154,6 +154,8 @@ impl Command for Unlink {
         let user = context.user()?;
         // The user leaves the mapped groups, which may be the ones that demand a factor.
         context.session()?.require_mfa_rule(&context.view())?;
+        // The thief of the provider's account could otherwise free it, and take its groups to a new account.
+        context.require_recent_factor()?;
         unlink(context, &user, &self.provider)?;
         user.require_other_login_method(context, LoginMethod::of_provider(&self.provider))
     }
