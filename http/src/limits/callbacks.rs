@@ -8,7 +8,8 @@
 //! ones wait instead of failing, because a whole office may return from its provider in the same second.
 //!
 //! Decision: the failures have a counter of their own. Otherwise mistyped passwords would block the single sign-on of
-//! everybody at that IP address.
+//! everybody at that IP address. Each connection has its own too, because a broken or hostile provider would otherwise
+//! block the employees of other organizations.
 
 use std::sync::Arc;
 
@@ -22,7 +23,7 @@ use crate::call::Call;
 use crate::endpoint::Limit;
 use crate::error::Error;
 
-/// The callbacks of one network in one tenant.
+/// The callbacks of one network for one connection.
 #[derive(Default)]
 pub(super) struct CallbackQueue {
     /// Held by the next callback to run. The others wait for it in the order of their arrival.
@@ -36,8 +37,8 @@ pub(super) struct CallbackQueue {
 pub struct CallbackPermit<'a> {
     limits: &'a Limits,
     subject: RateLimitSubject,
-    /// `None` if the limit does not apply.
-    queue: Option<Arc<CallbackQueue>>,
+    /// The owner of the counter, and its queue; `None` if the limit does not apply.
+    queue: Option<(Key, Arc<CallbackQueue>)>,
     has_failed: bool,
 }
 
@@ -51,9 +52,13 @@ impl<'a> CallbackPermit<'a> {
         let limits = &call.app.limits;
         let anonymous = RateLimitSubject::anonymous(tenant.number().0, Network::of(call.client));
         let subject = RateLimitSubject { is_foreign: call.is_foreign, ..anonymous };
-        let is_limited =
-            provider.parse::<ConnectionId>().is_ok() && limits.rates.authentication.count() > 0;
-        let queue = if is_limited { Some(limits.admit_callback(&subject).await?) } else { None };
+        let mut queue = None;
+        if let Ok(connection) = provider.parse::<ConnectionId>()
+            && limits.rates.authentication.count() > 0
+        {
+            let key = Key::ClientAt(*connection.as_bytes(), subject.network);
+            queue = Some((key, limits.admit_callback(key).await?));
+        }
         Ok(Self { limits, subject, queue, has_failed: true })
     }
 
@@ -65,28 +70,24 @@ impl<'a> CallbackPermit<'a> {
 
 impl Drop for CallbackPermit<'_> {
     fn drop(&mut self) {
-        let Some(queue) = &self.queue else { return };
+        let Some((key, queue)) = &self.queue else { return };
         // The count comes first. Otherwise the next callback could run in the place of this failure.
         if self.has_failed {
-            self.limits.count_failed_callback(&self.subject);
+            self.limits.count_failed_callback(*key, &self.subject);
         }
         queue.running.send_modify(|running| *running -= 1);
     }
 }
 
 impl Limits {
-    /// Returns the counter of a network's failed callbacks. Logins have `Key::Attempts` in the same bucket.
-    fn failed_callbacks(&self, subject: &RateLimitSubject) -> (Meter, Key) {
-        let meter = Meter { bucket: "auth", rate: self.rates.authentication };
-        (meter, Key::Network(subject.tenant, subject.network))
+    /// Returns the limit of failed callbacks. Logins have `Key::Attempts` in the same bucket.
+    fn failed_callbacks(&self) -> Meter {
+        Meter { bucket: "auth", rate: self.rates.authentication }
     }
 
     /// Waits until one more callback may fail, and adds it to the running ones of the returned queue.
-    async fn admit_callback(
-        &self,
-        subject: &RateLimitSubject,
-    ) -> Result<Arc<CallbackQueue>, Error> {
-        let (meter, key) = self.failed_callbacks(subject);
+    async fn admit_callback(&self, key: Key) -> Result<Arc<CallbackQueue>, Error> {
+        let meter = self.failed_callbacks();
         let queue = self.callback_queues.entry(key).or_default().value().clone();
         let _turn = queue.turn.lock().await;
         let mut changes = queue.running.subscribe();
@@ -108,8 +109,8 @@ impl Limits {
     }
 
     /// Counts a failed callback, also among the logins of its network.
-    fn count_failed_callback(&self, subject: &RateLimitSubject) {
-        let (meter, key) = self.failed_callbacks(subject);
+    fn count_failed_callback(&self, key: Key, subject: &RateLimitSubject) {
+        let meter = self.failed_callbacks();
         self.counters.update((meter, key), |counter| counter.add(meter.rate, self.clock.now(), 1));
         // The callback has run already, so an exhausted limit rejects nothing here.
         drop(self.take(Limit::Authentication, subject));

@@ -90,6 +90,9 @@ async fn invented_codes_reach_a_provider_only_as_often_as_logins_may_fail() {
     assert_eq!(scene.issuer.exchanges(), 3);
     let login = scene.api.login("ann@example.com", PASSWORD).await;
     assert_eq!((login.status, bucket(&login)), (429, "auth"));
+
+    let other = scene.connect(&scene.organization("globex", false).await, true).await;
+    scene.log_in_at(&other, &claims("bob@globex.example")).await.expect_ok(200);
 }
 
 #[tokio::test]
