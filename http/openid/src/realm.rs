@@ -63,7 +63,10 @@ async fn end_session(call: Call, FormText(text): FormText) -> Result<Raw, Error>
     let form = Parameters::parse(text.as_bytes()).map_err(oauth_error)?;
     let token = form.required("refresh_token").map_err(oauth_error)?;
     let client = token::authenticate_revocation(&call, &form, Some(token), "logout").await?;
-    provider.log_out_by_token(&call.context(), &client, token).await.map_err(oauth_error)?;
+    provider
+        .log_out_by_token(&token::context_of(&call, &client), &client, token)
+        .await
+        .map_err(oauth_error)?;
     let mut response = Response::default();
     *response.status_mut() = StatusCode::NO_CONTENT;
     Ok(Raw(response))

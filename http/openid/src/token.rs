@@ -1,6 +1,7 @@
 //! The endpoints at which a client obtains, inspects and revokes tokens.
 
 use http::StatusCode;
+use janua_actors::request::context::Context;
 use janua_base::dependencies;
 use janua_http::call::Call;
 use janua_http::checks::ForUser;
@@ -94,6 +95,14 @@ fn read_grant<'a>(client: &Client, form: &'a Parameters) -> Result<TokenGrant<'a
     })
 }
 
+/// Returns the context of a client's request. A confidential client runs on a server, whose IP address must not appear in
+/// the audit log of a customer.
+pub(crate) fn context_of(call: &Call, client: &Client) -> Context {
+    let mut context = call.context();
+    context.has_backend_address |= !client.is_public();
+    context
+}
+
 async fn token(call: Call, form: Parameters) -> Result<Raw, Error> {
     let provider = provider(&call)?;
     let client = authenticate(&call, &provider, &form, "token").await?;
@@ -104,7 +113,8 @@ async fn token(call: Call, form: Parameters) -> Result<Raw, Error> {
         resource: form.resource().map_err(oauth_error)?,
         dpop_key: dpop_key(&call, &provider, "token").await?,
     };
-    let tokens = provider.token(&call.context(), &request).await.map_err(oauth_error)?;
+    let tokens =
+        provider.token(&context_of(&call, &client), &request).await.map_err(oauth_error)?;
     let response = TokenResponse {
         access_token: &tokens.access_token,
         token_type: if request.dpop_key.is_some() { "DPoP" } else { "Bearer" },
@@ -127,7 +137,7 @@ async fn start_device(call: Call, form: Parameters) -> Result<Raw, Error> {
     let access = access.map_err(oauth_error)?;
     let organization = form.get("organization");
     let (device_code, user_code) =
-        provider.start_device(&call.context(), &client, access, organization).await?;
+        provider.start_device(&context_of(&call, &client), &client, access, organization).await?;
     let page = provider.endpoint("device");
     let response = json!({
         "device_code": device_code.expose(),
@@ -179,6 +189,7 @@ pub(crate) async fn authenticate_revocation(
 async fn revoke(call: Call, form: Parameters) -> Result<Raw, Error> {
     let provider = provider(&call)?;
     let client = authenticate_revocation(&call, &form, form.get("token"), "revoke").await?;
-    provider.revoke(&call.context(), &client, form.required("token").map_err(oauth_error)?).await?;
+    let token = form.required("token").map_err(oauth_error)?;
+    provider.revoke(&context_of(&call, &client), &client, token).await?;
     respond(StatusCode::OK, &json!({}))
 }

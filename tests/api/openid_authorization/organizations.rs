@@ -122,3 +122,19 @@ async fn single_sign_on_serves_managed_members_and_restricts_guests() {
     tab.open(&notes.address(&[])).await;
     tab.expect_error("access_denied");
 }
+
+#[tokio::test]
+async fn the_audit_log_of_an_organization_omits_the_server_that_redeems_a_code() {
+    let (node, notes, alice, mut tab) = scene(json!({})).await;
+    let acme = alice.session.creates_organization("Acme").await;
+    let path = format!("/users/{}", alice.id);
+    node.manage(Method::PATCH, &path, json!({ "emailVerified": true })).await.expect_ok(200);
+    let domain = json!({ "domain": "example.com", "verified": true });
+    node.manage(Method::POST, &format!("/organizations/{acme}/domains"), domain).await;
+    notes.tokens(&mut tab, &[]).await;
+
+    let listed = alice.session.within(&acme, Method::POST, "/audit/events", Some(json!({}))).await;
+    let events = listed.data()["events"].as_array().unwrap();
+    let event = events.iter().find(|event| event["type"] == "client.authorized").unwrap();
+    assert!(!event.to_string().contains("127.0.0.1"), "{event}");
+}
