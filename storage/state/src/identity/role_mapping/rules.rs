@@ -37,6 +37,8 @@ struct Facts {
     is_provisioned: bool,
     /// True if the member is linked to a connection of the organization.
     is_linked: bool,
+    /// True if the link with which the stored groups of a login came has ended.
+    has_lost_link: bool,
     /// The existing roles of the member's mapped groups.
     mapped_roles: BTreeSet<RoleId>,
     /// The number of reads for which these facts count.
@@ -131,7 +133,8 @@ impl RoleRules {
         if let Some(login) = &mut result.login_groups {
             login.names.retain(|name| self.mapping.groups.contains_key(name));
         }
-        result.login_groups.take_if(|login| login.names.is_empty());
+        // Another person at the provider may link the account next, and must not inherit these groups.
+        result.login_groups.take_if(|login| login.names.is_empty() || facts.has_lost_link);
         result
     }
 
@@ -179,6 +182,8 @@ impl RoleRules {
             is_provisioned: !names.is_empty()
                 || view.is_provisioned(self.organization, member.user)?,
             is_linked: !links.is_empty(),
+            has_lost_link: (member.login_groups.as_ref())
+                .is_some_and(|login| !links.contains(&login.connection)),
             reads: reads + roles.len(),
             mapped_roles: self.existing(view, roles)?,
         })

@@ -78,7 +78,9 @@ impl Connection {
             Rejection::ApprovalRequired => "an approved account",
             Rejection::EmailNotVerified => "an account with a verified email address",
             Rejection::ManagedByDirectory => "an account that no LDAP directory manages",
-            Rejection::IdentityAlreadyLinked => "an identity that no other account has linked",
+            Rejection::IdentityAlreadyLinked => {
+                "an identity and an account that have no other link; the backend removes an old one with DELETE /users/{userId}/identities/{connectionId}"
+            }
             Rejection::IpNotAllowed => "an IP address in allowedIpRanges",
             Rejection::MfaRequired => "a login with the required second factor",
             Rejection::SsoRequired => "a user whose own organization does not require its login",

@@ -49,7 +49,7 @@ impl World {
 fn a_permission_reaches_its_role_and_the_higher_ones() {
     let mut world = World::with_organization(&[ADMIN, MEMBER, VIEWER]);
     let holders = |world: &World| [1, 2, 3, 4].map(|number| world.holds_permission(number, READ));
-    world.define_permission(READ, &[]);
+    world.define_permission(READ, &[SystemRole::Admin]);
     assert_eq!(holders(&world), [true, true, false, false]);
     for (rank, role) in SystemRole::ALL.into_iter().enumerate() {
         let (name, description, category) = Default::default();
@@ -81,8 +81,8 @@ fn the_rules_for_granting_cover_the_permissions_of_system_roles() {
 fn a_permission_that_is_defined_again_restores_no_grant() {
     let mut world = World::with_organization(&[VIEWER, VIEWER]);
     world.register(4).expect("a session");
-    world.define_permission(READ, &[]);
-    world.define_permission("tasks:read", &[]);
+    world.define_permission(READ, &[SystemRole::Admin]);
+    world.define_permission("tasks:read", &[SystemRole::Admin]);
     let both = &[READ, "tasks:read"];
     world.act(acting(1), role(1, both)).expect("a role");
     world.set_role(1, 2, custom(1)).expect("a member");
@@ -93,7 +93,7 @@ fn a_permission_that_is_defined_again_restores_no_grant() {
     world.act(acting(1), invitation).expect("an invitation");
 
     world.delete_permission(READ);
-    world.define_permission(READ, &[]);
+    world.define_permission(READ, &[SystemRole::Admin]);
     world.propose_as(acting(4), accept(4, 4)).expect("a member");
     // A change of something else grants nothing.
     world.set_role(1, 3, MEMBER).expect("a member");
@@ -112,7 +112,7 @@ fn a_permission_that_is_defined_again_restores_no_grant() {
 #[test]
 fn a_deleted_permission_leaves_many_roles_in_steps() {
     let mut world = World::with_organization(&[]);
-    world.define_permission(READ, &[]);
+    world.define_permission(READ, &[SystemRole::Admin]);
     let id = |number| CustomRoleId::new(1, number);
     world.change(|context| {
         for id in (0..450).map(id) {
@@ -121,7 +121,7 @@ fn a_deleted_permission_leaves_many_roles_in_steps() {
         Ok(())
     });
     world.delete_permission(READ);
-    world.define_permission(READ, &[]);
+    world.define_permission(READ, &[SystemRole::Admin]);
     assert_eq!(world.count_events("role.updated"), 200);
     let last = world.view().role(org(1), RoleId::Custom(id(449))).expect("no fault");
     assert!(last.expect("a role").permissions.is_empty(), "the grant has ended before its step");

@@ -253,3 +253,12 @@ fn no_mapping_gives_the_role_owner_or_an_unknown_role() {
         assert_eq!(world.act_in(Principal::Operator, 1, command).err(), Some(rejection));
     }
 }
+
+#[test]
+fn the_groups_of_a_login_end_with_its_link() {
+    let mut world = with_administrator_by_group();
+    world.set_up(1, RemoveDomain { domain: "acme1.example".into() });
+    world.run_jobs();
+    let member = world.get::<Member>((organization(1), user(5))).expect("a member");
+    assert_eq!(member.login_groups, None);
+}
