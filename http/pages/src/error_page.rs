@@ -18,7 +18,7 @@ use super::hosted_flow::parameter;
 use super::notice::{Anchor, Notice};
 use super::page::{OPENER_POLICY, html, see_other};
 use super::texts::Catalogue;
-use super::{PREFIX, form_errors, saml};
+use super::{PREFIX, form_errors, saml, step_up};
 
 /// Maximum length of a query that the link to the login page repeats.
 const MAX_QUERY_BYTES: usize = 4096;
@@ -146,14 +146,14 @@ impl ErrorPage {
             address: self.sign_in.replacen("/ui/sign-in", path, 1),
             label: label.into(),
         };
+        let needs_factor = error.code() == Code::MfaRequired
+            && self.needs_session
+            && parameter(&self.query, "organization").is_some();
+        let step_up = needs_factor.then(|| in_flow(step_up::PATH, &t.mfa_passkey));
         let link = match error.code() {
             // The page of linked accounts offers the connections of the user's organizations.
             Code::SsoRequired if self.needs_session => in_flow("/ui/identities", &t.continue_),
-            Code::MfaRequired
-                if self.needs_session && parameter(&self.query, "organization").is_some() =>
-            {
-                in_flow("/ui/authenticator", &t.openid.mfa_set_up)
-            }
+            _ if needs_factor => in_flow("/ui/authenticator", &t.openid.mfa_set_up),
             // The account page offers a logout beyond the rate limit.
             Code::RateLimitExceeded | Code::ImpersonationNotAllowed if self.needs_session => {
                 in_flow("/ui/account", &t.continue_)
@@ -168,7 +168,7 @@ impl ErrorPage {
                 Notice::new(&frame, &t.saml_restart_title, [frame.branded(&t.saml_restart_lead)])
                     .with(Anchor { label: t.sign_in.clone(), ..link })
             }
-            None => Notice::new(&frame, title, [text]).with(link),
+            None => Notice::new(&frame, title, [text]).with(link).or(step_up),
         };
         let page = page.with_icon(if is_without_flow { "key" } else { "alert" });
         let mut response = html(error.code().status(), &frame, &page)?;

@@ -35,6 +35,8 @@ pub struct Notice<'a> {
     /// A value that the message concerns, and the advice below it.
     value: Option<(String, &'a str)>,
     link: Option<Anchor>,
+    /// Another way to continue.
+    other_link: Option<Anchor>,
     /// Address of the login page, for visitors who want to correct their input.
     back: Option<String>,
     /// The visitor's email address, if it has a connection.
@@ -56,6 +58,7 @@ impl<'a> Notice<'a> {
             icon: None,
             value: None,
             link: None,
+            other_link: None,
             back: None,
             sso_email: None,
         }
@@ -65,6 +68,11 @@ impl<'a> Notice<'a> {
     pub fn with(mut self, link: Anchor) -> Self {
         self.link = Some(link);
         self
+    }
+
+    /// Adds a link to another way to continue, if there is one.
+    pub fn or(self, other_link: Option<Anchor>) -> Self {
+        Self { other_link, ..self }
     }
 
     /// Adds an icon above the heading.

@@ -120,8 +120,7 @@ impl<'a> Requirement<'a> {
                 (&t.mfa_title, &t.mfa_lead_client, vec![again])
             }
             AccessStep::UsePasskey => {
-                let again = link(frame.sign_in_again(), &t.mfa_passkey);
-                (&t.passkey_title, &t.passkey_lead, vec![again])
+                (&t.passkey_title, &t.passkey_lead, vec![self.passkey_link()])
             }
             AccessStep::VerifyEmail => {
                 let is_sent = is_sent(query);
@@ -137,6 +136,14 @@ impl<'a> Requirement<'a> {
             }
         };
         (self.title, self.lead, self.links) = (title.as_str(), fill(lead, "client", client), links);
+    }
+
+    /// Returns the link to the step-up, because `ssoRequired` would refuse a login with the passkey.
+    fn passkey_link(&self) -> Anchor {
+        let address = self.page.step_up();
+        let separator = if address.contains('?') { '&' } else { '?' };
+        let label = self.page.t.openid.mfa_passkey.clone();
+        Anchor { address: format!("{address}{separator}method=passkey"), label }
     }
 
     /// Fills the page with the step of an organization, for the application with this name.
@@ -155,7 +162,7 @@ impl<'a> Requirement<'a> {
                 self.lead = fill(&t.mfa_lead, "organization", &name);
                 self.links = vec![
                     link(frame.flow.to("/ui/authenticator"), &t.mfa_set_up),
-                    link(frame.sign_in_again(), &t.mfa_passkey),
+                    self.passkey_link(),
                 ];
             }
             OrganizationStep::SingleSignOn(name) => {

@@ -151,14 +151,14 @@ async fn a_user_with_only_a_passkey_must_use_it_for_the_acr_mfa() {
     // The thief of the password knows the page nevertheless.
     tab.open("/ui/authenticator").await;
     tab.submit("/ui/authenticator", &[("action", "enroll"), ("currentPassword", PASSWORD)]).await;
-    tab.expect_form("/ui/step-up");
+    tab.0.expect_text(r#"action="/ui/step-up"#);
     tab.open(&request).await;
     tab.0.expect_heading("Passkey required");
 
-    tab.open("/ui/step-up").await;
+    let link = tab.page().text.split('"').find(|value| value.starts_with("/ui/step-up")).unwrap();
+    tab.open(&link.replace("&#38;", "&").replace("&amp;", "&")).await;
     let signed = passkey.sign(&tab.passkey_options("/ui/step-up/passkey").await).to_string();
     tab.submit("/ui/step-up", &[("credential", &signed)]).await;
-    tab.open(&request).await;
     assert_eq!(notes.redeem(&tab).await.claim("acr"), "urn:janua:acr:mfa");
 }
 

@@ -91,7 +91,7 @@ async fn a_step_up_takes_only_an_own_passkey_even_if_passkeys_sign_nobody_in() {
 }
 
 #[tokio::test]
-async fn the_thief_of_an_account_at_a_provider_cannot_start_anew_by_a_deletion() {
+async fn the_thief_of_an_account_at_a_provider_cannot_start_anew_by_a_deletion_or_by_unlinking() {
     let scene = Scene::start().await;
     let log_in =
         async || Session::of(&scene.api, scene.log_in_at(PROVIDER, &claims(ANN)).await.data());
@@ -99,9 +99,12 @@ async fn the_thief_of_an_account_at_a_provider_cannot_start_anew_by_a_deletion()
     let session = log_in().await;
     let delete =
         async || session.delete_with("/users/me", json!({ "confirmation": "DELETE" })).await;
+    let unlink = async || session.delete(&format!("/users/me/identities/{PROVIDER}")).await;
     delete().await.expect_error(403, "mfa_required");
+    unlink().await.expect_error(403, "mfa_required");
 
     session.step_up_with(&mut passkey).await.expect_ok(200);
+    unlink().await.expect_http(200);
     delete().await.expect_ok(200);
 }
 
@@ -198,4 +201,21 @@ async fn a_user_who_has_lost_her_passkey_signs_in_and_asks_support_to_remove_it(
     let signed = lost.sign(&scene.api.begin_passkey_login(json!({})).await);
     scene.api.complete_passkey_login(signed).await.expect_error(401, "invalid_credentials");
     ann.log_in().await.register_passkey().await;
+}
+
+#[tokio::test]
+async fn a_user_under_required_single_sign_on_shows_her_passkey_to_another_organization() {
+    let scene = Scene::start().await;
+    let (ann, _, _) = create_ann(&scene).await;
+    let globex = strict_organization(&scene).await;
+    add_admin(&scene, &globex, &ann).await;
+    let connection = scene.connect(&scene.organization("acme", true).await, true).await;
+    let mut tab = scene.open(&format!("{SIGN_IN}?connection={connection}")).await;
+    tab.submit("/ui/provider", &[]).await;
+    scene.return_from_issuer(&mut tab, ANN).await;
+
+    let id = globex.rsplit('/').next().unwrap();
+    tab.go_to(&format!("/ui/organization/members?organization={id}")).await;
+    assert_eq!(tab.page.status, 403);
+    tab.expect_text(&format!(r#"href="{STEP_UP}?"#));
 }

@@ -7,6 +7,7 @@ use janua_http::error::Error;
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::organizations::{MemberInfo, Members, Organizations};
+use janua_identity::role_mapping::RoleMappings;
 use janua_identity::roles::Roles;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations::{Member, RoleSource};
@@ -52,6 +53,9 @@ struct MemberPage<'a> {
     credentials: Vec<String>,
     /// True if the directory can add the member again.
     is_provisioned: bool,
+    /// True if the role mapping has an entry, so that groups may decide for a former owner.
+    maps_groups: bool,
+    requires_sso: bool,
 }
 
 /// Fields of the forms on the page.
@@ -132,6 +136,7 @@ impl OrganizationForm for MemberForm {
         let roles = Roles::of(&page.owner).list(id).await?;
         let credentials = Members::of(&page.owner).credentials(&member).await?;
         let is_provisioned = Members::of(&page.owner).is_provisioned(&member).await?;
+        let mapping = RoleMappings::of(&page.owner).get(id).await?;
         let is_manual = member.role_source == RoleSource::Manual;
         let is_further = |role: &Choice| role.id != member.role && !role.id.is_system();
         let further = choices(&roles, &frame.t).into_iter().filter(is_further);
@@ -171,6 +176,8 @@ impl OrganizationForm for MemberForm {
             further_roles,
             credentials,
             is_provisioned,
+            maps_groups: !mapping.groups.is_empty(),
+            requires_sso: selected.organization.settings.sso_required,
             can_transfer: selected.is_owner,
             roles_from_groups: (!is_manual).then_some(titles),
             roles,
