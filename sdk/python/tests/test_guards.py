@@ -176,6 +176,18 @@ def new_app(options: AuthOptions) -> FastAPI:
             await visitor.guard("billing:read")
         return "secret"
 
+    app.get("/factory", dependencies=[Depends(lambda: require_auth("billing:read"))])(secret)
+
+    @app.get("/redirected")
+    async def redirected(visitor: Current) -> Response:
+        await caught(visitor)
+        return Response(status_code=307, headers={"Location": "/secret"})
+
+    @app.get("/invalid")
+    async def invalid(visitor: Current) -> None:
+        with suppress(Exception):
+            await visitor.guard(group="")
+
     @app.get("/unawaited")
     def unawaited(visitor: Current) -> None:
         visitor.guard("billing:read")  # type: ignore[unused-coroutine]
@@ -448,6 +460,14 @@ def test_a_guard_ends_a_websocket(route: str) -> None:
     with fastapi_client().websocket_connect(route) as connection, pytest.raises(WebSocketDisconnect) as end:
         connection.receive_text()
     assert end.value.code == 1008
+
+
+def test_a_guard_that_never_runs_or_is_caught_opens_no_route() -> None:
+    senders: tuple[dict[str, str], ...] = ({}, new_member("admin").bearer)
+    for route, statuses in (("/factory", [500, 500]), ("/invalid", [500, 500]), ("/redirected", [401, 307])):
+        assert [status_of(fastapi_client(), route, headers) for headers in senders] == statuses, route
+    with pytest.raises(TypeError, match="above the view"):
+        bool(janua.django.require_auth(group="staff"))
 
 
 def test_a_guard_without_await_fails_for_everybody() -> None:

@@ -95,6 +95,36 @@ test("no slip opens a route of Express, and the application's error handler hide
   }
 });
 
+test('a guard that a request creates must run, and a wrong argument fails it even if caught', async (context) => {
+  context.mock.method(console, 'error', () => {});
+  const slips = {
+    awaited: async () => void (await requireAuth('billing:read')),
+    statement: () => void requireAuth('billing:read'),
+    withoutNext: (request, response) => requireAuth('billing:read')(request, response),
+    caught: async ({ visitor }) => {
+      try {
+        await visitor.guard({ group: undefined });
+      } catch {}
+    },
+  };
+  const app = express().use(januaMiddleware(settings));
+  const secret = (_, response) => response.send('secret');
+  app.get('/dynamic', (request, response, next) => requireAuth('billing:read')(request, response, next), secret);
+  app.get('/:slip', async (request, response) => {
+    await slips[request.params.slip](request, response);
+    secret(request, response);
+  });
+  const listener = app.listen(0, '127.0.0.1');
+  context.after(() => listener.close());
+  await once(listener, 'listening');
+  const statusesOf = async (path) => {
+    const get = (headers) => fetch(`http://127.0.0.1:${listener.address().port}/${path}`, { headers });
+    return [(await get({})).status, (await get(viewer.cookie)).status, (await get(admin.cookie)).status];
+  };
+  for (const name of Object.keys(slips)) assert.deepEqual(await statusesOf(name), [500, 500, 500], name);
+  assert.deepEqual(await statusesOf('dynamic'), [401, 403, 200]);
+});
+
 test('a guard stops an anonymous visitor at once, also without a middleware', async () => {
   const auth = createAuth(settings);
   const [anonymous, signedIn] = [

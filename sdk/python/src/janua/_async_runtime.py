@@ -68,7 +68,7 @@ class _PendingCheck(Coroutine[Any, Any, T]):
         self._check = check
         self._name = name
         self._unawaited = unawaited_checks.get({})
-        self._unawaited[self] = name
+        self._unawaited[self] = f"{name}() needs await"
 
     def __bool__(self) -> NoReturn:
         raise TypeError(f"{self._name}() needs await")

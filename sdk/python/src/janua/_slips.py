@@ -9,7 +9,7 @@ from functools import lru_cache
 from types import CodeType
 
 unawaited_checks: ContextVar[dict[object, str]] = ContextVar("janua.unawaited_checks")
-"""The checks of the current request that nobody has awaited yet, with their names."""
+"""The checks of the current request that nobody has awaited yet, each with the message of its error."""
 
 
 @contextmanager

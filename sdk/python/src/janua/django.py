@@ -1,8 +1,9 @@
 """Login for Django. It needs the extra: `pip install "janua[django]"`."""
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import cache, wraps
-from typing import Any, TypeVar, cast
+from typing import Any, NoReturn, TypeVar, cast
 
 from asgiref.sync import iscoroutinefunction, sync_to_async
 from django.conf import settings
@@ -24,6 +25,8 @@ from ._web.values import SessionUser
 __all__ = ["JanuaMiddleware", "SessionUser", "Visitor", "require_auth"]
 
 View = TypeVar("View", bound=Callable[..., Any])
+
+_MISPLACED_GUARD = "write @require_auth(…) above the view, or request.visitor.guard(…) inside it"
 
 
 class JanuaMiddleware:
@@ -75,7 +78,7 @@ def require_auth(*permissions: str, group: str = NOT_REQUIRED, feature: str = NO
         raise TypeError("write @require_auth() with parentheses")
     required = Requirement.of(permissions, group, feature)
     if is_result_discarded():
-        raise TypeError("write @require_auth(…) above the view, or request.visitor.guard(…) inside it")
+        raise TypeError(_MISPLACED_GUARD)
 
     def guard(request: HttpRequest) -> HttpResponse | None:
         if isinstance(request, ClassBasedView):
@@ -101,7 +104,20 @@ def require_auth(*permissions: str, group: str = NOT_REQUIRED, feature: str = NO
 
         return cast(View, wraps(view)(guarded_async if iscoroutinefunction(view) else guarded))
 
-    return decorate
+    return _Decorator(decorate)
+
+
+@dataclass(frozen=True)
+class _Decorator:
+    """A decorator without a truth value. In a view, `if not require_auth(…)` would otherwise admit everybody."""
+
+    decorate: Callable[[Any], Any]
+
+    def __call__(self, view: View) -> View:
+        return cast(View, self.decorate(view))
+
+    def __bool__(self) -> NoReturn:
+        raise TypeError(_MISPLACED_GUARD)
 
 
 def _keep_private(response: HttpResponse, visitor: Visitor) -> HttpResponse:

@@ -12,7 +12,7 @@ from typing_extensions import Unpack
 
 from ._async.visitor import AsyncVisitor as Visitor
 from ._async.web import AsyncWebAuth
-from ._slips import is_result_discarded, track_checks
+from ._slips import is_result_discarded, track_checks, unawaited_checks
 from ._web.messages import Reply, RequestHead
 from ._web.requirement import NOT_REQUIRED, Requirement
 from ._web.settings import AuthOptions
@@ -23,6 +23,7 @@ __all__ = ["AuthOptions", "JanuaMiddleware", "SessionUser", "Visitor", "current_
 
 _RESPONSE_STARTS = ("http.response.start", "websocket.accept", "websocket.http.response.start")
 _NO_SCOPES = SecurityScopes()
+_MISPLACED_GUARD = "write Depends(require_auth(…)), or await visitor.guard(…) inside a route"
 
 
 class JanuaMiddleware:
@@ -68,7 +69,7 @@ class _Responder:
         if self.is_replaced:
             return
         if message["type"] in _RESPONSE_STARTS and self.unawaited:
-            raise TypeError(f"{next(iter(self.unawaited.values()))}() needs await")
+            raise TypeError(next(iter(self.unawaited.values())))
         if message["type"] in (*_RESPONSE_STARTS, "websocket.send"):
             status_code = message.get("status", status.HTTP_101_SWITCHING_PROTOCOLS)
             if rejection := self.visitor._rejection_in_place_of(status_code):
@@ -126,10 +127,14 @@ class _Guard(params.Depends):
     def __init__(self, required: Requirement) -> None:
         super().__init__(_reject_misuse)
         self._required = required
+        # Invariant: a guard that a request creates must run. FastAPI does not call one that a dependency returns.
+        self._unawaited = unawaited_checks.get({})
+        self._unawaited[self] = _MISPLACED_GUARD
 
     async def __call__(
         self, *, request: HTTPConnection, scopes: SecurityScopes = _NO_SCOPES
     ) -> SessionUser | ValidAccessKey:
+        self._unawaited.pop(self, None)
         visitor = await current_visitor(request)
         await visitor._enforce(self._required.with_permissions(*scopes.scopes))
         sender = visitor.user or visitor.access_key
@@ -152,7 +157,7 @@ def require_auth(
     """
     required = Requirement.of(permissions, group, feature)
     if is_result_discarded():
-        raise TypeError("write Depends(require_auth(…)), or await visitor.guard(…) inside a route")
+        raise TypeError(_MISPLACED_GUARD)
     return _Guard(required)
 
 

@@ -211,7 +211,7 @@ export class Auth extends Resource {
    *
    * `POST /auth/verify-email` needs no key where there is a default tenant.
    * @throws JanuaError with `invalid_credentials`, `token_used`, `email_domain_not_allowed`,
-   * `insufficient_permissions`, `member_provisioned`, `account_locked` or a common code.
+   * `insufficient_permissions`, `sso_required`, `member_provisioned`, `account_locked` or a common code.
    */
   verifyEmail(link: Body<'POST /auth/verify-email'>, options?: CallOptions) {
     return this.request('POST /auth/verify-email', { body: link }, options);

@@ -35,8 +35,8 @@ export class CurrentUser extends Resource {
    *
    * `PUT /users/me` needs the access token of a session.
    * @throws JanuaError with `invalid_credentials`, `denied_by_hook`, `email_domain_not_allowed`,
-   * `insufficient_permissions`, `mfa_required`, `password_expired`, `member_provisioned`, `account_locked`,
-   * `hook_failed` or a common code.
+   * `insufficient_permissions`, `mfa_required`, `password_expired`, `sso_required`, `member_provisioned`,
+   * `account_locked`, `hook_failed` or a common code.
    */
   update(changes: Body<'PUT /users/me'>, options?: CallOptions) {
     return this.request('PUT /users/me', { body: changes }, options);
@@ -119,8 +119,8 @@ export class CurrentUser extends Resource {
    * Verifies the current user's address with a mailed token.
    *
    * `POST /users/me/verify-email/confirm` needs the access token of a session.
-   * @throws JanuaError with `token_used`, `email_domain_not_allowed`, `insufficient_permissions`, `member_provisioned`
-   * or a common code.
+   * @throws JanuaError with `token_used`, `email_domain_not_allowed`, `insufficient_permissions`, `sso_required`,
+   * `member_provisioned` or a common code.
    */
   verifyEmail(link: Body<'POST /users/me/verify-email/confirm'>, options?: CallOptions) {
     return this.request('POST /users/me/verify-email/confirm', { body: link }, options);

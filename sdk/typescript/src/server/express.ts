@@ -1,6 +1,8 @@
 /** Middleware for Express 4 and 5. It needs no package of Express. */
+import { AsyncLocalStorage } from 'node:async_hooks';
+
 import { createAuth, JanuaAuth } from './auth.js';
-import { GuardRejection, type Guards } from './guards.js';
+import { GuardRejection, type Guards, UNUSED_GUARD } from './guards.js';
 import { hasBearer } from './requests.js';
 import { type GuardArguments, parseRequirement } from './requirement.js';
 import { isCacheHeader } from './responses.js';
@@ -80,11 +82,28 @@ export function januaMiddleware(options?: AuthOptions | JanuaAuth): Middleware {
  */
 export function requireAuth(...required: GuardArguments): Middleware {
   if (typeof required.at(-1) === 'function') throw new TypeError('Write requireAuth() with parentheses');
+  // Invariant: a guard that a request creates must run. Inside a handler, `await requireAuth(…)` would otherwise only
+  // create a middleware, and admit everybody.
+  const guards = currentGuards.getStore();
+  const markAsRun = guards?.expect();
   const requirement = parseRequirement(required);
-  return middleware(async ({ visitor }) => {
+  const guard = middleware(async ({ visitor }) => {
     if (!visitor) throw new Error('requireAuth needs app.use(januaMiddleware()) before it');
-    return visitor.judge(requirement);
+    const verdict = visitor.judge(requirement);
+    // The caller may continue without waiting for `next`.
+    if (visitor.guards === guards) guards.add(verdict);
+    markAsRun?.();
+    return verdict;
   });
+  // With `await`, the handler stops before it changes anything.
+  return guards ? Object.assign(guard, { then: throwUnusedGuard }) : guard;
+}
+
+/** The guards of the request that is being handled. */
+const currentGuards = new AsyncLocalStorage<Guards | undefined>();
+
+function throwUnusedGuard(): never {
+  throw new TypeError(UNUSED_GUARD);
 }
 
 /** The applications that have the error handler. */
@@ -150,8 +169,9 @@ function holdOutput(response: ExpressResponse, guards: Guards): void {
 /** Sends the response of a step, or continues if there is none. */
 function middleware(step: (request: ExpressRequest, response: ExpressResponse) => Promise<Response | undefined>) {
   const run: Middleware = (request, response, next) => {
+    if (typeof next !== 'function') throwUnusedGuard();
     const send = async (result: Response | undefined) => {
-      if (!result) return next();
+      if (!result) return currentGuards.run(request.visitor?.guards, next);
       response.statusCode = result.status;
       addHeaders(result.headers, response);
       response.end(await result.text());

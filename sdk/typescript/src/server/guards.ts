@@ -32,6 +32,8 @@ export class GuardRejection extends Error {
   }
 }
 
+export const UNUSED_GUARD = 'Put requireAuth(…) before the handler, or write await request.visitor.guard(…) inside it';
+
 /** The response that rejects a request, or `undefined` for an admitted one. */
 export type Verdict = Promise<Response | undefined>;
 
@@ -44,6 +46,8 @@ export type Verdict = Promise<Response | undefined>;
 export class Guards {
   /** The verdicts that are pending, or have not admitted the visitor. */
   readonly #open = new Set<Verdict>();
+  /** The guards that the request has created, but has not run. */
+  readonly #unused = new Set<object>();
   #isEnforced = false;
   #onFirstGuard?: () => void;
 
@@ -53,7 +57,7 @@ export class Guards {
   }
 
   get haveAdmitted(): boolean {
-    return this.#open.size === 0;
+    return this.#open.size === 0 && this.#unused.size === 0;
   }
 
   /** Declares that the caller sends `rejection()` in place of the handler's response. */
@@ -66,8 +70,15 @@ export class Guards {
     this.#open.add(verdict);
     // A failed verdict stays, so `rejection` throws its error.
     verdict.then((rejection) => rejection || this.#open.delete(verdict)).catch(() => {});
-    this.#onFirstGuard?.();
-    this.#onFirstGuard = undefined;
+    this.#notify();
+  }
+
+  /** Declares a guard that must run before the response. Call the result when it does. */
+  expect(): () => void {
+    const guard = {};
+    this.#unused.add(guard);
+    this.#notify();
+    return () => this.#unused.delete(guard);
   }
 
   /** Waits for the guards, and returns the response of the first one that rejects the request. */
@@ -76,6 +87,12 @@ export class Guards {
       const rejection = await verdict;
       if (rejection) return rejection;
     }
+    if (this.#unused.size > 0) throw new TypeError(UNUSED_GUARD);
     return undefined;
+  }
+
+  #notify(): void {
+    this.#onFirstGuard?.();
+    this.#onFirstGuard = undefined;
   }
 }

@@ -141,7 +141,7 @@ export class Visitor {
    * @throws TypeError for an undefined or empty value, an unknown option, or a name that no feature can have.
    */
   guard(...required: GuardArguments): Promise<void> {
-    const requirement = parseRequirement(required);
+    const requirement = this.#parse(required);
     const anonymous = this.#refuseAnonymous();
     const verdict = anonymous ? this.#respond(anonymous) : this.judge(requirement);
     this.#guards.add(verdict);
@@ -168,6 +168,16 @@ export class Visitor {
     const refusal =
       this.#refuseAnonymous() ?? (await (this.accessKey ? this.#guardKey(requirement) : this.#guardUser(requirement)));
     return refusal && this.#respond(refusal);
+  }
+
+  /** A guard with a wrong argument fails the request, even if the handler catches its error. */
+  #parse(required: GuardArguments): Requirement {
+    try {
+      return parseRequirement(required);
+    } catch (error) {
+      this.#guards.add(Promise.reject(error));
+      throw error;
+    }
   }
 
   /** Requests share the cached rights, so the application receives copies. */

@@ -46,8 +46,8 @@ class AsyncCurrentUser(AsyncResource):
 
         `PUT /users/me` needs the access token of a session.
         Raises `APIError` with `invalid_credentials`, `denied_by_hook`, `email_domain_not_allowed`,
-        `insufficient_permissions`, `mfa_required`, `password_expired`, `member_provisioned`, `account_locked`,
-        `hook_failed` or a common code.
+        `insufficient_permissions`, `mfa_required`, `password_expired`, `sso_required`, `member_provisioned`,
+        `account_locked`, `hook_failed` or a common code.
         """
         return await self._call(models.UpdatedProfile, "PUT", "/users/me", encode(params.UpdateRequest, fields))
 
@@ -121,7 +121,7 @@ class AsyncCurrentUser(AsyncResource):
         """Verify the current user's address with a mailed token.
 
         `POST /users/me/verify-email/confirm` needs the access token of a session.
-        Raises `APIError` with `token_used`, `email_domain_not_allowed`, `insufficient_permissions`,
+        Raises `APIError` with `token_used`, `email_domain_not_allowed`, `insufficient_permissions`, `sso_required`,
         `member_provisioned` or a common code.
         """
         await self._run("POST", "/users/me/verify-email/confirm", encode(params.VerifyEmailRequest, fields))

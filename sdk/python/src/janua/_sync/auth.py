@@ -134,7 +134,7 @@ class Auth(Resource):
 
         `POST /auth/verify-email` needs no key where there is a default tenant.
         Raises `APIError` with `invalid_credentials`, `token_used`, `email_domain_not_allowed`,
-        `insufficient_permissions`, `member_provisioned`, `account_locked` or a common code.
+        `insufficient_permissions`, `sso_required`, `member_provisioned`, `account_locked` or a common code.
         """
         self._run("POST", "/auth/verify-email", encode(params.VerifyEmailLinkRequest, fields))
 

@@ -137,7 +137,13 @@ class Visitor:
 
         Raises `ValueError` for `None`, an empty argument, or a name that no feature can have.
         """
-        self._enforce(Requirement.of(permissions, group, feature))
+        try:
+            required = Requirement.of(permissions, group, feature)
+        except (TypeError, ValueError):
+            # An `except` for other errors must not switch the guard off.
+            self._rejection = reject(self._request, 500, "internal_error", "A guard has an invalid argument.")
+            raise
+        self._enforce(required)
 
     def prepare_response(self, headers: ResponseHeaders) -> list[Cookie]:
         """Sets a response's headers for caches, and returns the cookies to add. The middleware calls it."""
@@ -150,11 +156,11 @@ class Visitor:
         return cookies
 
     def _rejection_in_place_of(self, status: int) -> Reply | None:
-        """Returns the response of a guard if the application has answered its exception with a success or with 500.
+        """Returns the response of a guard if the application has answered its exception with a success, a redirect or 500.
 
         Invariant: a route stays closed even if an `except` for other errors has caught the rejection.
         """
-        return self._rejection if status < 300 or status == 500 else None
+        return self._rejection if status < 400 or status == 500 else None
 
     def _enforce(self, required: Requirement) -> None:
         """Raises the rejection of a visitor who does not meet a requirement."""

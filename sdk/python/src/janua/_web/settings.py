@@ -79,6 +79,8 @@ class Settings:
         if not re.fullmatch(r"[\w-]+", self.cookie_name, re.ASCII):
             raise ValueError("cookie_name may contain letters, digits, - and _")
         self.check_interval = options["check_interval"] if "check_interval" in options else _default_check_interval()
+        if not (isinstance(self.check_interval, int | float) and self.check_interval >= 0):
+            raise ValueError("check_interval must be a number of seconds, such as 60")
         self.accept_clients = _client_ids(options.get("accept_clients", []))
         self.allow_tokens_without_client = _switch(options, "allow_tokens_without_client")
         self.allow_restricted = _switch(options, "allow_restricted")
