@@ -182,15 +182,15 @@ impl CheckSessionRequest {
         };
         match (self.refresh_token.value()?, self.access_token.as_deref()) {
             (None, None) => invalid("refreshToken", "is required, unless you send accessToken"),
-            (Some(_), Some(_)) => invalid("accessToken", "must not be sent with refreshToken"),
             (None, Some(token)) => Ok(CheckedToken::Access(token, accepted)),
-            (Some(_), None) if !accepted.client_ids.is_empty() => {
-                invalid("acceptClients", "requires accessToken")
+            (Some(_), _) if !accepted.client_ids.is_empty() => {
+                invalid("acceptClients", "requires accessToken without refreshToken")
             }
-            (Some(_), None) if accepted.allows_no_client => {
-                invalid("allowTokensWithoutClient", "requires accessToken")
+            (Some(_), _) if accepted.allows_no_client => {
+                invalid("allowTokensWithoutClient", "requires accessToken without refreshToken")
             }
-            (Some(token), None) => Ok(CheckedToken::Refresh(token)),
+            // An application may send the pair of tokens that it has stored.
+            (Some(token), _) => Ok(CheckedToken::Refresh(token)),
         }
     }
 }
