@@ -7,13 +7,14 @@ use janua_tests::program::workspace;
 use crate::layout::sources;
 
 /// The files that may read the URLs of the cluster.
-const READERS: [&str; 9] = [
+const READERS: [&str; 10] = [
     "actors/src/settings/webauthn.rs",
     "actors/src/tenant/urls.rs",
     "http/src/app.rs",
     "http/src/browser/loopback.rs",
     "http/src/openapi/mod.rs",
     "http/src/pipeline/head_checks.rs",
+    "http/src/pipeline/tenant_host.rs",
     "http/src/server/handshake.rs",
     "http/src/server/redirect.rs",
     "http/src/settings.rs",

@@ -88,6 +88,7 @@ const BEYOND: &[(&str, &str)] = &[
     (".data.features", "a server grants them to an organization"),
     (".data.organizations[0].features", "as for one organization"),
     (".data.members[0].roles", "a member can have several roles"),
+    (".data.members[0].roleSource", "either people or groups decide the roles"),
     (".data.organizations[0].userRoles", "as for a member"),
     (".data.maxMembers", "a server sets it for an organization"),
     (".data.organizations[0].externalId", "as for one organization"),

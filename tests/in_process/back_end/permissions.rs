@@ -132,7 +132,7 @@ async fn a_deleted_permission_leaves_every_list() {
     product.must("DELETE /permissions/projects%3Aread", Value::Null).await;
     assert_eq!(product.check(bob, READ, Some("1")).await, "unknown_permission");
     assert!(!lists(&product.column("/permissions", "permissions", "id").await, READ));
-    product.define(json!([])).await;
+    product.define(json!(["admin"])).await;
     assert_eq!(product.check(bob, READ, Some("1")).await, DENIED);
     assert_eq!(
         data(product.server.get("/roles", alice).await)["roles"][4]["permissions"],

@@ -86,7 +86,7 @@ permissions~:
     name: Permission %
     description~: Description %
     category~: Category %
-    roles~: {oneOf: [[], [member], [viewer, member]]}
+    roles~: {oneOf: [[owner], [member], [viewer, member]]}
   projects:write~: *permission
 roles~:
   accountant~: &role

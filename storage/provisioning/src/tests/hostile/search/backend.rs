@@ -76,10 +76,11 @@ impl State {
         self.has_changed = true;
     }
 
-    pub fn require_mfa(&mut self) -> Option<()> {
-        (!self.model.requires_mfa).then_some(())?;
-        self.change_policy(|policy| policy.login.mfa = MfaPolicy::Required);
-        self.model.requires_mfa = true;
+    pub fn require_mfa(&mut self, is_required: bool) -> Option<()> {
+        (self.model.requires_mfa != is_required).then_some(())?;
+        let mfa = if is_required { MfaPolicy::Required } else { MfaPolicy::Optional };
+        self.change_policy(|policy| policy.login.mfa = mfa);
+        self.model.requires_mfa = is_required;
         Some(())
     }
 

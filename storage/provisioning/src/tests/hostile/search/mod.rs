@@ -104,7 +104,7 @@ enum Action {
     /// Sets `emailVerified` to false.
     Unverify,
     /// Sets `login.mfa`.
-    RequireMfa,
+    RequireMfa(bool),
     /// Creates a group of the tenant, and names it in `login.mfaGroupIds`.
     CreateMfaGroup,
     SetGroupMember(bool),
@@ -241,7 +241,7 @@ impl State {
             Action::RemoveFactors => self.remove_factors(party),
             Action::ReplaceAddress => self.replace_address(party),
             Action::Unverify => self.unverify(party),
-            Action::RequireMfa => self.require_mfa(),
+            Action::RequireMfa(is_required) => self.require_mfa(is_required),
             Action::CreateMfaGroup => self.create_mfa_group(party),
             Action::SetGroupMember(is_member) => self.set_group_member(party, is_member),
             Action::MapMfaGroup => self.map_mfa_group(),

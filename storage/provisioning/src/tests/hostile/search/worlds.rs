@@ -77,7 +77,7 @@ fn no_sequence_of_resets_lets_the_mailbox_pass_a_second_factor() {
             (Stranger, &stranger),
             (Person, &person),
             (LimitedKey, &[RemoveFactors]),
-            (Backend, &[ResetAccount, ReplaceAddress]),
+            (Backend, &[ResetAccount, ReplaceAddress, RequireMfa(true), RequireMfa(false)]),
         ],
     );
     assert_eq!(coverage, Coverage { states: 600, refused: vec![] });
@@ -97,7 +97,7 @@ fn no_sequence_of_a_directory_reaches_beyond_its_domains() {
     let coverage = search(
         &[ORGANIZATION],
         &[
-            (Stranger, &[Register(OfPerson), LogInWithPassword]),
+            (Stranger, &[Register(OfPerson), LogInWithPassword, AddPasskey, LogInWithPasskey]),
             (Person, &[LogInByMail(Browser), VerifyAddress(Password)]),
             (Owner, DOMAINS),
             (Owner, &directory),
@@ -165,7 +165,7 @@ fn no_sequence_of_a_thief_outlasts_a_reset() {
         ConfirmAddress(Session),
         UndoAddress,
     ];
-    let person = [LogInByMail(Browser), ResetPassword(Browser), Disown, UndoAddress];
+    let person = [LogInByMail(Browser), ResetPassword(Browser), AddApp, Disown, UndoAddress];
     let coverage =
         search(&[ACCOUNT], &[(Stranger, &thief), (Person, &person), (Backend, &[ResetAccount])]);
     assert_eq!(coverage, Coverage { states: 515, refused: vec![Disown] });
@@ -300,7 +300,7 @@ const LINKED_PROVIDER: &[Step] = &[(Person, LogInByProvider(Person, Sent))];
 const MAPPED_MFA_GROUP: &[Step] =
     &[(Backend, CreateMfaGroup), (Backend, MapMfaGroup), (Person, LogInByProvider(Person, Sent))];
 
-const TRUSTED_PROVIDER: &[Step] = &[(Backend, RequireMfa), (Backend, TrustProvider)];
+const TRUSTED_PROVIDER: &[Step] = &[(Backend, RequireMfa(true)), (Backend, TrustProvider)];
 
 const AT_PROVIDER: &[(Party, &[Action])] = &[
     (
