@@ -110,6 +110,8 @@ test('a guard that a request creates must run, and a wrong argument fails it eve
   const app = express().use(januaMiddleware(settings));
   const secret = (_, response) => response.send('secret');
   app.get('/dynamic', (request, response, next) => requireAuth('billing:read')(request, response, next), secret);
+  const guard = requireAuth('billing:read');
+  app.get('/impatient', (request, response) => (guard(request, response, () => {}), secret(request, response)));
   app.get('/:slip', async (request, response) => {
     await slips[request.params.slip](request, response);
     secret(request, response);
@@ -122,7 +124,7 @@ test('a guard that a request creates must run, and a wrong argument fails it eve
     return [(await get({})).status, (await get(viewer.cookie)).status, (await get(admin.cookie)).status];
   };
   for (const name of Object.keys(slips)) assert.deepEqual(await statusesOf(name), [500, 500, 500], name);
-  assert.deepEqual(await statusesOf('dynamic'), [401, 403, 200]);
+  for (const name of ['dynamic', 'impatient']) assert.deepEqual(await statusesOf(name), [401, 403, 200], name);
 });
 
 test('a guard stops an anonymous visitor at once, also without a middleware', async () => {

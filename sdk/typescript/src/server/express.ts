@@ -91,7 +91,7 @@ export function requireAuth(...required: GuardArguments): Middleware {
     if (!visitor) throw new Error('requireAuth needs app.use(januaMiddleware()) before it');
     const verdict = visitor.judge(requirement);
     // The caller may continue without waiting for `next`.
-    if (visitor.guards === guards) guards.add(verdict);
+    visitor.guards.add(verdict.then((rejection) => rejection?.clone()));
     markAsRun?.();
     return verdict;
   });

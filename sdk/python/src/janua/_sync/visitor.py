@@ -156,7 +156,7 @@ class Visitor:
         return cookies
 
     def _rejection_in_place_of(self, status: int) -> Reply | None:
-        """Returns the response of a guard if the application has answered its exception with a success, a redirect or 500.
+        """Returns the response of a guard if the application has answered with a success, a redirect or 500.
 
         Invariant: a route stays closed even if an `except` for other errors has caught the rejection.
         """
