@@ -146,12 +146,7 @@ impl Document {
     /// is also the id, so the file determines the issuer.
     pub fn new_tenant(&self, name: &TenantId) -> Result<Value, Vec<Fault>> {
         self.check_form()?;
-        let mut new = json!({ "id": name.as_str(), "slug": name.as_str() });
-        // Other nodes serve the tenant at once, even if its document is refused afterwards.
-        if let Some(registration) = self.resolved.pointer("/settings/registration") {
-            new["settings"] = json!({ "registration": registration });
-        }
-        Ok(new)
+        Ok(json!({ "id": name.as_str(), "slug": name.as_str() }))
     }
 
     /// Creates the fault of a field, with its line.

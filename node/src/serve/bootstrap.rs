@@ -165,10 +165,19 @@ async fn apply(file: &Path, mount: &Mount) -> Result<Vec<String>, Vec<Fault>> {
     // These faults must show without a quorum too.
     document.check_form()?;
     let tenant = tenant_of(&document);
-    create_if_missing(mount, &tenant, &document).await?;
+    let is_new = create_if_missing(mount, &tenant, &document).await?;
     let request = || Request::put(PATH).header("x-tenant-id", tenant.as_str());
     match call(mount, request, Some(&document.resolved)).await {
-        Ok(plan) => Ok(log_plan(&tenant, &plan)),
+        Ok(plan) => {
+            if is_new && document.resolved.pointer("/settings/registration").is_none() {
+                let request = || Request::patch(format!("/admin/tenants/{tenant}"));
+                let reset = json!({ "settings": { "registration": null } });
+                call(mount, request, Some(&reset))
+                    .await
+                    .map_err(|error| document.faults(&error))?;
+            }
+            Ok(log_plan(&tenant, &plan))
+        }
         Err(error) if error["code"] == "stale_revision" => {
             let reason = error["message"].as_str();
             tracing::warn!(%tenant, reason, "bootstrap.configuration is ignored: a newer revision is applied");
@@ -178,24 +187,32 @@ async fn apply(file: &Path, mount: &Mount) -> Result<Vec<String>, Vec<Fault>> {
     }
 }
 
+/// Returns true if this node has created the tenant.
+///
+/// Invariant: nobody can register in it until its document applies. Other nodes serve it at once, and it remains if the
+/// document is refused.
 async fn create_if_missing(
     mount: &Mount,
     tenant: &TenantId,
     document: &Document,
-) -> Result<(), Vec<Fault>> {
+) -> Result<bool, Vec<Fault>> {
     let path = format!("/admin/tenants/{tenant}");
     for _ in 0..MAX_CREATIONS {
         if call(mount, || Request::get(path.as_str()), None).await.is_ok() {
             break;
         }
-        let new = document.new_tenant(tenant)?;
+        let mut new = document.new_tenant(tenant)?;
+        new["settings"] = json!({ "registration": "closed" });
         match call(mount, || Request::post("/admin/tenants"), Some(&new)).await {
-            Ok(_) => tracing::info!(%tenant, "the tenant of bootstrap.configuration is created"),
+            Ok(_) => {
+                tracing::info!(%tenant, "the tenant of bootstrap.configuration is created");
+                return Ok(true);
+            }
             Err(error) if error["code"] == "slug_taken" => sleep(PAUSE).await,
             Err(error) => return Err(document.faults(&error)),
         }
     }
-    Ok(())
+    Ok(false)
 }
 
 /// Logs an applied plan, and returns a warning for each pending deletion.

@@ -36,14 +36,17 @@ async fn a_node_does_not_start_until_it_has_applied_a_file() {
     application.node.shutdown().await.unwrap();
 
     // The first file of another tenant is as strict, and the tenant that it leaves behind is closed.
-    let faulty = "{tenant: acme, settings: {registration: closed, login: {mfaGroups: [typo]}}}";
+    let faulty = "{tenant: acme, settings: {login: {mfaGroups: [typo]}}}";
     std::fs::write(&file, faulty).unwrap();
     let directory = application.directory;
     builder(directory.path()).configuration(&file).start().await.unwrap_err();
-    let application = Application::in_directory(directory, |it| it).await;
+    std::fs::write(&file, "{tenant: globex, groups: {staff: {}}}").unwrap();
+    let application = Application::in_directory(directory, |it| it.configuration(&file)).await;
     let stranger = json!({ "email": "stranger@example.com", "password": PASSWORD });
-    let request = application.api.request(Method::POST, "/auth/register").json(&stranger);
-    answer(request.header("X-Tenant-ID", "acme")).await.expect_http(403);
+    for (tenant, status) in [("acme", 403), ("globex", 201)] {
+        let request = application.api.request(Method::POST, "/auth/register").json(&stranger);
+        answer(request.header("X-Tenant-ID", tenant)).await.expect_http(status);
+    }
 }
 
 #[tokio::test]
