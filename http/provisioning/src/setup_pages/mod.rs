@@ -57,7 +57,8 @@ fn endpoints() -> Vec<Endpoint> {
     vec![
         get(SETUP_PAGE, Access::Public, Limit::Api, show)
             .describes("Hosted page: set up the single sign-on of an organization, with the token of a setup link"),
-        post(SETUP_PAGE, Access::Public, Limit::Authentication, act)
+        // In `auth`, an administrator who maps a dozen groups would receive 429. A token is too long to guess.
+        post(SETUP_PAGE, Access::Public, Limit::Api, act)
             .describes("Hosted page: verify a domain, connect an identity provider, test it")
             .takes_document(),
     ]
