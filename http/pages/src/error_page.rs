@@ -30,6 +30,8 @@ pub struct ErrorPage {
     languages: Vec<String>,
     sign_in: String,
     needs_session: bool,
+    /// Path of the requested page, if a link can open it again.
+    path: Option<&'static str>,
     /// Query of the request.
     query: String,
     /// True if another site may wait for the login, with this page in its popup.
@@ -71,6 +73,7 @@ impl ErrorPage {
             languages,
             sign_in,
             needs_session,
+            path: endpoint.filter(|endpoint| !endpoint.changes()).map(|endpoint| endpoint.path),
             query: whole_query,
             may_be_pending,
             connection_login: None,
@@ -149,7 +152,13 @@ impl ErrorPage {
         let needs_factor = error.code() == Code::MfaRequired
             && self.needs_session
             && parameter(&self.query, "organization").is_some();
-        let step_up = needs_factor.then(|| in_flow(step_up::PATH, &t.mfa_passkey));
+        let step_up = needs_factor.then(|| {
+            let mut link = in_flow(step_up::PATH, &t.mfa_passkey);
+            if let Some(path) = self.path.filter(|_| link.address.contains('?')) {
+                link.address.push_str(&format!("&return_page={path}"));
+            }
+            link
+        });
         let link = match error.code() {
             // The page of linked accounts offers the connections of the user's organizations.
             Code::SsoRequired if self.needs_session => in_flow("/ui/identities", &t.continue_),
