@@ -109,8 +109,8 @@ pub(super) fn complete(
 
 /// Rejects a user whose address needs the single sign-on of an organization to which they do not belong.
 ///
-/// Invariant: only the backend frees such an account. A removed employee could otherwise move it to a private address,
-/// where her old password and refresh tokens would work again.
+/// Invariant: a removed employee cannot move her account to a private address, where her old password and refresh tokens
+/// would work again. Only an undo link is exempt, because a thief may have moved the account into his own domain.
 fn require_not_locked_out(context: &ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
     match context.view().organization_requiring_sso(user.profile.email())? {
         Some(organization)
