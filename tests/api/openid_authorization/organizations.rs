@@ -135,6 +135,7 @@ async fn the_audit_log_of_an_organization_omits_the_server_that_redeems_a_code()
 
     let listed = alice.session.within(&acme, Method::POST, "/audit/events", Some(json!({}))).await;
     let events = listed.data()["events"].as_array().unwrap();
-    let event = events.iter().find(|event| event["type"] == "client.authorized").unwrap();
+    let event = events.iter().find(|event| event.to_string().contains(&notes.id));
+    let event = event.unwrap_or_else(|| panic!("{}", listed.text));
     assert!(!event.to_string().contains("127.0.0.1"), "{event}");
 }

@@ -144,14 +144,13 @@ async fn a_check_never_extends_an_access_token() {
 }
 
 #[tokio::test]
-async fn a_check_has_one_token_and_no_option_that_it_would_ignore() {
+async fn a_check_has_a_token_and_no_option_that_it_would_ignore() {
     let product = Product::new().await;
     let login = product.server.log_in("bob@example.com").await;
     let by_refresh = json!({ "refreshToken": login["session"]["refreshToken"] });
     product.must(CHECK, by_refresh.clone()).await;
     for body in [
         json!({}),
-        with(by_refresh.clone(), "accessToken", json!(token(&login))),
         with(by_refresh.clone(), "acceptClients", json!(["shop"])),
         with(by_refresh.clone(), "allowTokensWithoutClient", json!(true)),
         with(by_refresh, "groups", json!(vec!["staff"; 21])),

@@ -10,7 +10,6 @@ export const OMISSIONS = {
     'PUT /users/me/avatar',
     'DELETE /users/me…',
     'PATCH /passkeys/{credentialId}',
-    'DELETE /passkeys/{credentialId}',
     'POST /organizations/invites/accept',
   ],
   'The hosted pages upload pictures, because they shrink them. The console shows them, and clears their field.': [

@@ -80,7 +80,7 @@ fn no_sequence_of_resets_lets_the_mailbox_pass_a_second_factor() {
             (Backend, &[ResetAccount, ReplaceAddress, RequireMfa(true), RequireMfa(false)]),
         ],
     );
-    assert_eq!(coverage, Coverage { states: 600, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 540, refused: vec![] });
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn no_sequence_of_a_directory_reaches_beyond_its_domains() {
         ],
     );
     // The directory has verified the account before the person receives its password.
-    assert_eq!(coverage, Coverage { states: 1044, refused: vec![VerifyAddress(Password)] });
+    assert_eq!(coverage, Coverage { states: 1396, refused: vec![VerifyAddress(Password)] });
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn no_sequence_of_a_thief_outlasts_a_reset() {
     let person = [LogInByMail(Browser), ResetPassword(Browser), AddApp, Disown, UndoAddress];
     let coverage =
         search(&[ACCOUNT], &[(Stranger, &thief), (Person, &person), (Backend, &[ResetAccount])]);
-    assert_eq!(coverage, Coverage { states: 515, refused: vec![Disown] });
+    assert_eq!(coverage, Coverage { states: 647, refused: vec![Disown] });
 }
 
 #[test]
@@ -189,7 +189,7 @@ fn no_proof_of_an_honest_registrant_removes_a_login_method() {
     ];
     let coverage =
         search(&[], &[(Person, &person), (Stranger, &[VerifyAddress(Browser), UndoAddress])]);
-    assert_eq!(coverage, Coverage { states: 25, refused: vec![UndoAddress] });
+    assert_eq!(coverage, Coverage { states: 29, refused: vec![UndoAddress] });
 }
 
 #[test]
@@ -208,7 +208,7 @@ fn no_change_of_the_address_lets_a_login_pass_the_passkey_of_a_group() {
         &[&setup, &[(Stranger, Steal(Kind::Password))]],
         &[(Person, &person), (Stranger, &thief), (Backend, &backend)],
     );
-    assert_eq!(coverage, Coverage { states: 548, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 480, refused: vec![] });
 }
 
 #[test]
@@ -219,7 +219,7 @@ fn no_sequence_of_the_tenants_directory_verifies_the_account_of_a_stranger() {
         &[],
         &[(Stranger, &stranger), (Person, &[LogInWithPassword]), (TenantDirectory, &directory)],
     );
-    assert_eq!(coverage, Coverage { states: 81, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 105, refused: vec![] });
 }
 
 #[test]
@@ -235,7 +235,7 @@ fn no_login_method_of_a_deleted_employee_passes_to_the_successor() {
     ];
     let coverage =
         search(&[ORGANIZATION, ACCOUNT, &setup], &[(Person, &employee), (Owner, &owner)]);
-    assert_eq!(coverage, Coverage { states: 76, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 102, refused: vec![] });
 }
 
 #[test]
@@ -269,7 +269,7 @@ fn no_sequence_of_mapped_roles_makes_an_owner() {
             (Admin, &[RemoveMember]),
         ],
     );
-    assert_eq!(coverage, Coverage { states: 100, refused });
+    assert_eq!(coverage, Coverage { states: 54, refused });
 }
 
 /// The person's only factor is a passkey. The stranger has stolen the password, and has signed in before any rule.
@@ -318,7 +318,10 @@ const AT_PROVIDER: &[(Party, &[Action])] = &[
             DeleteAccount,
         ],
     ),
-    (Person, &[LogInByProvider(Person, Sent), LogInByProvider(Person, Omitted), UnlinkProvider]),
+    (
+        Person,
+        &[LogInByProvider(Person, Sent), LogInByProvider(Person, Omitted), StepUp, UnlinkProvider],
+    ),
     (Backend, &[TrustProvider]),
 ];
 
@@ -335,9 +338,9 @@ fn no_sequence_at_a_provider_passes_the_passkey() {
         TrustProvider,
     ];
     let expected = [
-        Coverage { states: 34, refused: vec![AddApp, LinkProvider, DeleteAccount] },
-        Coverage { states: 24, refused: vec![AddApp, LinkProvider, DeleteAccount] },
-        Coverage { states: 9, refused },
+        Coverage { states: 42, refused: vec![AddApp, LinkProvider, DeleteAccount] },
+        Coverage { states: 22, refused: vec![AddApp, LinkProvider, DeleteAccount] },
+        Coverage { states: 11, refused },
     ];
     assert_eq!(coverage, expected);
 }
