@@ -33,27 +33,22 @@ export interface ErrorFields {
 export class JanuaError extends Error {
   override readonly name = 'JanuaError';
   /** Error code of the API, such as `email_already_exists`. */
-  readonly code: ErrorFields['code'];
+  declare readonly code: ErrorFields['code'];
   /** HTTP status; 0 if no server has responded. */
-  readonly status: number;
+  declare readonly status: number;
   /** Rejected fields of the request. */
-  readonly details: ErrorDetail[];
+  declare readonly details: ErrorDetail[];
   /** Seconds until a repeated request can succeed. */
-  readonly retryAfter?: number;
+  declare readonly retryAfter?: number;
   /** Id of the request in the log of the server. */
-  readonly requestId?: string;
+  declare readonly requestId?: string;
   /** The work that the server demands with `challenge_required`. */
-  readonly challenge?: Challenge;
+  declare readonly challenge?: Challenge;
 
   constructor(message: string, fields: ErrorFields) {
-    const { code, status = 0, details = [], retryAfter, requestId, challenge, cause } = fields;
+    const { cause, status = 0, details = [], ...others } = fields;
     super(message, { cause });
-    this.code = code;
-    this.status = status;
-    this.details = details;
-    this.retryAfter = retryAfter;
-    this.requestId = requestId;
-    this.challenge = challenge;
+    Object.assign(this, { status, details, ...others });
   }
 
   /** Includes the message, which `JSON.stringify` omits for other errors. */

@@ -106,10 +106,10 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
     throw new JanuaError('The access token has expired', { code: 'session_expired', status: 401 });
   }
   if ((audience != null && ![claims.aud].flat().includes(audience)) || (issuer ?? claims.iss) !== claims.iss) {
-    throw invalid('The access token is for another audience or from another issuer');
+    throw invalid('The access token has another audience or issuer');
   }
   if (clientId != null && claims.client_id !== clientId) throw invalid('The access token is for another application');
-  if (claims.cnf) throw invalid('The access token is bound to a DPoP key, and is no bearer token');
+  if (claims.cnf) throw invalid('The access token is bound to a DPoP key');
   if (claims.restricted && !allowRestricted) throw restrictedSession();
   return claims;
 }
