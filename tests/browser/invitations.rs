@@ -1,5 +1,7 @@
 //! Lists of invitations: on the account page, and on the page of the members.
 
+use std::collections::BTreeSet;
+
 use janua_tests::Node;
 use janua_tests::chromium::Browser;
 use janua_tests::users::PASSWORD;
@@ -75,7 +77,10 @@ async fn both_lists_of_invitations_have_further_pages() {
     let members = format!("/ui/organization/members?organization={acme}");
     for (user, path, size) in [(&alice, members.as_str(), 50), (&bob, ACCOUNT, 10)] {
         let mut visitor = sign_in(&node, &user.email).await;
-        let rows = |visitor: &Visitor| visitor.page.text.matches("name=\"invitation\"").count();
+        let rows = |visitor: &Visitor| {
+            let fields = visitor.page.text.split("name=\"invitation\" value=\"").skip(1);
+            BTreeSet::from_iter(fields.filter_map(|rest| rest.split('"').next())).len()
+        };
         visitor.go_to(path).await;
         assert_eq!(rows(&visitor), size);
         visitor.go_to(&next_page(&visitor).expect("a link")).await;
