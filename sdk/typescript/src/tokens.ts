@@ -118,7 +118,7 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
 function assertExpected({ allowRestricted, ...claims }: ExpectedClaims): void {
   for (const [name, value] of Object.entries(claims)) {
     if (value == null || !['audience', 'issuer', 'clientId'].includes(name)) {
-      throw new TypeError(`The option ${name} is unknown or undefined`);
+      throw new TypeError(`The option ${name} is invalid`);
     }
   }
 }

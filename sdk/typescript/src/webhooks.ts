@@ -53,7 +53,7 @@ function rejected(message: string): JanuaError {
 function bytesOf(payload: BodyLike): Promise<ArrayBuffer> {
   // Test runners and frames have their own classes, which `instanceof` does not recognize.
   if (payload == null || /\[object (Object|Array)]/.test(Object.prototype.toString.call(payload))) {
-    throw rejected('Pass the unparsed body, for example from express.raw()');
+    throw rejected('Pass the body exactly as received, as express.raw() does');
   }
   return new Response(payload as BodyInit).arrayBuffer();
 }
