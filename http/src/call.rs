@@ -24,9 +24,9 @@ use parking_lot::Mutex;
 
 use crate::app::{App, Listener};
 use crate::caller::{self, Caller, Credential};
+use crate::endpoint::router::Parameters;
 use crate::error::{Code, Error};
 use crate::limits::key::Network;
-use crate::pipeline::router::Parameters;
 use crate::request::lines::Chunks;
 
 /// The header with a proof of work.

@@ -9,6 +9,7 @@
 //! body::read → handler`
 
 pub mod app;
+pub mod base_path;
 pub mod browser;
 pub mod call;
 pub mod caller;
@@ -21,7 +22,6 @@ mod forwarding;
 pub mod limits;
 pub mod openapi;
 pub mod pipeline;
-pub mod protocol;
 pub mod request;
 pub mod response;
 pub mod server;

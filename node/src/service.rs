@@ -12,8 +12,8 @@ use http_body_util::BodyExt;
 use hyper::body::Body;
 use janua_http::app::Listener;
 use janua_http::error::Error;
+use janua_http::response::body::Broken;
 use janua_http::server::{BoxedBody, Mount};
-use janua_http::streams::stream::Broken;
 
 use crate::web::requests::PeerOf;
 

@@ -11,7 +11,7 @@ use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_http::app::Listener;
 use janua_http::pipeline;
-use janua_http::streams::stream::Body;
+use janua_http::response::body::Body;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{EncodedCommand, Proposal};
 use janua_state::frame::decision::Decisions;

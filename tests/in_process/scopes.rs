@@ -13,7 +13,7 @@ use janua_engine::{Logic, Payload};
 use janua_http::app::Listener;
 use janua_http::endpoint::Endpoint;
 use janua_http::pipeline;
-use janua_http::streams::stream::Body;
+use janua_http::response::body::Body;
 use janua_state::composition::state_machine;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Proposal;

@@ -1,7 +1,7 @@
 //! The endpoints of the program, as their crates declare them.
 
 use janua_http::endpoint::Endpoint;
-use janua_http::protocol::Protocol;
+use janua_http::endpoint::protocol::Protocol;
 use janua_openid_api::{ForwardAuthProtocol, IssuerPages, OAuthProtocol};
 use janua_pages::PageProtocol;
 use janua_provisioning_api::scim::ScimProtocol;

@@ -11,8 +11,8 @@ use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::request::input::{Empty, StrictJson};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::response::pagination::{ListId, PageQuery};
 use janua_http::types::fields::FieldValue;
+use janua_http::types::pagination::{ListId, PageQuery};
 use janua_state::frame::pagination::Page;
 use serde_json::{Value, json};
 

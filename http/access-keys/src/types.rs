@@ -3,9 +3,9 @@
 use garde::Validate;
 use janua_access_keys_state::{self as records, Authority};
 use janua_base::secret::Secret;
-use janua_http::response::pagination::PageInfo;
 use janua_http::response::serialize;
 use janua_http::types::fields::{Permissions, RequiredName, Role, Time};
+use janua_http::types::pagination::PageInfo;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -9,8 +9,8 @@ use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Limit, get};
 use janua_http::error::Error;
 use janua_http::response::output::Data;
-use janua_http::response::pagination::{Filtered, ListId, PageInfo};
 use janua_http::types::fields;
+use janua_http::types::pagination::{Filtered, ListId, PageInfo};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -21,10 +21,10 @@ use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json, OptionalJson, Schemas};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Done, Raw};
-use janua_http::response::pagination::{ListId, PageInfo};
 use janua_http::response::serialize;
 use janua_http::streams::{event_stream, session_stream};
 use janua_http::types::fields::{FieldValue, Token};
+use janua_http::types::pagination::{ListId, PageInfo};
 use janua_http::types::resources::{
     CheckedSession, CurrentUser, OwnSessions, Session, SessionOverview, SessionWithRights,
 };

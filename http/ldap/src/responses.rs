@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use janua_base::timestamp::Timestamp;
-use janua_http::response::pagination::PageInfo;
+use janua_http::types::pagination::PageInfo;
 use janua_ldap_actors::TestStep;
 use janua_ldap_state::{self as records, Attributes, Preset, Search};
 use serde::Serialize;

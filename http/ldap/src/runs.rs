@@ -7,7 +7,7 @@ use janua_http::error::{Code, Detail, Error};
 use janua_http::request::input::{Input, OptionalJson, Schemas};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Started};
-use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::types::pagination::{ListId, PageInfo, PageQuery};
 use janua_ldap_actors::Ldap;
 use janua_ldap_state::LdapConnectionId;
 use janua_ldap_state::runs::{Run, StartRun};

@@ -95,7 +95,7 @@ pub fn capability() -> Capability {
 
 #[cfg(test)]
 mod tests {
-    use janua_http::pipeline::base_path::ATTRIBUTES;
+    use janua_http::base_path::ATTRIBUTES;
 
     #[test]
     fn every_attribute_with_an_address_is_known() {

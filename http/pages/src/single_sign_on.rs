@@ -3,8 +3,8 @@
 //! Invariant: it depends only on the domain of the email address, and so reveals no account.
 
 use janua_http::call::Call;
+use janua_http::endpoint::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::error::Error;
-use janua_http::limits::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{Email, FieldValue, Password};
 use janua_identity::single_sign_on::Connections;

@@ -34,8 +34,8 @@ use crate::pipeline::RequestContext;
 use crate::request::body::{RequestBody, Stream};
 use crate::request::input::Schemas;
 use crate::request::request_head::RequestHead;
+use crate::response::body::Body;
 use crate::response::output::{Output, Response};
-use crate::streams::stream::Body;
 
 /// Maximum age of a response. Unused ones then free their memory, and the last use of an API key is recorded again.
 const MAX_AGE: Duration = Duration::from_secs(300);

@@ -13,6 +13,9 @@
 mod codes;
 mod methods;
 mod policy;
+pub mod protocol;
+pub mod router;
+pub mod single_sign_on;
 
 use std::future::Future;
 use std::sync::Arc;
@@ -29,10 +32,10 @@ use utoipa::openapi::{RefOr, Schema};
 pub use self::methods::{delete, get, patch, post, put};
 pub use self::policy::{Access, Limit};
 use crate::call::Call;
+use crate::endpoint::protocol::{Protocol, Rest};
+use crate::endpoint::single_sign_on::FindSelector;
 use crate::error::{Code, Error};
-use crate::limits::single_sign_on::FindSelector;
 use crate::limits::visitors::CountedFor;
-use crate::protocol::{Protocol, Rest};
 use crate::request::input::{Empty, Input, Schemas};
 use crate::response::output::{Output, Response};
 use crate::settings::Settings;

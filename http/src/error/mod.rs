@@ -27,7 +27,6 @@ pub use self::shared_codes::{
 use crate::forwarding::RetryReason;
 use crate::limits::RateLimitStatus;
 use crate::response::output::Response;
-use crate::streams::stream;
 
 /// Maximum length of a message or of the name of a field, in bytes. Both may repeat text of the request.
 const MAX_TEXT_BYTES: usize = 512;
@@ -258,7 +257,7 @@ impl Error {
         // keep the error status.
         let body = serde_json::to_vec(&self.envelope()).unwrap_or_default();
         let parts = *self.0;
-        let mut response = Response::new(stream::Body::from(body));
+        let mut response = Response::new(body.into());
         *response.status_mut() = parts.code.status();
         if let Some(limit_status) = parts.limit_status {
             response.extensions_mut().insert(limit_status);

@@ -15,9 +15,9 @@ use super::codec::{self, NotLeaderReply};
 use crate::app::App;
 use crate::pipeline::{self, RequestContext};
 use crate::request::body::{BodyError, CHUNK, END, RequestBody};
+use crate::response::body::Body;
 use crate::response::response_headers;
 use crate::streams::event_stream;
-use crate::streams::stream::Body;
 use crate::telemetry::request_span::RequestSpan;
 
 /// Handler of requests from other nodes.

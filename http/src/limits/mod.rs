@@ -5,7 +5,6 @@ pub mod callbacks;
 pub mod counted;
 pub mod key;
 pub(crate) mod remote;
-pub mod single_sign_on;
 pub mod visitors;
 
 use std::collections::BTreeMap;

@@ -10,9 +10,9 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::Permission;
 
 use crate::caller::{Caller, Credential};
+use crate::endpoint::router::Parameters;
 use crate::endpoint::{Access, Endpoint};
 use crate::error::{Code, Error};
-use crate::pipeline::router::Parameters;
 use crate::request::request_head::RequestHead;
 
 /// Header that selects the organization of a request.

@@ -9,12 +9,10 @@
 //! the common headers, and records the metrics.
 
 pub mod access;
-pub mod base_path;
 mod context;
 pub(crate) mod head_checks;
 pub(crate) mod identification;
 mod issuer_path;
-pub mod router;
 mod steps;
 mod tenant_host;
 

@@ -14,8 +14,8 @@ use http::header::{
 use http::{HeaderMap, HeaderValue, StatusCode};
 
 use crate::call::Call;
+use crate::response::body::Body;
 use crate::response::output::Response;
-use crate::streams::stream::Body;
 
 /// A static document, plain and compressed.
 pub struct Document {

@@ -10,8 +10,8 @@ use utoipa::openapi::{RefOr, ResponseBuilder};
 
 use crate::error::Error;
 use crate::request::input::{Schemas, reference};
+use crate::response::body::Body;
 use crate::response::serialize::StoredObjectFormatter;
-use crate::streams::stream::Body;
 use crate::types::fields::string;
 
 /// An HTTP response.

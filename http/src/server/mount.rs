@@ -16,8 +16,8 @@ use super::{Phase, Server};
 use crate::app::Listener;
 use crate::error::Error;
 use crate::pipeline;
+use crate::response::body::Broken;
 use crate::response::output::Response;
-use crate::streams::stream::Broken;
 
 /// A body of any type.
 pub type BoxedBody = UnsyncBoxBody<Bytes, Broken>;

@@ -20,8 +20,8 @@ use utoipa::openapi::{Object, ObjectBuilder};
 
 use crate::app::App;
 use crate::error::Error;
+use crate::response::body::{Body, Broken};
 use crate::response::output::Response;
-use crate::streams::stream::{Body, Broken};
 use crate::types::fields::string;
 
 /// The media type of event streams.

@@ -1,5 +1,4 @@
-//! Streamed responses, and the server-sent events that use them.
+//! Server-sent events.
 
 pub mod event_stream;
 pub mod session_stream;
-pub mod stream;

@@ -19,9 +19,9 @@ use tokio::time::timeout;
 
 use crate::app::App;
 use crate::error::Error;
+use crate::response::body::Body;
 use crate::response::output::Response;
 use crate::streams::event_stream::{self, KEEP_ALIVE};
-use crate::streams::stream::Body;
 
 /// Header of a response between nodes: the session to watch. No client receives it.
 const ACCEPTED: HeaderName = HeaderName::from_static("x-janua-session-stream");

@@ -17,8 +17,8 @@ use utoipa::openapi::schema::{SchemaType, Type};
 
 use crate::call::Call;
 use crate::error::{Detail, Error};
-use crate::response::pagination::{ListId, PageInfo};
 use crate::types::fields::{FieldValue, Time, string};
+use crate::types::pagination::{ListId, PageInfo};
 
 /// Conditions that events must meet, all together.
 #[derive(Default, Deserialize, Validate, ToSchema)]

@@ -2,5 +2,6 @@
 
 pub mod event_query;
 pub mod fields;
+pub mod pagination;
 pub mod resources;
 pub mod webauthn;

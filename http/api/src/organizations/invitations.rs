@@ -12,10 +12,10 @@ use janua_http::limits::counted::Counted;
 use janua_http::request::input::{Empty, Json};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::response::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::types::fields::{
     Email, FieldValue, Name, Password, Permissions, Role, Token, Username,
 };
+use janua_http::types::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_identity::organizations::{
     AcceptedInvitation, Invitations, NewInvitation, NewMember, ReceivedInvitation,
 };

@@ -12,7 +12,7 @@ use janua_http::request::input::{Empty, Json};
 use janua_http::request::json;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::types::pagination::{ListId, PageInfo, PageQuery};
 use janua_identity::single_sign_on::{
     ConnectionKind, ConnectionUpdate, Connections, MetadataSource, Saml,
 };

@@ -33,8 +33,8 @@ use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json, Schemas};
 use janua_http::request::json;
 use janua_http::response::output::{self, Created, Data, Raw, Tagged};
-use janua_http::response::pagination::{Filtered, ListId, PageInfo};
 use janua_http::types::fields::{self, FieldValue, RequiredName, Slug, string};
+use janua_http::types::pagination::{Filtered, ListId, PageInfo};
 use janua_identity::tenants::{
     ListedTenant, LostTenantInfo, NewTenant, TenantChanges, TenantConfiguration, TenantFilter,
     TenantInfo, Tenants,

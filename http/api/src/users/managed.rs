@@ -10,11 +10,11 @@ use janua_http::request::input::{Empty, Json};
 use janua_http::request::json;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::response::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::types::fields::{
     Email, ExternalUserId, FieldValue, Locale, Metadata, Name, Password, Phone, PictureUrl, Time,
     Username, email_or_username,
 };
+use janua_http::types::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::types::resources::{ManagedUser, UserStatus};
 use janua_identity::sessions::Sessions;
 use janua_identity::users::{NewUser, Search, UserUpdate, Users};

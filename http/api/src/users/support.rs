@@ -10,7 +10,7 @@ use janua_http::limits::counted::Counted;
 use janua_http::request::input::{Empty, Json};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Accepted, Data, Done};
-use janua_http::response::pagination::{ListId, PageQuery};
+use janua_http::types::pagination::{ListId, PageQuery};
 use janua_http::types::resources::{
     LoginBlocker, ManagedUser, Passkey, PasskeyList, SecondFactorStatus, Session,
 };

@@ -13,8 +13,8 @@ use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Json};
 use janua_http::response::output::{Created, Data, DoneWith};
-use janua_http::response::pagination::{Filtered, ListId};
 use janua_http::types::fields::FieldValue;
+use janua_http::types::pagination::{Filtered, ListId};
 use janua_state::frame::administrator::Role;
 
 use self::types::{

@@ -9,8 +9,8 @@ use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, StrictJson};
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::response::pagination::{Filtered, ListId, PageInfo};
 use janua_http::response::serialize;
+use janua_http::types::pagination::{Filtered, ListId, PageInfo};
 use janua_identity::api_keys::ApiKeys;
 use janua_openid_actors::{Provider, explain_organization, require_same_kind, without_deleted};
 use janua_openid_state::{

@@ -8,7 +8,7 @@ use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Done};
-use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::types::pagination::{ListId, PageInfo, PageQuery};
 use janua_openid_state::{GrantInfo, RevokeGrant};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;

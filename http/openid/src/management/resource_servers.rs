@@ -9,8 +9,8 @@ use janua_http::request::input::{Empty, StrictJson};
 use janua_http::request::query::Query;
 use janua_http::request::{json, validation};
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::types::fields::{CustomClaim, FieldValue, RequiredName};
+use janua_http::types::pagination::{ListId, PageInfo, PageQuery};
 use janua_openid_actors::Provider;
 use janua_openid_state::{
     self as records, CreateResourceServer, DeleteResourceServer, Scope, UpdateResourceServer,

@@ -9,7 +9,7 @@ use janua_http::request::input::{Empty, StrictJson};
 use janua_http::request::json;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::types::pagination::{ListId, PageInfo, PageQuery};
 use janua_openid_actors::{Provider, TrustedIssuerFields};
 use janua_openid_state::{
     self as records, CreateTrustedIssuer, DeleteTrustedIssuer, UpdateTrustedIssuer,

@@ -5,7 +5,7 @@ use janua_http::endpoint::{Endpoint, Limit, get};
 use janua_http::error::Error;
 use janua_http::request::query::Query;
 use janua_http::response::output::Data;
-use janua_http::response::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::types::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::types::resources::LoginBlocker;
 use janua_openid_state::Client;
 use janua_state::identity::applications::ApplicationBlocker;

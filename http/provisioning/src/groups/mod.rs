@@ -13,7 +13,7 @@ use janua_http::request::input::{Empty, StrictJson};
 use janua_http::request::json;
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};
-use janua_http::response::pagination::{Filtered, ListId, PageInfo, PageQuery};
+use janua_http::types::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_provisioning_actors::groups::{GroupChanges, Groups};
 use janua_provisioning_state::scim::{AddGroupMember, RemoveGroupMember, TenantGroup};
 use janua_state::frame::pagination::Page;

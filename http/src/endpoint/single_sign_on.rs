@@ -10,8 +10,8 @@ use janua_base::secret::{Purpose, Secret};
 use crate::app::App;
 use crate::caller::Caller;
 use crate::endpoint::Endpoint;
+use crate::endpoint::router::Parameters;
 use crate::error::Error;
-use crate::pipeline::router::Parameters;
 use crate::request::body::{RequestBody, Stream};
 use crate::request::request_head::RequestHead;
 

@@ -8,8 +8,8 @@ use http::uri::PathAndQuery;
 use http::{HeaderValue, Uri};
 use url::Url;
 
+use crate::response::body::Body;
 use crate::response::output::Response;
-use crate::streams::stream::Body;
 
 /// Attributes of pages with local addresses.
 pub const ATTRIBUTES: [&str; 7] =
